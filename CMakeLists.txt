@@ -4,7 +4,7 @@ string(REGEX REPLACE "[^;]* ([0-9]+)" "\\1" hearsay_version "${hearsay_version}"
 list(JOIN hearsay_version "." hearsay_version)
 project(hearsay VERSION ${hearsay_version} DESCRIPTION "The gossip layer for a cluster" LANGUAGES CXX)
 
-# What is built. As a part of another project (add_subdirectory) these are the libraries alone.
+# What to build. As a part of another project (add_subdirectory), only the libraries.
 option(HEARSAY_HOST "Build hearsay::host, the library with sockets; needs OpenSSL and SQLite" ON)
 option(HEARSAY_PROGRAM "Build the program: agent, command line, simulator" ${PROJECT_IS_TOP_LEVEL})
 option(HEARSAY_SHARED "Build libhearsay.so as well, the target hearsay::shared" OFF)
@@ -29,28 +29,28 @@ include(HearsayTargets)
 find_package(ZLIB REQUIRED)
 find_package(Boost 1.81 REQUIRED)  # headers only
 
-# ---- floors 0 to 6: the core. Pure: no clock, socket, file, thread, environment, stdout, mutable static. ----
+# ---- layers 0 to 6: the core. Pure: no clock, socket, file, thread, environment, stdout, mutable static. ----
 hearsay_library(core
-  FOLDERS base vocabulary wire members state spread ring room swim heartbeat serf contact services crash node
-  # What these alone may take from outside is told by the names of their objects (tests/purity).
-  APART vocabulary/address.cc base/check.cc ring/follow.cc
+  FOLDERS base wire membership services
+  # Compiled alone, because tests/purity allows some outside symbols only to these objects.
+  APART base/types/address.cc base/check.cc services/ring/follow.cc
   PRIVATE ZLIB::ZLIB Boost::headers)
 target_compile_options(hearsay_core PRIVATE -ffp-contract=off)
 
-# ---- for the tests of others: members under virtual time. Of the simulator it holds the world alone. ----
-hearsay_library(testing FOLDERS testing
-  APART sim/world.cc sim/network.cc sim/tape.cc
+# ---- members under virtual time, for tests of other projects. Contains only these parts of the simulator. ----
+hearsay_library(testing FOLDERS sim/testing
+  APART sim/simulated_cluster.cc sim/network.cc sim/recorder.cc
   PUBLIC hearsay_core
   PRIVATE Boost::headers)
 target_compile_options(hearsay_testing PRIVATE -ffp-contract=off)
 
-# ---- floors 7 and 8: the driver with real sockets, and the host ----
+# ---- the driver with real sockets, and the host ----
 if(HEARSAY_HOST)
   find_package(OpenSSL 3.0 REQUIRED)
   find_package(SQLite3 3.37 REQUIRED)
   find_package(Threads REQUIRED)
-  hearsay_library(host FOLDERS net disk host
-    APART disk/boost_json.cc
+  hearsay_library(host FOLDERS runtime
+    APART runtime/disk/boost_json.cc
     PUBLIC hearsay_core Threads::Threads
     PRIVATE Boost::headers OpenSSL::Crypto SQLite::SQLite3)
 endif()
@@ -60,7 +60,7 @@ if(HEARSAY_PROGRAM)
   include(HearsayProgram)
 endif()
 
-# What the simulator runs a million times a second is worth more inlining.
+# The simulator runs this code a million times a second, so more inlining pays.
 foreach(library core sim)
   if(TARGET hearsay_${library})
     target_compile_options(hearsay_${library} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-O3>)
@@ -78,16 +78,16 @@ if(HEARSAY_DEVELOPER)
   find_package(GTest REQUIRED)
   find_package(rapidcheck REQUIRED)
   hearsay_tests(core)
-  # Vectors and recordings of encrypted peers; the core itself has no cryptography.
+  # For test vectors and recordings of encrypted peers. The core itself has no cryptography.
   target_link_libraries(core_tests PRIVATE OpenSSL::Crypto)
   hearsay_tests(testing)
-  hearsay_tests(host APART)  # they share the names of their helpers
-  hearsay_tests(sim)
-  # The hashes alone, to be built with other compilers and at other levels of optimisation (script/trace-hash).
+  hearsay_tests(host APART)  # their helpers share names
+  hearsay_tests(sim OPTIMISED)
+  # Only the trace hashes, to be built with other compilers and optimisation levels (script/trace-hash).
   add_executable(trace_hash_tests EXCLUDE_FROM_ALL src/sim/trace_hash_test.cc)
   target_link_libraries(trace_hash_tests PRIVATE hearsay_sim hearsay_flags GTest::gmock_main)
   hearsay_tests(agent)
-  hearsay_tests(lab)
+  hearsay_tests(experiments)
   hearsay_tests(cli)
   add_subdirectory(examples)
   add_subdirectory(tests/load)

@@ -1,5 +1,5 @@
-# Benches: one file for each subject, one program; and whole clusters, which take minutes, in a program of their own.
-# script/bench builds and runs them.
+# One program with a file for each subject, and another one for whole clusters, which takes minutes. script/bench builds
+# and runs them.
 find_package(benchmark REQUIRED)
 add_executable(hearsay_bench wire_bench.cc spread_bench.cc sim_bench.cc epidemic_bench.cc heartbeat_bench.cc
   ring_bench.cc kv_bench.cc)

@@ -1,10 +1,10 @@
-// How many contacts a second the epidemic model makes on one core. One iteration is one epidemic.
+// Contacts per second of the epidemic model on one core. One iteration is one epidemic.
 #include <benchmark/benchmark.h>
 
-#include "sim/spread/chain.h"
-#include "sim/spread/trial.h"
+#include "experiments/epidemic/chain.h"
+#include "experiments/epidemic/trial.h"
 
-namespace hearsay::sim::spread {
+namespace hearsay::epidemic {
 namespace {
 
 void epidemic(benchmark::State& state, Mode mode, Timing timing, Stop stop, std::uint32_t nodes) {
@@ -45,4 +45,4 @@ void exact_chain(benchmark::State& state) {
 BENCHMARK(exact_chain)->Arg(1000)->Arg(2000)->Unit(benchmark::kMillisecond);
 
 }  // namespace
-}  // namespace hearsay::sim::spread
+}  // namespace hearsay::epidemic

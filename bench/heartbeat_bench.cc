@@ -1,5 +1,5 @@
-// The heartbeat family at one node: merging counters, answering a digest, telling the table, and what a member
-// costs in memory. The node is a whole one; its members exist in its table only.
+// The heartbeat protocol on one node: merging counters, answering a digest, sending the table, and memory per
+// member. The node is complete, but its members exist only in its table.
 #include <benchmark/benchmark.h>
 #include <malloc.h>
 
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/byte_io.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 #include "wire/heartbeat.h"
 
 namespace hearsay {
@@ -18,23 +18,23 @@ constexpr std::size_t kEntriesPerPacket = 40;
 
 class Table {
  public:
-  explicit Table(std::size_t members) : members_(members), world_({}) {
+  explicit Table(std::size_t members) : members_(members), cluster_({}) {
     for (int i = 0; i < 2; ++i) {
       Config config = Config::of(Profile::lan);
       config.name = "node-0000" + std::to_string(i);
       config.family = Family::heartbeat;
       config.heartbeat.fanout = 1;
-      config.heartbeat.interval = std::chrono::hours(1);  // no rounds of its own
+      config.heartbeat.interval = std::chrono::hours(1);  // the node starts no rounds
       config.limits.history_bytes_max = 4096;
-      world_.add(config);
+      cluster_.add(config);
     }
-    world_.command(0, Join{CommandId{1}, {to_string(world_.config(1).advertise)}});
-    world_.run_for(std::chrono::seconds(5));
+    cluster_.command(0, Join{CommandId{1}, {to_string(cluster_.config(1).advertise)}});
+    cluster_.run_for(std::chrono::seconds(5));
     for (std::size_t i = 2; i < members; ++i) names_.push_back("node-" + std::to_string(10000 + i));
   }
-  Node& node() { return world_.node(0); }
-  void feed(ByteView bytes) { node().on_datagram(world_.now(0), world_.config(1).advertise, bytes); }
-  // Everybody's address and tags, as the second node would tell them.
+  Node& node() { return cluster_.node(0); }
+  void feed(ByteView bytes) { node().on_datagram(cluster_.now(0), cluster_.config(1).advertise, bytes); }
+  // The address and tags of every member, as the second node would send them.
   void fill() {
     const std::uint8_t versions[] = {1, 5, 2, 2, 5, 5};
     for (std::size_t i = 0; i < names_.size(); i += 10) {
@@ -48,7 +48,7 @@ class Table {
       feed(encoded());
     }
   }
-  // Counters of the next members in turn, each higher than before.
+  // Counters of the next members in turn, each higher than the last time.
   const Bytes& counters(wire::HearsayType type) {
     wire::Heartbeat& message = begin(type);
     for (std::size_t i = 0; i < std::min(kEntriesPerPacket, names_.size()); ++i)
@@ -74,7 +74,7 @@ class Table {
   wire::Heartbeat& begin(wire::HearsayType type) {
     message_ = {};
     message_.type = type;
-    message_.sender = world_.config(1).name;
+    message_.sender = cluster_.config(1).name;
     message_.generation = {1};
     message_.sequence = ++sequence_;
     return message_;
@@ -87,7 +87,7 @@ class Table {
   }
 
   std::size_t members_;
-  sim::World world_;
+  sim::SimulatedCluster cluster_;
   std::vector<std::string> names_;
   wire::Heartbeat message_;
   Bytes bytes_;
@@ -96,7 +96,7 @@ class Table {
   std::size_t next_ = 0;
 };
 
-// A packet of 40 higher counters is written and merged.
+// Encodes and merges a packet with 40 higher counters.
 void counters_merge(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
@@ -105,7 +105,7 @@ void counters_merge(benchmark::State& state) {
       benchmark::Counter(static_cast<double>(kEntriesPerPacket),
                          benchmark::Counter::kIsIterationInvariantRate | benchmark::Counter::kInvert);
 }
-// The same as a digest (SYN), and the answer (ACK) with it.
+// The same with a digest (SYN), and with the answer (ACK).
 void digest_answer(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
@@ -116,7 +116,7 @@ void digest_answer(benchmark::State& state) {
   }
   state.counters["bytes"] = static_cast<double>(bytes);
 }
-// A pull is answered: the whole table.
+// Answers a pull with the whole table.
 void table_tell(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
@@ -130,7 +130,7 @@ void table_tell(benchmark::State& state) {
       benchmark::Counter(static_cast<double>(table.members()),
                          benchmark::Counter::kIsIterationInvariantRate | benchmark::Counter::kInvert);
 }
-// A newcomer with its facts, and the memory that each member takes: row, name, address, counters, moments.
+// Adds a member with its facts, and measures the memory that it takes: row, name, address, counters, times.
 void member_memory(benchmark::State& state) {
   double bytes = 0;
   for (auto _ : state) {

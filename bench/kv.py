@@ -24,7 +24,8 @@ from support.namespaces import NETWORK, Machine, Namespace  # noqa: E402
 
 
 class Client:
-    """A kept connection to an agent. It reads no more of HTTP than it must: what Python takes would be measured, too."""
+    """A connection to an agent that stays open. It parses as little HTTP as possible, because Python's time would be
+    measured, too."""
 
     def __init__(self, agent, path=None):
         if path:
@@ -59,7 +60,7 @@ def row(what, figure):
 
 
 def writes_per_second(agent, writers, seconds):
-    """Each writer sends its next one when the last one is answered."""
+    """Each writer sends the next write after the answer to the last one."""
     ready, sent, done = selectors.DefaultSelector(), 0, 0
     clients = [Client(agent) for _ in range(writers)]
     for client in clients:
@@ -78,7 +79,7 @@ def writes_per_second(agent, writers, seconds):
 
 
 def read_times(agent, count=20_000):
-    """Of one client, in microseconds."""
+    """The times of one client's reads, in microseconds."""
     client = Client(agent)
     client.ask("PUT", "/v1/kv/app/limit", "250")
     times = []
@@ -112,7 +113,7 @@ def one(cluster, seconds):
 
 
 class TwoSides(Cluster):
-    """Every fourth agent is on a second machine, which can be cut off. They are asked over Unix sockets."""
+    """Every fourth agent is on a second machine, which can be cut off. Commands use Unix sockets."""
 
     def __init__(self, directory):
         super().__init__(directory)
@@ -142,7 +143,7 @@ class TwoSides(Cluster):
 
 
 def seconds_until_all_hold(clients, value):
-    """Since it was written at the first: each agent answers when it has another version than before."""
+    """The time since the write at the first agent. Each agent answers when its version has changed."""
     version = json.loads(clients[0].ask("GET", "/v1/kv?prefix=app/speed"))["entries"][0]["version"]
     ready = selectors.DefaultSelector()
     for client in clients[1:]:
@@ -178,7 +179,7 @@ def many(cluster, count, rounds, cut_off):
     for machine in cluster.machines:
         machine.receive()
     began = time.monotonic()
-    clients = cluster.clients()  # agents close what was idle for so long
+    clients = cluster.clients()  # agents have closed the idle connections
     for client in clients:
         wait_until("it has all", lambda: hash_of(client) == hash_of(clients[0]), 300)
     row(f"until all are equal after {count // 4} were cut off for {cut_off} s, and 100 writes",

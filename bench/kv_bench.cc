@@ -1,12 +1,12 @@
-// The shared configuration with a million entries: what a write costs, and what it takes two members to find out in
-// which few entries they differ (under virtual time: bytes and round trips are exact, the time is that of both
-// processors).
+// The shared configuration with a million entries: the cost of a write, and how two members find the few entries in
+// which they differ. That runs under virtual time: bytes and round trips are exact, and the measured time is that
+// of both members' processors.
 #include <benchmark/benchmark.h>
 
 #include <cmath>
 
 #include "hearsay/kv.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 #include "wire/kv.h"
 
 namespace hearsay {
@@ -20,7 +20,7 @@ std::string key_of(int number) { return "app/service-" + std::to_string(number);
 
 struct Twins {
   Twins() {
-    world.on_notice = [this](sim::Place, const Notice& notice) {
+    cluster.on_notice = [this](sim::Place, const Notice& notice) {
       const auto* done = std::get_if<CommandDone>(&notice.body);
       const auto* answer = done == nullptr ? nullptr : std::any_cast<KvRepair>(&done->answer);
       if (answer != nullptr) found = *answer;
@@ -34,20 +34,20 @@ struct Twins {
     kept->known.push_back({"n9", 1, std::uint64_t{kEntries} << 16, {}});
     for (const char* name : {"n0", "n1"}) {
       config.name = name;
-      const auto place = world.add(config, known);
-      world.command(place, Ask(CommandId{}, RestoreKv{kept}));
+      const auto place = cluster.add(config, known);
+      cluster.command(place, Ask(CommandId{}, RestoreKv{kept}));
     }
-    world.run_for(milliseconds(100));
+    cluster.run_for(milliseconds(100));
   }
   void write(int number) {
     const std::string value = std::to_string(++writes);
     payload += wire::encoded_bytes(wire::KvRecord{.key = key_of(number), .value = value, .writer = "n0"});
-    world.command(0, Ask(CommandId{}, WriteKv{{{key_of(number), value, {}, {}}}}));
+    cluster.command(0, Ask(CommandId{}, WriteKv{{{key_of(number), value, {}, {}}}}));
   }
-  sim::World world{sim::World::Options{}};
+  sim::SimulatedCluster cluster{sim::SimulatedCluster::Options{}};
   std::optional<KvRepair> found;
   int writes = 1'000'000;
-  std::size_t payload = 0;  // of what was written since the last repair
+  std::size_t payload = 0;  // bytes written since the last repair
 };
 
 Twins& twins() {
@@ -55,7 +55,7 @@ Twins& twins() {
   return twins;
 }
 
-// What the papers expect of a tree of 16 with hashes of 8 bytes (Merkle), down to ranges of some 16 entries.
+// Expected bytes for a Merkle tree with 16 children per node and 8-byte hashes, down to ranges of about 16 entries.
 double formula(double differences) {
   double sum = 0;
   for (int level = 0; level < 5; ++level) {
@@ -70,19 +70,19 @@ void repair(benchmark::State& state, RepairBy by) {
   const auto differences = static_cast<int>(state.range(0));
   for (auto _ : state) {
     state.PauseTiming();
-    Config config = both.world.config(1);
+    Config config = both.cluster.config(1);
     config.kv.repair_by = by;
-    both.world.command(1, Reconfigure{CommandId{}, config});
-    both.world.network().block(0, 1);
-    both.world.network().block(1, 0);
+    both.cluster.command(1, Reconfigure{CommandId{}, config});
+    both.cluster.network().block(0, 1);
+    both.cluster.network().block(1, 0);
     both.payload = 0;
     for (int i = 0; i < differences; ++i) both.write(static_cast<int>(std::int64_t{i} * 7'919 % kEntries));
-    both.world.run_for(milliseconds(1));
-    both.world.network().heal();
+    both.cluster.run_for(milliseconds(1));
+    both.cluster.network().heal();
     both.found.reset();
     state.ResumeTiming();
-    both.world.command(1, Ask(CommandId{1}, RepairKv{"n0"}));
-    while (!both.found) both.world.run_for(milliseconds(1));
+    both.cluster.command(1, Ask(CommandId{1}, RepairKv{"n0"}));
+    while (!both.found) both.cluster.run_for(milliseconds(1));
   }
   const auto bytes = static_cast<double>(both.found->bytes - both.payload);
   state.counters["found"] = static_cast<double>(both.found->received);
@@ -113,7 +113,7 @@ void kv_write(benchmark::State& state) {
 BENCHMARK(kv_write);
 
 void kv_read(benchmark::State& state) {
-  const Node& node = twins().world.node(0);
+  const Node& node = twins().cluster.node(0);
   int number = 0;
   for (auto _ : state) benchmark::DoNotOptimize(node.read(ReadKv{key_of((number += 7'919) % kEntries)}));
 }

@@ -23,7 +23,7 @@ from support.cluster import SERF, Cluster, wait_until  # noqa: E402
 
 
 def joined(cluster, kind, count):
-    """So many agents of one kind, each of which answers the query "load"."""
+    """Starts `count` agents of one kind, each of which answers the query "load"."""
     if kind == "serf":
         agents = [cluster.serf(f"s{i}", "-event-handler=query:load=echo 1", profile="lan") for i in range(count)]
     else:
@@ -39,7 +39,7 @@ def joined(cluster, kind, count):
 
 
 def monitors(agents, kind):
-    """One reader for all: what each agent tells as it hears it."""
+    """One selector for the event output of all agents."""
     ready = selectors.DefaultSelector()
     processes = []
     for agent in agents:
@@ -53,7 +53,7 @@ def monitors(agents, kind):
 
 
 def heard_by_all(agents, ready, name, patience=30):
-    """The moments at which each agent has told of this event, since it was fired."""
+    """For each agent, the time from sending this event until the agent reported it."""
     began = time.monotonic()
     agents[0].ask("event", name)
     moments = {}
@@ -71,7 +71,7 @@ def compare(count, rounds):
             try:
                 agents = joined(cluster, kind, count)
                 ready, processes = monitors(agents, kind)
-                time.sleep(5)  # the rumors of the joins are told
+                time.sleep(5)  # until the rumors of the joins have ended
                 all_heard, half_heard, missing, query = [], [], 0, []
                 for number in range(rounds):
                     moments = heard_by_all(agents, ready, f"event-{number}-")

@@ -1,4 +1,4 @@
-// Who owns a key, among a thousand members: one lookup, and what a change of the members costs.
+// The owner of a key among a thousand members: the cost of a lookup, and of a change of the members.
 #include <benchmark/benchmark.h>
 
 #include <string>
@@ -16,7 +16,7 @@ std::vector<Member> ring_members(std::int64_t count) {
   return members;
 }
 
-// Keys at random, so that the ring does not stay in the nearest cache.
+// Uses random keys, so that the ring does not stay in the nearest cache.
 void ring_owner(benchmark::State& state) {
   const RingMap map(ring_members(state.range(0)), {.slots = static_cast<std::uint32_t>(state.range(1))});
   base::Rng rng(1);

@@ -1,10 +1,10 @@
-// Whole nodes under virtual time: how much faster than real time a cluster at rest runs, what a node costs, and how
-// many messages one core hands over while there is much to tell.
+// Whole nodes under virtual time: how much faster than real time a cluster at rest runs, the cost of a node, and
+// how many messages one core delivers while there are many rumors.
 #include <benchmark/benchmark.h>
 
 #include <string>
 
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {
@@ -12,61 +12,60 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// All know all, and have exchanged tables: the first exchanges of a cluster cost more than those at rest.
-void begin_joined(World& world, std::vector<Member>& known, Place nodes) {
+// All nodes know each other, and have done the first push/pulls, which cost more than later ones.
+void begin_joined(SimulatedCluster& cluster, std::vector<Member>& known, Place nodes) {
   Config config = Config::of(Profile::lan);
   known = members_of(config, nodes);
   for (Place place = 0; place < nodes; ++place) {
     config.name = name_of(place);
-    world.add(config, known);
+    cluster.add(config, known);
   }
-  world.run_for(seconds(300));
+  cluster.run_for(seconds(300));
 }
 
-std::uint64_t messages_of(const World& world) {
+std::uint64_t messages_of(const SimulatedCluster& cluster) {
   std::uint64_t sum = 0;
-  for (Place place = 0; place < world.size(); ++place) sum += world.node(place).counters()[Count::messages_in];
+  for (Place place = 0; place < cluster.size(); ++place) sum += cluster.node(place).counters()[Count::messages_in];
   return sum;
 }
 
 // One iteration is ten virtual seconds.
 void cluster_at_rest(benchmark::State& state) {
-  World world({});
+  SimulatedCluster cluster({});
   std::vector<Member> known;
   const auto size = static_cast<Place>(state.range(0));
-  begin_joined(world, known, size);
-  const std::uint64_t before = world.network().datagrams();
+  begin_joined(cluster, known, size);
+  const std::uint64_t before = cluster.network().datagrams();
   double virtual_seconds = 0;
   for (auto _ : state) {
-    world.run_for(seconds(10));
+    cluster.run_for(seconds(10));
     virtual_seconds += 10;
   }
-  const auto datagrams = static_cast<double>(world.network().datagrams() - before);
+  const auto datagrams = static_cast<double>(cluster.network().datagrams() - before);
   state.counters["speedup"] = benchmark::Counter(virtual_seconds, benchmark::Counter::kIsRate);
   state.counters["datagrams_per_s"] = benchmark::Counter(datagrams, benchmark::Counter::kIsRate);
   state.counters["datagrams_per_node_s"] = datagrams / virtual_seconds / static_cast<double>(size);
 }
 BENCHMARK(cluster_at_rest)->Arg(10)->Arg(100)->Arg(1000)->Unit(benchmark::kMillisecond);
 
-// A hundred nodes, of which one publishes another tag every 10 ms, so that packets are full of rumors. One
-// iteration is a virtual second. A message is one that a node has decoded: the parts of a packet count apart, the
-// packet does not.
+// A hundred nodes. One of them changes a tag every 10 ms, so that packets are full of rumors. One iteration is a
+// virtual second. Counts decoded messages: each part of a packet, but not the packet.
 void cluster_with_news(benchmark::State& state) {
-  World world({});
+  SimulatedCluster cluster({});
   std::vector<Member> known;
-  begin_joined(world, known, 100);
+  begin_joined(cluster, known, 100);
   std::uint64_t commands = 0;
-  const std::uint64_t before = messages_of(world);
-  const std::uint64_t datagrams_before = world.network().datagrams();
+  const std::uint64_t before = messages_of(cluster);
+  const std::uint64_t datagrams_before = cluster.network().datagrams();
   for (auto _ : state) {
     for (int turn = 0; turn < 100; ++turn) {
       ++commands;
-      world.command(commands % 100, SetTags{CommandId{commands}, {{"version", std::to_string(commands)}}});
-      world.run_for(milliseconds(10));
+      cluster.command(commands % 100, SetTags{CommandId{commands}, {{"version", std::to_string(commands)}}});
+      cluster.run_for(milliseconds(10));
     }
   }
-  const auto messages = static_cast<double>(messages_of(world) - before);
-  const auto datagrams = static_cast<double>(world.network().datagrams() - datagrams_before);
+  const auto messages = static_cast<double>(messages_of(cluster) - before);
+  const auto datagrams = static_cast<double>(cluster.network().datagrams() - datagrams_before);
   state.counters["messages_per_s"] = benchmark::Counter(messages, benchmark::Counter::kIsRate);
   state.counters["messages_per_datagram"] = messages / datagrams;
 }

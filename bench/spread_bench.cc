@@ -1,12 +1,12 @@
-// What choosing rumors for a packet costs, with many of them waiting.
+// The cost of choosing rumors for a packet when many are waiting.
 #include <benchmark/benchmark.h>
 
 #include <string>
 #include <vector>
 
-#include "spread/rumor_queue.h"
+#include "membership/broadcast/rumor_queue.h"
 
-namespace hearsay::spread {
+namespace hearsay::broadcast {
 namespace {
 
 void fill_packet(benchmark::State& state) {
@@ -31,4 +31,4 @@ void fill_packet(benchmark::State& state) {
 BENCHMARK(fill_packet)->Arg(10)->Arg(1000);
 
 }  // namespace
-}  // namespace hearsay::spread
+}  // namespace hearsay::broadcast

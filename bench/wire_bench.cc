@@ -1,4 +1,4 @@
-// What a message costs: writing and reading what travels most, a whole table, and compression.
+// The cost of encoding and decoding frequent messages and a whole table, and of compression.
 #include <benchmark/benchmark.h>
 
 #include <array>
@@ -83,7 +83,7 @@ void table_read(benchmark::State& state) {
 BENCHMARK(table_write)->Arg(1000);
 BENCHMARK(table_read)->Arg(1000);
 
-// A full gossip packet: 17 alives in a compound, compressed and with a checksum, as it leaves and as it arrives.
+// A full gossip packet, as sent and as received: 17 alive messages in a compound, compressed and with a checksum.
 struct Packet {
   Packet() {
     for (int i = 0; i < 17; ++i) {

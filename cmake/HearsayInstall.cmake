@@ -1,4 +1,4 @@
-# Installation: the public headers, the libraries of both doors, the program, find_package(hearsay) and a .pc file.
+# Installation: the public headers, the libraries, the program, find_package(hearsay) and a .pc file.
 include(CMakePackageConfigHelpers)
 
 install(DIRECTORY include/hearsay DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN "*.h")
@@ -15,7 +15,7 @@ if(HEARSAY_PROGRAM)
   install(TARGETS hearsay RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endif()
 
-# The manual page and the completions come from the program's own table of commands.
+# The program prints its manual page and the completions itself.
 if(HEARSAY_PROGRAM AND NOT CMAKE_CROSSCOMPILING)
   set(hearsay_texts ${PROJECT_BINARY_DIR}/texts)
   file(MAKE_DIRECTORY ${hearsay_texts})
@@ -35,12 +35,12 @@ set(hearsay_cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/hearsay)
 install(EXPORT hearsayTargets NAMESPACE hearsay:: DESTINATION ${hearsay_cmake_dir})
 configure_package_config_file(cmake/hearsayConfig.cmake.in ${PROJECT_BINARY_DIR}/hearsayConfig.cmake
   INSTALL_DESTINATION ${hearsay_cmake_dir} NO_SET_AND_CHECK_MACRO)
-# Programs written against a release compile with every later one.
+# Programs for a release compile with every later one.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/hearsayConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/hearsayConfig.cmake ${PROJECT_BINARY_DIR}/hearsayConfigVersion.cmake
   DESTINATION ${hearsay_cmake_dir})
 
-# The .pc file finds its prefix from where it lies, so that an installed tree can be moved.
+# The .pc file finds its prefix from its own place, so that an installed tree can be moved.
 file(RELATIVE_PATH hearsay_pc_prefix /p/${CMAKE_INSTALL_LIBDIR}/pkgconfig /p)
 configure_file(cmake/hearsay.pc.in hearsay.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/hearsay.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)

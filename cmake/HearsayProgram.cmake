@@ -1,40 +1,40 @@
-# What hearsay is beside its libraries: the simulator, the agent and the command line.
+# Everything that is not in the installed libraries: the simulator, the agent and the command line.
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(fmt REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)  # health checks of gRPC servers
 
-hearsay_library(sim FOLDERS sim PUBLIC hearsay_core PRIVATE Boost::headers)
+hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)
 target_compile_options(hearsay_sim PRIVATE -ffp-contract=off)
 
-# ---- floors 8 to 12: the product ----
-hearsay_library(agent FOLDERS http agent
+# ---- the product ----
+hearsay_library(agent FOLDERS http dns agent
   APART agent/version.cc
   PUBLIC hearsay_host
-  PRIVATE Boost::headers OpenSSL::Crypto tomlplusplus::tomlplusplus fmt::fmt)
+  PRIVATE Boost::headers OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt
+    PkgConfig::NGHTTP2)
 set_source_files_properties(src/agent/version.cc PROPERTIES COMPILE_DEFINITIONS HEARSAY_VERSION_TEXT="${PROJECT_VERSION}")
-hearsay_library(lab FOLDERS console lab
-  APART lab/ranks.cc
+hearsay_library(experiments FOLDERS cli/console experiments EXCEPT experiments/epidemic experiments/mpi
+  APART experiments/ranks.cc
   PUBLIC hearsay_agent hearsay_sim
   PRIVATE Boost::headers tomlplusplus::tomlplusplus)
-set_source_files_properties(src/lab/ranks.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(src/experiments/ranks.cc PROPERTIES COMPILE_DEFINITIONS
   "HEARSAY_PLUGIN_DIR=\"${CMAKE_INSTALL_FULL_LIBDIR}/hearsay\";HEARSAY_PLUGIN_SUBDIR=\"${CMAKE_INSTALL_LIBDIR}/hearsay\"")
-hearsay_library(cli FOLDERS cli
-  PUBLIC hearsay_lab
+hearsay_library(cli FOLDERS cli EXCEPT cli/console
+  PUBLIC hearsay_experiments
   PRIVATE Boost::headers CLI11::CLI11)
 add_executable(hearsay src/cli/main.cc)
 target_link_libraries(hearsay PRIVATE hearsay_cli hearsay_flags)
 set_target_properties(hearsay PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# `mpirun hearsay sim sweep`: a plugin of its own, so that the program neither needs MPI nor loads it at every start
+# For `mpirun hearsay sim sweep`: a separate plugin, so that the program neither needs MPI nor loads it at every start
 # (docs/decisions/0014).
 set(HEARSAY_MPI AUTO CACHE STRING "Build the plugin for sweeps under mpirun: ON, OFF, or AUTO, if Open MPI is there")
 if(HEARSAY_MPI)
-  find_package(PkgConfig QUIET)
-  if(PkgConfig_FOUND)
-    pkg_check_modules(OMPI QUIET IMPORTED_TARGET ompi-c)
-  endif()
+  pkg_check_modules(OMPI QUIET IMPORTED_TARGET ompi-c)
   if(OMPI_FOUND)
-    add_library(hearsay-mpi MODULE src/mpi/plugin.cc)
+    add_library(hearsay-mpi MODULE src/experiments/mpi/plugin.cc)
     target_include_directories(hearsay-mpi PRIVATE src)
     target_link_libraries(hearsay-mpi PRIVATE PkgConfig::OMPI hearsay_flags)
     set_target_properties(hearsay-mpi PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -1,5 +1,5 @@
-# The libraries keep the symbols of Boost to themselves, so that a program may use another release of it (cmake/seal.sh).
-# The agent shares an event loop of Boost with hearsay::host. Where it is built, only the installed copy is sealed.
+# The libraries hide the symbols of Boost, so that a program may use another release of it (cmake/seal.sh). The agent
+# shares an event loop of Boost with hearsay::host. So if the agent is built, only the installed copy is sealed.
 set(hearsay_libraries hearsay_core hearsay_testing)
 if(HEARSAY_HOST)
   list(APPEND hearsay_libraries hearsay_host)
@@ -19,7 +19,7 @@ if(NOT HEARSAY_PROGRAM)
   endforeach()
 endif()
 
-# One shared library with both doors. It shows what is hearsay's, and nothing else.
+# One shared library with core and host. It exports only hearsay's symbols.
 if(HEARSAY_SHARED)
   file(CONFIGURE OUTPUT shared.map CONTENT [[
 {

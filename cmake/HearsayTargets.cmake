@@ -1,16 +1,19 @@
-# How libraries and their tests are made. Sources are found by folder: a new file needs no entry anywhere.
-# A file named *_test.cc lies beside its source and goes into the test program of its library.
+# Makes libraries and their tests. Sources are found by folder, so a new file needs no entry anywhere. A file named
+# *_test.cc is beside its source, and belongs to the test program of its library.
 
 add_library(hearsay_flags INTERFACE)
 target_compile_options(hearsay_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast -Wnon-virtual-dtor
   -Woverloaded-virtual -Wimplicit-fallthrough)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # g++ 12 sees overlapping copies in std::string at -O3 where there are none (GCC bug 105651).
+  # g++ 12 at -O3 wrongly warns of overlapping copies in std::string (GCC bug 105651).
   target_compile_options(hearsay_flags INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # g++ 14 at -O3 wrongly warns of a negative length when it compares two std::vector of bytes.
+  target_compile_options(hearsay_flags INTERFACE -Wno-stringop-overread)
 endif()
-# Each new compiler has new warnings, and they must not keep anybody from building. So they are errors in continuous
-# integration alone (CI=true), with the compilers that it knows.
+# New compilers have new warnings, which must not break anybody's build. So warnings are errors only in continuous
+# integration (CI=true), and only with the compilers that it knows.
 set(hearsay_known_compilers GNU-12 GNU-14 Clang-14 Clang-19)
 string(REGEX MATCH "^[0-9]+" hearsay_compiler "${CMAKE_CXX_COMPILER_VERSION}")
 string(PREPEND hearsay_compiler "${CMAKE_CXX_COMPILER_ID}-")
@@ -35,9 +38,9 @@ if(HEARSAY_SANITIZE)
   endif()
 endif()
 
-# The way from the build directory, where the compiler runs, to the sources. What the compilers write names files by it, so
-# that neither their cache nor a recorded profile depends on where the checkout lies.
-# (As a part of another tree we cannot know where that is.)
+# The path from the build directory, where the compiler runs, to the sources. Compiled files name sources relative to
+# it, so that neither the compiler's cache nor a recorded profile depends on the checkout's place. (Within another
+# project, the path is unknown.)
 set(hearsay_root ${PROJECT_SOURCE_DIR}/)
 if(PROJECT_IS_TOP_LEVEL)
   file(RELATIVE_PATH hearsay_root ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
@@ -47,8 +50,8 @@ target_compile_options(hearsay_flags INTERFACE
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/= -fmacro-prefix-map=./${hearsay_root}= -fmacro-prefix-map=${hearsay_root}=
   -fdebug-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
-# hearsay_unity(<list of sources> <name> <how many in one>): with HEARSAY_UNITY, puts sources that include the others in
-# place of them: unity/<name>_<number>.cc. (CMake's own UNITY_BUILD writes absolute paths.)
+# hearsay_unity(<list of sources> <name> <how many in one>): with HEARSAY_UNITY, replaces sources by files that include
+# them: unity/<name>_<number>.cc. (CMake's own UNITY_BUILD writes absolute paths.)
 function(hearsay_unity list name size)
   list(LENGTH ${list} count)
   if(NOT HEARSAY_UNITY OR count EQUAL 0)
@@ -63,7 +66,7 @@ function(hearsay_unity list name size)
     set(text_${batch})
     list(APPEND made ${PROJECT_BINARY_DIR}/unity/${name}_${batch}.cc)
   endforeach()
-  # Neighbours go to different ones: they like the same names for their helpers.
+  # Neighbours go to different files, because their helpers often have the same names.
   set(batch 0)
   foreach(source IN LISTS ${list})
     file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
@@ -78,8 +81,8 @@ function(hearsay_unity list name size)
   set(${list} ${made} PARENT_SCOPE)
 endfunction()
 
-# What runs of the simulator execute most, as script/profile recorded it (docs/decisions/0018). It fits one release of one
-# compiler; others build without. Functions that have changed since are built as if there were no profile.
+# The functions that simulations execute most, as recorded by script/profile (docs/decisions/0018). A profile fits only
+# one release of one compiler; others build without it. Functions that have changed since are built without it, too.
 set(HEARSAY_PROFILE USE CACHE STRING "USE the recorded profile where it fits, RECORD a new one, or OFF")
 function(hearsay_profile name)
   if(NOT HEARSAY_PROFILE MATCHES "^(USE|RECORD)$" OR NOT HEARSAY_UNITY OR NOT PROJECT_IS_TOP_LEVEL
@@ -92,23 +95,27 @@ function(hearsay_profile name)
     target_link_options(hearsay_${name} INTERFACE -fprofile-generate)
     return()
   endif()
-  # g++ looks for it beside the object.
+  # g++ looks for the profile beside the object.
   set(profile ${PROJECT_SOURCE_DIR}/profile/${name}.gcda)
   configure_file(${profile} CMakeFiles/hearsay_${name}.dir/unity/${name}_0.cc.gcda COPYONLY)
-  file(SHA256 ${profile} hash)  # another profile: compile again
-  # g++ takes --X for -fX. Spelled with -f, ccache would not know the option and keep nothing.
+  file(SHA256 ${profile} hash)  # compile again if the profile changes
+  # g++ accepts --X for -fX. With -f, ccache would not know the option, and cache nothing.
   target_compile_options(hearsay_${name} PRIVATE -fprofile-use --profile-partial-training -fprofile-correction
-    -Wno-missing-profile -Wno-coverage-mismatch -DHEARSAY_PROFILE_HASH=${hash})
+    -Wno-missing-profile -Wno-coverage-mismatch -Wno-array-bounds -Wno-stringop-overflow -DHEARSAY_PROFILE_HASH=${hash})
 endfunction()
 
-# hearsay_library(<name> FOLDERS <folder of src>... APART <source compiled alone>... PUBLIC <lib>... PRIVATE <lib>...)
+# hearsay_library(<name> FOLDERS <folder of src>... EXCEPT <folder in them>... APART <source compiled alone>...
+#   PUBLIC <lib>... PRIVATE <lib>...)
 function(hearsay_library name)
-  cmake_parse_arguments(arg "" "" "FOLDERS;APART;PUBLIC;PRIVATE" ${ARGN})
+  cmake_parse_arguments(arg "" "" "FOLDERS;EXCEPT;APART;PUBLIC;PRIVATE" ${ARGN})
   list(TRANSFORM arg_APART PREPEND ${PROJECT_SOURCE_DIR}/src/)
   set(sources)
   set(tests)
   foreach(folder IN LISTS arg_FOLDERS)
     file(GLOB_RECURSE found CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${folder}/*.cc)
+    foreach(other IN LISTS arg_EXCEPT)
+      list(FILTER found EXCLUDE REGEX "^${PROJECT_SOURCE_DIR}/src/${other}/")
+    endforeach()
     foreach(file IN LISTS found)
       if(file MATCHES "_test\\.cc$")
         list(APPEND tests ${file})
@@ -122,13 +129,13 @@ function(hearsay_library name)
   add_library(hearsay::${name} ALIAS hearsay_${name})
   set_target_properties(hearsay_${name} PROPERTIES EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
   target_compile_features(hearsay_${name} PUBLIC cxx_std_20)
-  # Else no function that others could replace at load time is inlined into another one.
-  # No "unique" symbols: what is unique in a whole process cannot be kept to ourselves (cmake/seal.sh).
+  # Without the first option, g++ does not inline functions that could be replaced at load time. The second avoids
+  # "unique" symbols, which cannot be hidden (cmake/seal.sh).
   target_compile_options(hearsay_${name} PRIVATE -fno-semantic-interposition $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
   target_include_directories(hearsay_${name}
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>
            $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src>)
-  # Whoever links the installed library needs what it links, but neither our flags nor the Boost headers.
+  # Users of the installed library need the libraries that it links, but neither our flags nor the Boost headers.
   set(private ${arg_PRIVATE})
   list(TRANSFORM private REPLACE "^Boost::headers$" "$<BUILD_INTERFACE:Boost::headers>")
   target_link_libraries(hearsay_${name} PUBLIC ${arg_PUBLIC} PRIVATE ${private} $<BUILD_INTERFACE:hearsay_flags>)
@@ -136,8 +143,10 @@ function(hearsay_library name)
   set_property(TARGET hearsay_${name} PROPERTY HEARSAY_PRIVATE "${arg_PRIVATE}")
 endfunction()
 
-# The test program of a library: all *_test.cc of its folders. `unit_tests` builds those of all libraries and
-# lists them in unit_tests.txt, for script/test. hearsay_tests(<library> APART) compiles each source alone.
+# Makes the test program of a library from all *_test.cc of its folders. `unit_tests` builds those of all libraries, and
+# lists them in unit_tests.txt for script/test. hearsay_tests(<library> APART) compiles each source alone.
+#
+# The tests themselves are not optimised, which compiles in a third of the time, unless they compute much (OPTIMISED).
 function(hearsay_tests name)
   get_property(tests TARGET hearsay_${name} PROPERTY HEARSAY_TESTS)
   get_property(private TARGET hearsay_${name} PROPERTY HEARSAY_PRIVATE)
@@ -150,9 +159,15 @@ function(hearsay_tests name)
   add_executable(${name}_tests ${tests})
   target_link_libraries(${name}_tests PRIVATE hearsay_${name} hearsay_flags ${private}
     hearsay_test_data GTest::gmock_main rapidcheck rapidcheck_gtest)
+  if(NOT "OPTIMISED" IN_LIST ARGN)
+    target_compile_options(${name}_tests PRIVATE -O0)
+    # The linker takes the first copy of an inline function. That must be the library's, as it is shipped.
+    target_link_options(${name}_tests PRIVATE
+      "LINKER:--whole-archive,$<TARGET_FILE:hearsay_${name}>,--no-whole-archive")
+  endif()
   add_test(NAME ${name} COMMAND ${name}_tests)
   if(NOT TARGET unit_tests)
-    # Test data is found from the source tree.
+    # Tests find their data in the source tree.
     add_library(hearsay_test_data STATIC ${PROJECT_SOURCE_DIR}/tests/support/source_dir.cc)
     target_include_directories(hearsay_test_data PUBLIC ${PROJECT_SOURCE_DIR}/tests)  # "support/..."
     target_compile_definitions(hearsay_test_data PRIVATE HEARSAY_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

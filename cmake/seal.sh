@@ -1,11 +1,12 @@
 #!/bin/sh
-# Closes a static library: the symbols of other libraries in it become its own affair.
+# Hides the symbols of other libraries in a static library.
 #
 #   seal.sh ARCHIVE
 #
-# Templates of Boost leave weak symbols in our objects. In a program that uses another release of Boost, the linker would
-# take one definition for both, and the two do not fit. So all objects become one, in which those symbols are local. They
-# must not lie in groups then (which the linker still merges by name), nor be "unique" (-fno-gnu-unique).
+# Boost's templates leave weak symbols in our objects. If a program uses another release of Boost, the linker would keep
+# one definition for both, and the two are incompatible. So all objects are linked into one, in which those symbols are
+# local. For that they must not be in section groups, which the linker still merges by name, nor be "unique"
+# (-fno-gnu-unique).
 set -eu
 archive=$1
 whole=$archive.o

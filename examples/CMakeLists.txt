@@ -1,4 +1,4 @@
-# Each example is one file; that they compile and end well is a test.
+# Each example is one file. Tests check that it compiles and ends without an error.
 foreach(name embed own_loop)
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE hearsay::host hearsay_flags)

@@ -3,7 +3,7 @@
 //   build/release/examples/embed a 127.0.0.1:7001
 //   build/release/examples/embed b 127.0.0.1:7002 127.0.0.1:7001
 //
-// What happens is printed; Enter shows the members and leaves.
+// It prints what happens. Press Enter to show the members and leave.
 #include <hearsay/host.h>
 
 #include <cstdio>
@@ -37,9 +37,9 @@ int main(int argc, char** argv) {
   std::string line;
   std::getline(std::cin, line);
   for (const auto& member : host.members()) {
-    // A whole line at once: notices are printed by another thread.
+    // Prints a whole line at once, because another thread prints notices.
     std::puts((member.name + " " + to_string(member.address) + " " + name_of(member.status)).c_str());
   }
 
-  host.leave();  // waits until the others know; without it they see a failure
+  host.leave();  // waits until the others know; without it, they report a failure
 }

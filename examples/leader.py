@@ -19,19 +19,19 @@ import urllib.request
 
 
 def epoch_of(name, address):
-    """The epoch under which this address leads; none: it does not."""
+    """The epoch under which this address leads; None if it does not lead."""
     agent = os.environ.get("HEARSAY_HTTP_ADDR", "127.0.0.1:7980")
     try:
         with urllib.request.urlopen(f"http://{agent}/v1/leader/{name}", timeout=5) as answer:
             leader = json.load(answer)
-    except urllib.error.HTTPError:  # nobody has ever led it
+    except urllib.error.HTTPError:  # there has never been a leader
         return None
     return leader["epoch"] if leader["leads"] and leader["address"] == address else None
 
 
 def write(store, epoch, job):
-    """False: a newer leader has written, so we are none any more."""
-    with store:  # a transaction: both or nothing
+    """False: a newer leader has written, so this one no longer leads."""
+    with store:  # one transaction: both statements or none
         passed = store.execute("UPDATE fence SET epoch = ? WHERE epoch <= ?", (epoch, epoch)).rowcount
         if passed:
             store.execute("INSERT INTO jobs VALUES (?, ?)", (epoch, job))

@@ -1,6 +1,6 @@
-// Members without sockets, threads or waiting: three nodes meet in one thread and under virtual time, one dies, and
-// the others find out. Everything is the real thing but the network, which is the class below: a model for
-// transports of your own. Tests of cluster logic are shorter with hearsay/testing.h (virtual_time.cc).
+// Members without sockets, threads or waiting. Three nodes meet in one thread under virtual time, one dies, and the
+// others notice. The nodes are real; only the network is replaced, by the class below. Use it as a model for your
+// own transport. Tests of cluster logic are shorter with hearsay/testing.h (virtual_time.cc).
 #include <hearsay/node.h>
 
 #include <cstdio>
@@ -28,8 +28,7 @@ class Network {
   void kill(const std::string& address) { nodes_.erase(parse_address(address).value()); }
   const Node& at(const std::string& address) const { return *nodes_.at(parse_address(address).value()); }
 
-  // Lets time pass: whatever arrives first is handed over first, and each node is told the time when it wants to
-  // know.
+  // Runs for `span`: delivers messages in order of arrival, and calls each node at its deadline.
   void run(Duration span) {
     const Time end = time_ + span;
     for (;;) {
@@ -53,13 +52,13 @@ class Network {
 
  private:
   static constexpr Duration kLatency = 1ms;
-  using End = std::pair<Address, StreamId>;  // a stream as one side knows it
+  using End = std::pair<Address, StreamId>;  // a stream as one of its sides knows it
 
   Now now() const { return {time_, {}}; }
 
   void input(const Address& at, const std::function<void(Node&)>& give) {
     const auto node = nodes_.find(at);
-    if (node == nodes_.end()) return;  // it died while this was on its way
+    if (node == nodes_.end()) return;  // it died in the meantime
     give(*node->second);
     perform(at, *node->second);
   }
@@ -68,7 +67,7 @@ class Network {
   }
 
   void perform(const Address& own, Node& node) {
-    // Actions are valid until the next input, and all inputs come later: bytes are copied on their way.
+    // Actions are valid until the node's next input, so the bytes are copied for their delivery.
     for (const Action& action : node.actions()) {
       if (const auto* send = std::get_if<SendDatagram>(&action)) {
         later(send->to,
@@ -83,14 +82,14 @@ class Network {
           peer.on_stream(now(), StreamData{stream, bytes});
         });
         arrivals_.emplace(time_ + kLatency, [this, near = End{own, write->stream}] {
-          if (!other_end_.contains(near)) return;  // closed meanwhile
+          if (!other_end_.contains(near)) return;  // closed in the meantime
           input(near.first, [&](Node& self) { self.on_stream(now(), StreamWritable{near.second}); });
         });
       } else if (const auto* close = std::get_if<CloseStream>(&action)) {
         const auto other = other_end_.extract({own, close->stream});
         if (other.empty()) continue;
         arrivals_.emplace(time_ + kLatency, [this, end = other.mapped()] {
-          if (other_end_.erase(end) == 0) return;  // it closed its end as well
+          if (other_end_.erase(end) == 0) return;  // the other side has closed, too
           input(end.first, [&](Node& peer) { peer.on_stream(now(), StreamClosed{end.second, ""}); });
         });
       } else if (const auto* notify = std::get_if<Notify>(&action)) {
@@ -108,7 +107,7 @@ class Network {
       });
       return;
     }
-    const End far{to, StreamId{next_accepted_ += 2}};  // the driver numbers what it accepts, with odd numbers
+    const End far{to, StreamId{next_accepted_ += 2}};  // accepted streams get odd numbers from the driver
     other_end_[near] = far;
     other_end_[far] = near;
     later(to, [this, near, far](Node& peer) { peer.on_stream(now(), StreamOpened{far.second, near.first, true}); });

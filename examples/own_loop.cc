@@ -1,6 +1,6 @@
-// Two members whose callbacks run on the event loop of the program: no lock is needed, and any release of
-// Boost.Asio will do, because the library only gets a function that takes work to the loop. docs/embedding.md has
-// the same for other loops.
+// Two members whose callbacks run on the program's event loop. So it needs no lock, and any release of Boost.Asio
+// will do: the library only gets a function that posts work to the loop. docs/embedding.md shows the same with
+// other loops.
 #include <hearsay/host.h>
 
 #include <boost/asio/io_context.hpp>
@@ -15,7 +15,7 @@ std::unique_ptr<hearsay::Host> start(boost::asio::io_context& loop, const std::s
   hearsay::HostOptions options;
   options.config = hearsay::Config::of(hearsay::Profile::local);
   options.config.name = name;
-  options.bind = hearsay::parse_address("127.0.0.1:0").value();  // port 0: the system chooses one
+  options.bind = hearsay::parse_address("127.0.0.1:0").value();  // port 0: the system chooses
   options.seeds = std::move(seeds);
   options.deliver = [&loop](auto work) { boost::asio::post(loop, std::move(work)); };
   return hearsay::Host::start(std::move(options)).value();

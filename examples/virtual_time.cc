@@ -1,4 +1,4 @@
-// Cluster logic and its test. The members are real, the network and the time are not: it takes milliseconds.
+// Cluster logic and its test. The members are real. Network and time are simulated, so the test takes milliseconds.
 #include <hearsay/testing.h>
 
 #include <cstdio>
@@ -6,7 +6,7 @@
 using namespace hearsay;
 using namespace std::chrono_literals;
 
-// Whoever is alive and first by name leads. In production it is given a Host.
+// Of the living members, the one whose name sorts first leads. In production, pass a Host.
 struct Election {
   explicit Election(Membership& membership) {
     membership.subscribe([this](const MemberList& members, const MemberChange*) {

@@ -1,8 +1,16 @@
-# One page per decoder: X_fuzz.cc becomes the program fuzz_X, its seeds lie in corpus/X/ (made by make_corpus).
-# script/fuzz builds and runs them.
+# One fuzz target per decoder: X_fuzz.cc becomes the program fuzz_X, and its seeds are in corpus/X/ (made by
+# make_corpus). script/fuzz builds and runs them.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "libFuzzer comes with clang: use the preset `fuzz`")
 endif()
+# Only code that reads input reports to the fuzzer. The simulator and the unit tests of this build are faster without.
+foreach(library IN ITEMS core host agent)
+  target_compile_options(hearsay_${library} PRIVATE -fsanitize=fuzzer-no-link)
+endforeach()
+# Optimising these takes minutes, and their tests take seconds.
+foreach(library IN ITEMS host agent)
+  target_compile_options(hearsay_${library} PRIVATE -O0)
+endforeach()
 file(GLOB pages CONFIGURE_DEPENDS *_fuzz.cc)
 foreach(page IN LISTS pages)
   get_filename_component(name ${page} NAME_WE)
@@ -10,5 +18,10 @@ foreach(page IN LISTS pages)
   add_executable(fuzz_${name} ${page})
   target_link_libraries(fuzz_${name} PRIVATE hearsay_core hearsay_flags)
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})  # "fuzz/fuzz.h"
+  target_compile_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+endforeach()
+# Not of the core. The tests with sanitizers need this library as well.
+foreach(name IN ITEMS consul dns)
+  target_link_libraries(fuzz_${name} PRIVATE hearsay_agent)
 endforeach()

@@ -1,4 +1,4 @@
-// What the pages of messages between hearsay nodes share.
+// Shared by the fuzz targets of messages between hearsay nodes.
 #pragma once
 
 #include "base/byte_io.h"
@@ -7,14 +7,14 @@
 
 namespace hearsay::fuzz {
 
-// What hearsay nodes tell each other is written again as the bytes that were read.
+// Encodes a decoded message again, and requires the same bytes.
 template <class Message>
 void again(const Bytes& bytes, const wire::Decoded<Message>& message) {
   if (!message) return;
   Bytes once;
   base::ByteWriter out(once);
   encode(out, *message);
-  const ByteView body = ByteView(once).subspan(3);  // behind the types
+  const ByteView body = ByteView(once).subspan(3);  // without the type bytes
   REQUIRE(body.size() <= bytes.size());
   REQUIRE(same(body, ByteView(bytes).first(body.size())));
 }

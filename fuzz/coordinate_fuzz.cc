@@ -1,5 +1,5 @@
-// A coordinate that decodes is the same after writing and reading; and where we go from there is possible, whatever
-// a peer says of itself.
+// A decoded coordinate is the same after encoding and decoding. Updating our own coordinate with it always gives a
+// possible one.
 #include "fuzz/fuzz.h"
 #include "services/coordinates/vivaldi.h"
 #include "wire/coordinate.h"
@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   Bytes twice;
   base::ByteWriter again(twice);
   wire::encode(again, wire::decode_coordinate(once).value());
-  REQUIRE(fuzz::same(once, twice));  // as bytes: what is no number equals nothing
+  REQUIRE(fuzz::same(once, twice));  // compares bytes, because NaN never equals itself
   if (!services::is_possible(*read)) return 0;
   services::Vivaldi us{base::Rng(1)};
   for (const Duration taken : {Duration{}, Duration(std::chrono::milliseconds(1)), services::kRoundTripMax}) {

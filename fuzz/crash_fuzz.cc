@@ -1,4 +1,4 @@
-// What nodes tell each other of crashes: what decodes is written and read again as the same.
+// Messages about crashes: a decoded message is the same after encoding and decoding.
 #include "fuzz/fuzz.h"
 #include "wire/crash.h"
 #include "wire/memberlist.h"
@@ -38,9 +38,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   again(bytes, wire::decode_hail, true);
   again(bytes, wire::decode_hail_answer, true);
   again(bytes, wire::decode_farewell, true);
-  again(bytes, wire::decode_witness_call, false);
-  again(bytes, wire::decode_witness_answer, false);
+  again(bytes, wire::decode_tcp_probe_request, false);
+  again(bytes, wire::decode_tcp_probe_answer, false);
   again(bytes, wire::decode_excuse, false);
   again(bytes, wire::decode_new_life, false);
+  again(bytes, wire::decode_doubt, false);
   return 0;
 }

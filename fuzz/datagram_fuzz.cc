@@ -1,5 +1,5 @@
-// A datagram is opened in bounds, with and without keys and a label; what is found in it survives being sealed and
-// opened again. The first byte of the input chooses the envelope.
+// Opens datagrams within bounds, with and without keys and a label. The messages in them are the same after sealing
+// and opening. The first byte of the input chooses the envelope.
 #include "fuzz/fuzz.h"
 #include "wire/describe.h"
 #include "wire/envelope.h"
@@ -29,8 +29,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::size_t bytes = 0;
   for (const ByteView message : opened.messages) {
     if (message.size() > UINT16_MAX) return 0;
-    // What looks like a checksum or a label stands where none is legal, and would be taken for one when it goes
-    // bare.
+    // Within a compound, these types do not mean a checksum or a label. But a message that begins with one would be
+    // read as that if it were sent alone.
     if (message[0] == 12 || message[0] == 244) return 0;
     bytes += message.size();
   }

@@ -1,4 +1,4 @@
-// A message of a datagram that decodes is written and read again as the same bytes.
+// A decoded datagram message gives the same bytes when encoded again.
 #include "fuzz/fuzz.h"
 #include "wire/describe.h"
 #include "wire/memberlist.h"

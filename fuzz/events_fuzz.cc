@@ -1,4 +1,4 @@
-// How user events are compared: what decodes is written and read again as the same.
+// Messages that compare user events: a decoded message is the same after encoding and decoding.
 #include "fuzz/fuzz.h"
 #include "wire/events.h"
 

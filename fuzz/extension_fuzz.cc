@@ -1,4 +1,4 @@
-// What hearsay nodes tell each other: what decodes is written and read again as the same bytes.
+// Messages between hearsay nodes: a decoded message gives the same bytes when encoded again.
 #include "fuzz/again.h"
 #include "wire/extension.h"
 

@@ -1,4 +1,4 @@
-// What the pages share. A page is the libFuzzer entry point of one decoder; it fails by REQUIRE.
+// Shared by all fuzz targets. Each one is the libFuzzer entry point of one decoder, and fails by REQUIRE.
 #pragma once
 
 #include <cstdlib>
@@ -17,10 +17,11 @@ namespace hearsay::fuzz {
 
 inline bool same(ByteView a, ByteView b) { return as_text(a) == as_text(b); }
 
-// A copy of exactly these bytes, so that the sanitizer sees every read beyond them.
+// Copies exactly these bytes, so that the sanitizer notices every read beyond them.
 inline Bytes exact(ByteView bytes) { return to_bytes(bytes); }
 
-// Encryption that hides nothing, so that the fuzzer gets behind it: the tag is the first byte of the key, 16 times.
+// Does not hide the bytes, so that the fuzzer can get past the encryption. The tag is the key's first byte, 16
+// times.
 class GlassAead : public Aead {
  public:
   bool seal(ByteView key, ByteView, ByteView, ByteView plain, std::uint8_t* out) override {

@@ -1,4 +1,4 @@
-// Messages of the heartbeat family: what decodes is written, read again and written as the same bytes.
+// Messages of the heartbeat protocol: a decoded message gives the same bytes when encoded again.
 #include "fuzz/fuzz.h"
 #include "wire/heartbeat.h"
 
@@ -9,7 +9,7 @@ Bytes body_of(const wire::Heartbeat& message) {
   Bytes bytes;
   base::ByteWriter out(bytes);
   wire::encode(out, message);
-  return Bytes(bytes.begin() + 3, bytes.end());  // behind the types
+  return Bytes(bytes.begin() + 3, bytes.end());  // without the type bytes
 }
 }  // namespace
 

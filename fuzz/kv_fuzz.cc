@@ -1,5 +1,5 @@
-// The shared configuration between nodes: what decodes is written and read again as the same, and a store that
-// takes and answers it stays whole.
+// Messages of the shared configuration: a decoded message is the same after encoding and decoding. A store that
+// applies and answers it stays consistent.
 #include "fuzz/fuzz.h"
 #include "services/kv/repair.h"
 

@@ -1,4 +1,4 @@
-// News of leaders: what decodes is written and read again as the same.
+// Messages about leaders: a decoded message is the same after encoding and decoding.
 #include "fuzz/fuzz.h"
 #include "wire/leader.h"
 

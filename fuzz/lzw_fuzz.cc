@@ -1,4 +1,5 @@
-// Anything is compressed and inflated to itself; anything is inflated in bounds, and what comes out survives too.
+// Compressed input inflates to itself. Inflating any input stays within bounds, and the result can be compressed
+// again.
 #include "fuzz/fuzz.h"
 #include "wire/lzw.h"
 

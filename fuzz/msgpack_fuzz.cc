@@ -1,4 +1,4 @@
-// Values end at the same place whatever the pieces they arrive in; reading any type from anything stays in bounds.
+// A value ends at the same place however its bytes are split. Reading any type from any bytes stays within bounds.
 #include "fuzz/fuzz.h"
 #include "wire/msgpack.h"
 

@@ -1,10 +1,10 @@
-// A whole node goes on whatever comes, within its bounds, and the same inputs lead to the same state.
+// A whole node survives any input within its bounds, and the same inputs give the same state.
 //
-// The first byte chooses the configuration. Then come steps: one byte that says what happens, the low half of the
-// next chooses to whom or from whom, and what follows is read as the step needs it; an input that ends early ends
-// the run. The node has four members from the start. What it sends is read, so that acks can have the numbers of
-// its pings; what it dials may be answered, and kept as a lifeline. In the heartbeat family, what members say are
-// its messages.
+// The first byte chooses the configuration. Steps follow: the first byte is the kind of step, the low half of the
+// second chooses the other node, and each step reads what it needs. The run ends with the input. The node starts
+// with four members. The test reads what the node sends, so that acks can have the numbers of its pings.
+// Connections that it opens may be accepted, and kept as lifelines. With the heartbeat protocol, members send its
+// messages.
 #include <deque>
 #include <map>
 #include <set>
@@ -13,7 +13,7 @@
 
 #include "fuzz/fuzz.h"
 #include "hearsay/node.h"
-#include "room/outbox.h"
+#include "membership/component/outbox.h"
 #include "wire/coordinate.h"
 #include "wire/crash.h"
 #include "wire/envelope.h"
@@ -43,7 +43,7 @@ class Reader {
     const auto high = byte();
     return static_cast<std::uint16_t>(high << 8 | byte());
   }
-  // A length in two bytes, then as many as there are of it.
+  // Reads a length of two bytes, and as many bytes as that, if there are enough.
   ByteView bytes() {
     const std::size_t wanted = two();
     const std::size_t size = std::min(wanted, rest_.size());
@@ -65,7 +65,7 @@ Address address_of(unsigned choice) {
 // n1 is the node itself.
 std::string name_of_member(unsigned choice) { return "n" + std::to_string(choice % 64 + 1); }
 
-// Large, and of no meaning between runs.
+// Static, because they are large. Runs do not depend on their old contents.
 wire::SealScratch scratch;
 wire::OpenedDatagram opened;
 
@@ -160,7 +160,7 @@ class Play {
     }
   }
 
-  // At the end: everything can be read and is within its bounds.
+  // Checks at the end that everything can be read, and is within its bounds.
   std::uint64_t finish() {
     pass(std::chrono::seconds(3));
     const NodeInfo info = node_->info();
@@ -177,7 +177,7 @@ class Play {
 
   void perform() {
     const auto actions = node_->actions();
-    REQUIRE(actions.size() <= room::kDatagramsMax + 4096);
+    REQUIRE(actions.size() <= component::kDatagramsMax + 4096);
     for (const Action& action : actions) {
       if (const auto* send = std::get_if<SendDatagram>(&action)) {
         REQUIRE(send->to.valid() && !send->bytes.empty() && send->bytes.size() <= config_.packet_bytes);
@@ -199,7 +199,8 @@ class Play {
     }
   }
 
-  // Remembers the latest ping to each address, and the numbers of the latest echo and of the latest inquest.
+  // Remembers the latest ping to each address, and the latest numbers of heartbeat messages and of TCP probe
+  // requests.
   void read(const SendDatagram& send) {
     REQUIRE(wire::open_datagram(envelope_, send.bytes, opened) || !envelope_.verify_incoming);
     for (const ByteView part : opened.messages) {
@@ -209,8 +210,8 @@ class Play {
       const auto* user = std::get_if<wire::User>(&*decoded);
       if (user == nullptr) continue;
       if (user->payload.size() > 2 && user->payload[0] == wire::kHearsayUserType &&
-          user->payload[1] == static_cast<std::uint8_t>(wire::HearsayType::witness_call)) {
-        const auto call = wire::decode_witness_call(user->payload.subspan(2));
+          user->payload[1] == static_cast<std::uint8_t>(wire::HearsayType::tcp_probe_request)) {
+        const auto call = wire::decode_tcp_probe_request(user->payload.subspan(2));
         REQUIRE(call);
         inquest_ = call->number;
       }
@@ -228,7 +229,7 @@ class Play {
     node_->on_datagram(now(), from, exact);
     perform();
   }
-  // Wrapped as a member would.
+  // Seals the message as a member would.
   void message(const Address& from, ByteView bytes) {
     if (bytes.empty()) return;
     const ByteView parts[] = {bytes};
@@ -243,7 +244,7 @@ class Play {
     message(from, bytes);
   }
   bool is_heartbeat() const { return config_.family == Family::heartbeat; }
-  // A message of the heartbeat family, of the kind that `kind` chooses, from `sender` at its address.
+  // Sends a heartbeat message of the kind that `kind` chooses, from `sender` at its address.
   void beat(unsigned sender, unsigned kind, wire::Heartbeat message) {
     constexpr auto kFirst = static_cast<unsigned>(wire::HearsayType::beats);
     constexpr auto kLast = static_cast<unsigned>(wire::HearsayType::refused);
@@ -281,13 +282,12 @@ class Play {
     if (dead) return tell(sender, wire::Dead{Incarnation{incarnation}, name, from});
     tell(sender, wire::Suspect{Incarnation{incarnation}, name, from});
   }
-  // One of those that were pinged answers, or says that it got no answer. Or a member says what it found at the
-  // place of another.
+  // A member that was pinged sends an ack or a nack. Or a member reports the result of its TCP probe of another.
   void acknowledge(unsigned who) {
     if ((who & 0x40) != 0) {
       const unsigned witness = who & 0xf;
       const auto finding = static_cast<wire::Finding>((who >> 4 & 1) + (who >> 6 & 2));
-      return tell(address_of(witness), wire::WitnessAnswer{inquest_, name_of_member(witness), finding});
+      return tell(address_of(witness), wire::TcpProbeAnswer{inquest_, name_of_member(witness), finding});
     }
     if (pinged_.empty()) return;
     auto found = pinged_.begin();
@@ -296,14 +296,14 @@ class Play {
     if ((who & 0x80) != 0) return tell(address, wire::Nack{seq});
     const Bytes extension(14, static_cast<std::uint8_t>(who));
     Coordinate at;
-    at.position[who & 7] = who;  // some are further away than anybody can be
+    at.position[who & 7] = who;  // some are impossibly far away
     Bytes payload;
     base::ByteWriter writer(payload);
     wire::encode(writer, at);
     tell(address, wire::Ack{seq, payload, extension});
   }
   void pass(Duration duration) {
-    // From deadline to deadline, some of them missed: as a driver that is late now and then.
+    // Goes from deadline to deadline, and skips some, like a driver that is sometimes late.
     const Time end = steady_ + duration;
     for (int i = 0; i < 40 && node_->next_deadline() <= end; ++i) {
       steady_ = std::max(steady_, node_->next_deadline());
@@ -365,7 +365,7 @@ class Play {
     if ((how & 0x10) != 0) say(stream, wire::HailAnswer{"n2", (how & 0x80) == 0, address_of(0), {}});
     if ((how & 0x20) != 0) say(stream, wire::Farewell{(how & 0x40) != 0});
   }
-  // On what the node dialled.
+  // Sends on a stream that the node opened.
   template <class Message>
   void say(StreamId stream, const Message& content) {
     Bytes bytes;
@@ -374,7 +374,7 @@ class Play {
     Bytes frame;
     if (wire::seal_stream(envelope_, bytes, false, scratch, frame)) feed(stream, frame);
   }
-  // A table of up to 15 members, as a request or as the answer to what the node dialled.
+  // Sends a table of up to 15 members, as a request, or as the answer on a stream that the node opened.
   void table(unsigned who, Reader& in) {
     std::deque<std::string> names;
     std::deque<Address> addresses;
@@ -437,7 +437,7 @@ class Play {
     }
     perform();
   }
-  // The disk has kept the keys, or has not.
+  // Reports that the keys were saved, or could not be.
   void saved(bool fault) {
     const SaveKeys save = saves_.front();
     saves_.clear();
@@ -465,8 +465,8 @@ class Play {
   fuzz::ZeroNonces nonces_;
   wire::Envelope envelope_;
   std::vector<Member> known_;
-  std::uint64_t sequence_ = 0;  // of what members of the heartbeat family say
-  std::uint32_t inquest_ = 1;   // the number of the latest
+  std::uint64_t sequence_ = 0;  // for messages of the heartbeat protocol
+  std::uint32_t inquest_ = 1;   // the number of the latest TCP probe request
   std::uint64_t numbers_ = 0;
   Time steady_{std::chrono::seconds(1000)};
   std::unique_ptr<Node> node_;
@@ -474,7 +474,7 @@ class Play {
   std::set<StreamId> dialled_;
   std::set<StreamId> accepted_;
   std::deque<CallId> calls_;
-  std::vector<SaveKeys> saves_;  // one at a time
+  std::vector<SaveKeys> saves_;  // at most one at a time
   std::uint64_t streams_ = 1;
   std::uint64_t commands_ = 0;
 };

@@ -1,4 +1,4 @@
-// Expressions of tag filters: whatever compiles is matched without a fault, and in bounded time.
+// Expressions of tag filters: every expression that compiles can be matched, in bounded time.
 #include "base/pattern.h"
 #include "fuzz/fuzz.h"
 

@@ -1,5 +1,5 @@
-// Members as a hostile one may describe itself: whatever its tags say, all copies of a key are at different
-// members, and the ranges that moved lead from nothing to the whole ring.
+// Members with hostile tags: all copies of a key are still at different members, and the moved ranges lead from an
+// empty ring to the complete one.
 #include <limits>
 #include <set>
 
@@ -8,7 +8,7 @@
 
 using namespace hearsay;
 
-// Lines of "NAME<tab>WEIGHT<tab>TOKENS<tab>ZONE"; what is missing is not said.
+// Lines of "NAME<tab>WEIGHT<tab>TOKENS<tab>ZONE". Missing fields set no tag.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static constexpr std::string_view kTags[] = {"", "ring.weight", "ring.tokens", "zone"};
   std::vector<Member> members(1);

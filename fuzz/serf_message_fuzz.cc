@@ -1,4 +1,4 @@
-// A Serf message that decodes is written and read again as the same bytes.
+// A decoded Serf message gives the same bytes when encoded again.
 #include "fuzz/fuzz.h"
 #include "wire/serf.h"
 

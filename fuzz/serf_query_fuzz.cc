@@ -1,4 +1,4 @@
-// What is inside Serf's internal queries: what decodes is written and read again as the same bytes.
+// Contents of Serf's internal queries: what was decoded gives the same bytes when encoded again.
 #include "fuzz/fuzz.h"
 #include "wire/serf_query.h"
 

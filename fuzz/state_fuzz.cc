@@ -1,6 +1,7 @@
-// The state messages: what decodes is written and read again as the same bytes, and a store takes it without harm.
+// Messages of published values: a decoded message gives the same bytes when encoded again, and a store can apply
+// it.
 #include "fuzz/again.h"
-#include "state/store.h"
+#include "services/state/store.h"
 #include "wire/state.h"
 
 using namespace hearsay;

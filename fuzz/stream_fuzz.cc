@@ -1,6 +1,5 @@
-// A stream gives the same message or fault whatever the pieces it arrives in, and holds no more than arrived and
-// what that inflates to. The first byte of the input chooses the envelope, the second one seeds the sizes of the
-// pieces.
+// A stream gives the same message or error however its bytes are split. It buffers only what arrived, and what that
+// inflates to. The first byte of the input chooses the envelope, the second seeds the sizes of the pieces.
 #include <algorithm>
 
 #include "fuzz/fuzz.h"
@@ -39,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     REQUIRE(opener.buffered_bytes() <= size + 3 * 10000);
     found = fed ? wire::Decoded<Bytes>(to_bytes(*fed)) : Failure(fed.error());
   }
-  if (size > 5000) return 0;  // the bound may be met sooner at once than in pieces
+  if (size > 5000) return 0;  // a longer stream may reach the limit earlier if it comes in one piece
   if (!at_once) {
     REQUIRE(!found && found.error() == at_once.error());
     return 0;

@@ -1,4 +1,4 @@
-// A message of a stream that decodes is written and read again as the same bytes, and the scan finds its end.
+// A decoded stream message gives the same bytes when encoded again, and the scan finds its end.
 #include "fuzz/fuzz.h"
 #include "wire/memberlist.h"
 
@@ -30,7 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   REQUIRE(piecewise == end);
   if (!message || !*message) return 0;
 
-  // What the scan refuses although it decodes: entries too short to be of use.
+  // The scan refuses some messages that decode, because their entries are too short to be useful.
   if (end) {
     REQUIRE(*end > 0 && *end <= size);
     REQUIRE(wire::decode_stream_message(ByteView(bytes).first(*end), kNodesMax, kBytesMax)->has_value());

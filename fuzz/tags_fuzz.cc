@@ -1,4 +1,4 @@
-// Tags that decode are the same after writing and reading.
+// Decoded tags are the same after encoding and decoding.
 #include "fuzz/fuzz.h"
 #include "wire/serf.h"
 

@@ -1,4 +1,4 @@
-# What the scripts share. Sourced, not run: it moves to the root of the repository and sets up the compilers' cache.
+# Shared by the scripts, which source it. Moves to the root of the repository, and sets up the compiler's cache.
 # shellcheck shell=bash
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -6,7 +6,7 @@ cd "$root"
 
 jobs=$(nproc 2>/dev/null || echo 2)
 
-# What one checkout has compiled, others on this machine find in the cache, wherever they lie. Your own settings win.
+# Checkouts on this machine share compiled objects, wherever they are. Your own settings of ccache take precedence.
 if command -v ccache >/dev/null; then
   export CMAKE_CXX_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=${CCACHE_BASEDIR-$root}
   [[ -n ${CCACHE_HASHDIR:-} ]] || export CCACHE_NOHASHDIR=1

@@ -1,4 +1,5 @@
-"""What the tests of real processes share: a cluster that is torn down, and whose logs are printed on failure."""
+"""Fixtures for tests of real processes: a cluster that is closed after the test. If the test fails, its logs are
+printed."""
 import pytest
 
 from support.cluster import Cluster
@@ -36,5 +37,5 @@ def small_disk(cluster):
 
 @pytest.fixture
 def network_cluster(tmp_path, request):
-    """Each agent on a machine of its own. Tests that need nothing else call it `cluster`."""
+    """Gives each agent its own machine. A file whose tests all need that calls it `cluster`."""
     yield from torn_down(NetworkCluster(tmp_path), request, lines=400)

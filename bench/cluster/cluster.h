@@ -1,6 +1,6 @@
-// A cluster under measurement: real nodes with the default settings of the lan profile, in one process, behind real
-// loopback sockets or under virtual time. The experiment is the same for both, so that it shows whether the
-// simulator predicts what sockets do.
+// A cluster under measurement: real nodes in one process, with the lan profile's defaults. They use real loopback
+// sockets, or run under virtual time. Both run the same experiment, which shows whether the simulator predicts the
+// behaviour of real sockets.
 #pragma once
 
 #include <cstddef>
@@ -24,26 +24,27 @@ inline std::string name_of(Index index) { return "n" + std::to_string(index); }
 class Cluster {
  public:
   virtual ~Cluster() = default;
-  // Adds the next node. Its seed is node 0, as a program that joins for good would have it. Throws NoValue, which
-  // says cause and cure, when there are no sockets for it.
+  // Adds the next node. Its seed is node 0, as in a program that joins for good. Throws NoValue, with cause and
+  // cure, if there are no sockets for it.
   virtual void add() = 0;
   // "IP:PORT" of a node.
   virtual std::string address(Index index) const = 0;
   virtual void command(Index index, const Command& command) = 0;
-  // The process is gone: its sockets are closed, and what comes for them is refused. No leave.
+  // Ends a node as if its process had crashed, without a leave: its sockets are closed, and packets for them are
+  // refused.
   virtual void kill(Index index) = 0;
   virtual NodeInfo info(Index index) const = 0;
   virtual Time now() = 0;
-  // Lets the nodes live until `end`, or until `done` when there is one.
+  // Runs the nodes until `end`, or until `done` returns true.
   virtual void run_until(Time end, const std::function<bool()>& done) = 0;
 
   std::function<void(Index, const Notice&)> on_notice;
 };
 
-// The lan profile, named and seeded.
+// The lan profile with a name and a seed.
 Config config_of(Index index, const std::string& seed_address);
 
-// The nodes are dealt out to so many threads, at least one.
+// Distributes the nodes over this many threads, at least one.
 std::unique_ptr<Cluster> make_loopback(std::uint64_t seed, unsigned threads);
 std::unique_ptr<Cluster> make_virtual(std::uint64_t seed);
 

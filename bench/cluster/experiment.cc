@@ -13,9 +13,9 @@ namespace {
 
 using std::chrono::seconds;
 
-// After the join rumors are still told on; a node is at rest when it has none left, and all for this long.
+// Rumors of the join continue for a while. The cluster is at rest after no node has had a rumor for this long.
 constexpr auto kSettle = seconds(5);
-// Between two updates or kills.
+// Pause between two updates or kills.
 constexpr auto kPause = seconds(2);
 
 Duration duration_of(double s) { return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(s)); }
@@ -154,7 +154,7 @@ class Experiment {
     cluster_.run_until(later(cluster_.now(), kPause), {});
   }
 
-  // From the end, so that node 0 is not among them.
+  // Chooses from the end, and never node 0.
   std::vector<Index> next_victims(std::size_t count) {
     std::vector<Index> victims;
     while (victims.size() < count && next_victim_ > 1) victims.push_back(--next_victim_);

@@ -1,5 +1,5 @@
-// The experiment: form a cluster all at once, let it rest, change a tag, kill one node, kill a tenth. What it
-// measures is one list of figures, the same for every driver and for the peers.
+// The experiment: form a cluster at once, let it rest, change a tag, kill one node, kill a tenth of the nodes.
+// Every driver and every peer gives the same list of figures.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@ struct Measure {
   std::string_view label;  // in tables
   int decimals;
 };
-// In the order of tables.
+// In the order of the tables.
 const std::vector<Measure>& measures();
 
-// By key. What did not happen in time is not there.
+// By key. Figures of events that did not happen in time are missing.
 using Figures = std::map<std::string, double, std::less<>>;
 
 struct Plan {
@@ -32,8 +32,8 @@ struct Plan {
   unsigned updates = 5;
   unsigned kills = 1;
   std::uint64_t seed = 1;
-  unsigned threads = 1;          // for the nodes behind sockets
-  double patience_seconds = 60;  // for the join, for each update and for each kill
+  unsigned threads = 1;          // for nodes with sockets
+  double patience_seconds = 60;  // timeout for the join, for each update and for each kill
 };
 
 using Progress = std::function<void(const std::string&)>;

@@ -1,18 +1,18 @@
-// Nodes behind real sockets: an address of 127/8 and sockets of its own for each, so that the system refuses in the
-// name of one that is gone, and one thread for each core. The loops run side by side only within run_until; between
-// its slices the experiment has all nodes to itself.
+// Nodes with real sockets, on one thread per core. Each has its own sockets on its own address of 127/8, so that
+// the system refuses packets for a dead node. The loops run only within run_until(). Between its calls, the
+// experiment may use all nodes.
 #include <boost/asio/io_context.hpp>
 #include <mutex>
 #include <thread>
 #include <vector>
 
 #include "cluster/cluster.h"
-#include "net/pool.h"
+#include "runtime/net/pool.h"
 
 namespace hearsay::bench {
 namespace {
 
-// How late the experiment may learn that what it waits for has happened. The times themselves come with notices.
+// How late the experiment may notice an event. Notices carry the exact times.
 constexpr auto kSlice = std::chrono::milliseconds(20);
 
 class Loopback final : public Cluster {
@@ -25,7 +25,7 @@ class Loopback final : public Cluster {
     place.pool = std::make_unique<net::Pool>(loops_[index % loops_.size()], LogSink{});
     place.address = place.pool->open(address_of(index)).value();
     place.pool->start();
-    net::SeatOptions options;
+    net::PooledNodeOptions options;
     options.config = config_of(index, address(0));
     options.config.advertise = place.address;
     options.seed = seed_ * 1'000'003 + index;
@@ -33,12 +33,12 @@ class Loopback final : public Cluster {
       const std::lock_guard lock(notices_);
       on_notice(index, notice);
     };
-    place.seat = place.pool->add(std::move(options)).value();
+    place.pooled = place.pool->add(std::move(options)).value();
   }
   std::string address(Index index) const override { return to_string(places_[index].address); }
-  void command(Index index, const Command& command) override { places_[index].seat->command(command); }
+  void command(Index index, const Command& command) override { places_[index].pooled->command(command); }
   void kill(Index index) override { places_[index].pool->close(); }
-  NodeInfo info(Index index) const override { return places_[index].seat->node().info(); }
+  NodeInfo info(Index index) const override { return places_[index].pooled->node().info(); }
   Time now() override { return places_.front().pool->now().steady; }
 
   void run_until(Time end, const std::function<bool()>& done) override {
@@ -55,7 +55,7 @@ class Loopback final : public Cluster {
  private:
   struct Place {
     std::unique_ptr<net::Pool> pool;
-    std::shared_ptr<net::Seat> seat;
+    std::shared_ptr<net::PooledNode> pooled;
     Address address;
   };
 
@@ -63,7 +63,7 @@ class Loopback final : public Cluster {
     if (loop.stopped()) loop.restart();
     loop.run_for(slice);
   }
-  // All have the port that the system chose for the first one.
+  // All nodes use the port that the system chose for the first one.
   Address address_of(Index index) const {
     const auto part = [](Index number) { return static_cast<std::uint8_t>(number); };
     const std::array<std::uint8_t, 4> ip{127, part(1 + index / 50'000), part(index / 200 % 250),

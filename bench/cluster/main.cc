@@ -1,4 +1,4 @@
-// Whole clusters in one process: see bench/README.md.
+// Benchmarks whole clusters in one process: see bench/README.md.
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -38,12 +38,12 @@ double load_of_machine() {
   return ::getloadavg(&load, 1) == 1 ? load : 0;
 }
 
-// A node behind sockets: two sockets, an alarm, its connections and those of others to it. And what all need while
-// they join one node at once.
+// Descriptors of one node: two sockets, an alarm, and its connections. kFilesMore is for the time when all nodes
+// join one.
 constexpr std::size_t kFilesPerNode = 15;
 constexpr std::size_t kFilesMore = 1024;
 
-// False, having said what to do: the system does not allow that many.
+// False if the system does not allow enough; prints what to do.
 bool open_files_suffice(std::size_t nodes) {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return true;
@@ -83,7 +83,7 @@ Figures read_figures(int from) {
   return figures_of(line);
 }
 
-// Each run has a process of its own, so that none measures the memory of the one before.
+// Each run gets its own process, so that none measures the memory of the previous one.
 template <class Child>
 Figures in_process(Child child) {
   std::array<int, 2> ends{};
@@ -112,7 +112,7 @@ Figures measure_apart(const Plan& plan, const std::string& driver) {
   });
 }
 
-// A peer's program takes the same options and prints the same figures as one JSON object.
+// A peer's program takes the same options, and prints the same figures as a JSON object.
 Figures measure_peer(const Plan& plan, const std::string& program) {
   return in_process([&](int to) {
     ::dup2(to, STDOUT_FILENO);

@@ -40,9 +40,9 @@ struct Column {
 }  // namespace
 
 const std::vector<Recorded>& recorded() {
-  // Two cores, Debian 12. memberlist 0.6.0: all nodes in one process; "tuned" means without compression, less
-  // garbage collection and an assisted join, because by default 500 nodes that join at once never agree. Serf
-  // 0.10.1: a process for each node; its bytes include IP and UDP headers.
+  // Measured on two cores with Debian 12. memberlist 0.6.0: all nodes in one process. "tuned" means no compression,
+  // less garbage collection and an assisted join, because 500 nodes with default settings that join at once never
+  // agree. Serf 0.10.1: one process per node; its bytes include IP and UDP headers.
   static const std::vector<Recorded> all{
       {"Serf 0.10.1",
        50,

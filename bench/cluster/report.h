@@ -1,4 +1,4 @@
-// The figures of all runs as a table for people or JSON for programs, beside what was recorded of peers elsewhere.
+// Prints the figures of all runs beside recorded ones of peers, as a table or as JSON.
 #pragma once
 
 #include <span>
@@ -13,11 +13,11 @@ struct Run {
   std::string subject;  // "sockets", "virtual time", or a peer
   std::size_t nodes = 0;
   unsigned number = 1;
-  double load_before = 0;  // the machine's, over a minute
+  double load_before = 0;  // the machine's load average over one minute
   Figures figures;
 };
 
-// Figures of a peer that were measured another time.
+// Figures of a peer from an earlier measurement.
 struct Recorded {
   std::string_view subject;
   std::size_t nodes;
@@ -25,14 +25,13 @@ struct Recorded {
 };
 const std::vector<Recorded>& recorded();
 
-// One table for each number of nodes; a cell is the median of the runs, with the least and greatest where they
-// differ.
+// One table for each number of nodes. A cell has the median of the runs, with minimum and maximum if they differ.
 std::string table_of(std::span<const Run> runs);
 std::string json_of(const Plan& plan, std::span<const Run> runs);
 
-// How a measured process hands its figures over: one line.
+// Formats figures as one line, so that a measured process can send them to its parent.
 std::string line_of(const Figures& figures);
-// Empty when the line cannot be read.
+// Empty if the line cannot be parsed.
 Figures figures_of(const std::string& line);
 
 }  // namespace hearsay::bench

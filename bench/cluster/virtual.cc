@@ -1,6 +1,6 @@
 // The same nodes under virtual time.
 #include "cluster/cluster.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::bench {
 namespace {
@@ -9,22 +9,22 @@ constexpr auto kSlice = std::chrono::milliseconds(20);
 
 class Virtual final : public Cluster {
  public:
-  explicit Virtual(std::uint64_t seed) : world_({seed, latency_of_loopback()}) {
-    world_.on_notice = [this](sim::Place place, const Notice& notice) { on_notice(place, notice); };
+  explicit Virtual(std::uint64_t seed) : cluster_({seed, latency_of_loopback()}) {
+    cluster_.on_notice = [this](sim::Place place, const Notice& notice) { on_notice(place, notice); };
   }
 
-  void add() override { world_.add(config_of(world_.size(), address(0))); }
+  void add() override { cluster_.add(config_of(cluster_.size(), address(0))); }
   std::string address(Index index) const override {
     return "10.0." + std::to_string(index / 250) + '.' + std::to_string(index % 250 + 1) + ":7946";
   }
-  void command(Index index, const Command& command) override { world_.command(index, command); }
-  void kill(Index index) override { world_.crash(index); }
-  NodeInfo info(Index index) const override { return world_.node(index).info(); }
-  Time now() override { return world_.now().steady; }
+  void command(Index index, const Command& command) override { cluster_.command(index, command); }
+  void kill(Index index) override { cluster_.crash(index); }
+  NodeInfo info(Index index) const override { return cluster_.node(index).info(); }
+  Time now() override { return cluster_.now().steady; }
 
   void run_until(Time end, const std::function<bool()>& done) override {
     while (now() < end && !(done && done()))
-      world_.run_for(done ? std::min<Duration>(kSlice, end - now()) : end - now());
+      cluster_.run_for(done ? std::min<Duration>(kSlice, end - now()) : end - now());
   }
 
  private:
@@ -33,7 +33,7 @@ class Virtual final : public Cluster {
     options.latency = std::chrono::microseconds(50);
     return options;
   }
-  mutable sim::World world_;  // reading a node takes a world that could change it
+  mutable sim::SimulatedCluster cluster_;  // mutable, because SimulatedCluster::node() is not const
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Who believes what of whom, kept up to date by notices, at a cost that does not depend on the number of nodes.
+// Which nodes consider which others alive, updated by notices. The cost does not depend on the number of nodes.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace hearsay::bench {
 
-// Times of one piece of news, one for each node that heard of it.
+// When each node received one piece of news.
 struct Spread {
   Time from{};
   std::vector<double> seconds;  // since `from`
@@ -19,7 +19,7 @@ struct Spread {
   std::size_t missing() const { return expected - std::min(expected, seconds.size()); }
   std::optional<double> quantile(double part) const;
 };
-// The value below which `part` of them lie; 0 the least, 1 the greatest.
+// The quantile of the values at `part`: 0 is the minimum, 1 the maximum.
 std::optional<double> quantile(std::vector<double> values, double part);
 
 class Watch {
@@ -28,16 +28,16 @@ class Watch {
 
   void on_notice(Index observer, const Notice& notice);
 
-  // All living nodes hold all living nodes alive.
+  // True if all living nodes consider all living nodes alive.
   bool agreed() const { return alive_pairs_ == expected_pairs_; }
-  // For each living node, when it last came to hold all living nodes alive.
+  // For each living node, when it last began to consider all living nodes alive.
   Spread agreement(Time from) const;
 
-  // The death of these nodes, from now on.
+  // Starts measuring how the death of these nodes spreads.
   void note_killed(Time now, const std::vector<Index>& victims);
   const Spread& deaths() const { return deaths_; }
 
-  // The update of this node's tags to this value, from now on.
+  // Starts measuring how this update of a node's tags spreads.
   void note_update(Time now, Index subject, std::string value);
   const Spread& update() const { return update_; }
 
@@ -45,8 +45,8 @@ class Watch {
   bool is_killed(Index index) const { return killed_[index]; }
 
   std::size_t joins_refused = 0;
-  std::size_t suspicions_begun = 0;  // of living nodes, by their observers' own probes
-  std::size_t deaths_told = 0;       // notices that a living node failed
+  std::size_t suspicions_begun = 0;  // of living nodes, by probes
+  std::size_t deaths_told = 0;       // notices that a living node has failed
   std::size_t living_failed() const;
 
   static constexpr const char* kTag = "value";
@@ -59,7 +59,7 @@ class Watch {
   const std::size_t nodes_;
   std::size_t living_;
   std::vector<Belief> beliefs_;
-  std::vector<std::size_t> held_alive_;  // by observer: how many living nodes
+  std::vector<std::size_t> held_alive_;  // by observer: how many living nodes it considers alive
   std::vector<Time> agreed_at_;          // by observer
   std::vector<bool> killed_;
   std::vector<bool> failed_wrongly_;

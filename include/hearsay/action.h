@@ -1,6 +1,7 @@
-// What a driver must do for a node. Actions are data in one ordered list; nothing is called back.
+// What a driver must do for a node. Actions are data in one ordered list; a node calls nothing back.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -13,7 +14,7 @@
 
 namespace hearsay {
 
-// Send one datagram. If the operating system refuses it, say so with Node::on_send_failed.
+// Send one datagram. If the operating system refuses it, call Node::on_send_failed.
 struct SendDatagram {
   Address to;
   ByteView bytes;
@@ -47,8 +48,8 @@ struct ResolveName {
   std::uint16_t port = 0;
 };
 
-// Keep these keys for the next start, the one that encrypts first, and answer with Node::on_reply(call, Saved) once
-// they are safe or cannot be saved. Asked for only with CryptoConfig::save_keys.
+// Save these keys for the next start, the encrypting one first. Answer with Node::on_reply(call, Saved) when they
+// are saved, or cannot be. Only with CryptoConfig::save_keys.
 struct SaveKeys {
   CallId call;
   std::vector<Bytes> keys;
@@ -59,8 +60,19 @@ struct Notify {
   Notice notice;
 };
 
+struct KvToKeep;
+// Keep this part of the shared configuration for the next start, all of it or nothing. Answer with the command
+// KvKept (hearsay/kv.h) once it is safe or cannot be saved. Asked for only with KvConfig::keep.
+//
+// Drivers of release 0.2 know it as the notice KeepKv. Therefore it is a Notify as well: a std::visit without a
+// case for SaveKv takes the one for Notify.
+struct SaveKv : Notify {
+  std::shared_ptr<const KvToKeep> what;
+};
+
 // Byte views in actions are valid until the next input of the same node, or of another that shares its scratch
 // (Resources::scratch).
-using Action = std::variant<SendDatagram, OpenStream, WriteStream, CloseStream, ResolveName, SaveKeys, Notify>;
+using Action =
+    std::variant<SendDatagram, OpenStream, WriteStream, CloseStream, ResolveName, SaveKeys, Notify, SaveKv>;
 
 }  // namespace hearsay

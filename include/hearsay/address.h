@@ -3,6 +3,7 @@
 
 #include <array>
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -10,15 +11,18 @@
 #include "hearsay/bytes.h"
 #include "hearsay/result.h"
 
+struct sockaddr;          // <sys/socket.h>
+struct sockaddr_storage;  // likewise
+
 namespace hearsay {
 
-// Where gossip is spoken unless somebody says otherwise; Serf's and memberlist's port as well.
+// The default port for gossip, as in Serf and memberlist.
 inline constexpr std::uint16_t kGossipPort = 7946;
 
-// A normalised address: IPv4-mapped IPv6 addresses are held as IPv4. It serves dialling, display and
-// equality; the bytes that a peer sent of itself are kept apart, verbatim, in the member's row.
+// A normalised address, for connections, display and comparison. IPv4-mapped IPv6 addresses are stored as IPv4. The
+// bytes that a member sent as its own address are kept separately in its row.
 struct Address {
-  // Before the bytes, so that a text in place of an address does not compile.
+  // Comes first, so that a text instead of an address does not compile.
   std::uint8_t ip_bytes = 0;          // 4, 16, or 0 for "no address"
   std::array<std::uint8_t, 16> ip{};  // the first `ip_bytes` of it count, the rest is zero
   std::uint16_t port = 0;
@@ -29,22 +33,32 @@ struct Address {
   // 0.0.0.0 or ::
   bool is_unspecified() const;
   bool is_loopback() const;
-  // One machine can have it: no unspecified, multicast or broadcast address.
+  // False for unspecified, multicast and broadcast addresses, which no single machine can have.
   bool is_unicast() const;
   ByteView ip_view() const { return {ip.data(), ip_bytes}; }
-  // The machine, as a key of tables: no port and no scope. What is compared and not stored, same_ip compares.
+  // The machine, without port and scope, as a key for tables. To compare two addresses, use same_ip.
   Address machine() const { return {ip_bytes, ip}; }
   auto operator<=>(const Address&) const = default;
 
-  // From 4 or 16 bytes as they travel on the wire; any other length gives an invalid address.
+  // Makes an address from the 4 or 16 bytes of a message. Any other length gives an invalid address.
   static Address from_ip(ByteView ip, std::uint16_t port);
+
+  // From a socket address and its length, as recvfrom, accept and getaddrinfo return them. Invalid if it is neither
+  // IPv4 nor IPv6, or too short.
+  static Address from_system(const sockaddr* address, std::size_t bytes);
+  // Writes a sockaddr_in or sockaddr_in6, and returns its length; 0 if this address is invalid.
+  //
+  //   sockaddr_storage there;
+  //   const auto bytes = address.to_system(there);
+  //   connect(fd, reinterpret_cast<const sockaddr*>(&there), bytes);
+  std::uint32_t to_system(sockaddr_storage& out) const;
 };
 
-// The same machine as far as addresses tell: ports are not compared, because a peer behind an address translator
-// may answer from another one. A scope counts only where both have one: addresses on the wire have none, while that
-// of an arriving packet names the interface. Invalid addresses are nobody's.
+// Whether both addresses belong to the same machine. Ports are ignored, because a peer behind NAT may answer from
+// another one. Scopes count only if both have one: addresses in messages have none, while that of a received packet
+// names the interface. Invalid addresses belong to no machine.
 bool same_ip(const Address& left, const Address& right);
-// The same with the port: the very place where a member listens.
+// The same with the port, which identifies a single member.
 inline bool same_place(const Address& left, const Address& right) {
   return left.port == right.port && same_ip(left, right);
 }
@@ -54,8 +68,8 @@ std::string to_string(const Address& address);
 // The same without the port and the brackets.
 std::string ip_to_string(const Address& address);
 
-// Reads "IP", "IP:PORT", "[IP6]:PORT" or a bare "IP6". Errors: invalid_argument, naming the text.
-// Host names are not addresses: see split_host_port.
+// Parses "IP", "IP:PORT", "[IP6]:PORT" or a bare "IP6". For host names, see split_host_port. Errors:
+// invalid_argument, with the text.
 Result<Address> parse_address(std::string_view text, std::uint16_t default_port = kGossipPort);
 
 // "host", "host:port", "[v6]:port", bare v6 -> host and port. Errors: invalid_argument.

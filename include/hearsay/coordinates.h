@@ -1,11 +1,11 @@
-// Network coordinates (Vivaldi, exactly as in Serf): how long a message takes from any member to any other one and
-// back, without asking either of them. Each member learns from the answers to its probes where it is, and tells so
-// in its own answers, to Serf agents, too. In the swim family only, unless Config::coordinates is off.
+// Network coordinates (Vivaldi, exactly as in Serf). They tell the round trip between any two members without
+// asking them. Each member learns its own coordinate from the answers to its probes, and puts it into its own
+// answers, also for Serf agents. Only with the swim protocol, if Config::coordinates is on.
 //
 //   for (const Distance& near : host->read(ReadNearest{})) { ... }
 //
-// What is answered is an estimate: usually within a tenth of the truth, once everybody has been probed a few dozen
-// times. A member is known once it has answered a probe of this node.
+// The results are estimates, usually within a tenth of the truth after all members were probed a few dozen times.
+// A member is known after it has answered a probe of this node.
 #pragma once
 
 #include <array>
@@ -20,7 +20,7 @@
 
 namespace hearsay {
 
-// A place such that the distance between two of them is a round trip. All in seconds, but for `error`.
+// A position. The distance between two of them is a round trip. All values are in seconds, except `error`.
 struct Coordinate {
   static constexpr std::size_t kDimensions = 8;
   static constexpr double kErrorMax = 1.5;
@@ -28,19 +28,19 @@ struct Coordinate {
   bool operator==(const Coordinate&) const = default;
 
   std::array<double, kDimensions> position{};
-  double height = kHeightMin;  // what every way to this member takes beyond that: a slow line, for example
-  double adjustment = 0;       // what the estimates of late were wrong by
-  double error = kErrorMax;    // how far its owner trusts it: kErrorMax is not at all, 0 is entirely
+  double height = kHeightMin;  // added to every distance to this member, for example for a slow line
+  double adjustment = 0;       // by how much recent estimates were wrong
+  double error = kErrorMax;    // how far its owner trusts it: from kErrorMax, not at all, to 0, entirely
 };
 
-// Where a member says that it is. None: this node does not know. An empty name is this node itself, here and below.
+// The coordinate of a member; none if it is unknown. An empty name means this node itself, here and below.
 struct ReadCoordinate {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<Coordinate>;
   std::string member;
 };
 
-// The round trip between two members, as far as both are known.
+// The round trip between two members; none unless both are known.
 struct ReadRoundTrip {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<Duration>;
@@ -48,7 +48,7 @@ struct ReadRoundTrip {
   std::string to;
 };
 
-// All other members that are up and known, the nearest one first.
+// All other members that are up and known, nearest first.
 struct Distance {
   std::string member;
   Duration round_trip{};
@@ -65,7 +65,7 @@ struct CoordinateFigures {
   void fields(Fields& to) const;
   std::string line() const;
   std::uint32_t known = 0;   // members whose coordinate is known
-  std::uint64_t resets = 0;  // times that our own one had become absurd and began anew
+  std::uint64_t resets = 0;  // times that our own one had become impossible and was reset
 };
 
 }  // namespace hearsay

@@ -1,4 +1,4 @@
-// What a node counted. Every queue, loop and decoder that drops something has its counter here.
+// What a node counts. Everything that drops something has its counter here.
 #pragma once
 
 #include <array>
@@ -7,7 +7,7 @@
 
 namespace hearsay {
 
-// X(name, help). One list: from it come the enumerators, the names in JSON and metrics, and the help texts.
+// X(name, help). The enumerators, the names in JSON and metrics, and the help texts all come from this list.
 #define HEARSAY_COUNTERS(X)                                                                   \
   X(datagrams_in, "datagrams received")                                                       \
   X(datagrams_out, "datagrams sent")                                                          \

@@ -1,4 +1,4 @@
-// How many members are enough: to hold a state, to have heard an event, to have answered a query.
+// How many members are enough: to hold a state, to have an event, to have answered a query.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +17,9 @@ struct Holders {
 };
 // "95%", "all" or "7". Errors: invalid_argument.
 Result<Holders> parse_holders(std::string_view text);
-// What is wrong with them; none: nothing.
+// What is wrong with the value; none: nothing.
 std::optional<Error> fault_of(const Holders& holders);
-// So many of these members.
+// How many of `members` are needed.
 std::uint32_t needed(const Holders& holders, std::uint32_t members);
 
 }  // namespace hearsay

@@ -1,12 +1,12 @@
-// Door 2: a member with sockets, on a thread of its own.
+// A member with sockets, on its own thread.
 //
 //   auto host = hearsay::Host::start({.config = config, .bind = bind, .seeds = {"10.0.0.1"}}).value();
 //   host->on_notice([](const hearsay::Notice& notice) { std::puts(describe(notice).c_str()); });
 //   for (const auto& member : host->members()) ...
-//   host->leave();  // says goodbye; whoever is destroyed without it, and not back within
-//                   // CrashConfig::pause_max, is found failed by the others
+//   host->leave();  // without it, the others report this node as failed,
+//                   // unless it is back within CrashConfig::pause_max
 //
-// docs/embedding.md is the tour: threads, event loops, lifetimes.
+// docs/embedding.md explains threads, event loops and lifetimes.
 #pragma once
 
 #include <any>
@@ -38,155 +38,157 @@ namespace host {
 struct OnLoop;
 }
 
-// How important a log line is.
+// The importance of a log line.
 enum class LogLevel : std::uint8_t { debug, info, warning, error };
 const char* name_of(LogLevel level);
-// Where log lines go. Called on the host's thread, with `deliver`, too; must not block for long. Without it the
-// library logs nothing, but for one line on stderr when a callback throws.
+// Receives log lines. Called on the host's thread, even with `deliver`; must not block for long. Without it, the
+// library logs nothing, except for one line on stderr if a callback throws.
 using LogSink = std::function<void(LogLevel, std::string_view line)>;
 
-// Hands a piece of work to the event loop of the embedder, which runs it soon, once. Called on the host's thread;
-// must not block, nor run the work itself.
+// Passes a function to the embedder's event loop, which must run it soon, once. Called on the host's thread. Must
+// not block, nor call the function itself.
 using Deliver = std::function<void(std::function<void()> work)>;
 
 struct HostOptions {
-  // config.advertise may be left invalid: the bound address is advertised then, or, when bound to an unspecified
-  // address, one that is found: IPv4 before IPv6, private before public; a bridge's (containers) only if it is the
-  // way to the world. When this machine loses it, another one is found, and the others are told.
+  // config.advertise may be invalid. Then the bound address is advertised. If the host is bound to an unspecified
+  // address, one of this machine is found: IPv4 before IPv6, private before public, and a bridge's (containers)
+  // only if it leads to other machines. If this machine loses the address, another one is found, and the others are
+  // told.
   Config config{};
-  // Advertise the address of this interface ("eth0"), and follow it when it changes. config.advertise may hold the
-  // one that it has now. Empty: no interface is meant.
+  // Advertises the address of this interface ("eth0"), and follows its changes. config.advertise may have its
+  // present address. Empty: no interface.
   std::string advertise_interface{};
-  // Advertise the address of this host name ("home.example"): it is looked up again and again, and the others are
-  // told when it has another one. config.advertise may hold the one that it has now. Empty: no host name is meant.
+  // Advertises the address of this host name ("home.example"). The name is looked up regularly, and the others are
+  // told if its address changes. config.advertise may have its present address. Empty: no host name.
   std::string advertise_host{};
-  // Where to listen, UDP and TCP. Default: port 7946 of all IPv4 addresses, or of all addresses when this machine
-  // is reached over IPv6 only. Port 0: the system chooses one (the same for both).
+  // Where to listen, with UDP and TCP. Default: port 7946 of all IPv4 addresses, or of all addresses if this
+  // machine can only be reached over IPv6. Port 0: the system chooses one, the same for both.
   Address bind{};
-  // Through whom to find the cluster: "10.0.0.1", "seed.example:8000"; without a port 7946 is meant. They are asked
-  // at once, then ever more seldom until one answers, and again whenever none of them is a member that is up, for
-  // as long as the host lives. Names are resolved each time. A list that names this host, too, may be given to all.
-  // More than 64: the rest is asked at the start only.
+  // Addresses of the cluster: "10.0.0.1", "seed.example:8000"; the default port is 7946. They are contacted at
+  // once, then at growing intervals until one answers, and again whenever none of them is an up member, as long as
+  // the host exists. Names are resolved each time. All hosts may have the same list, even if it contains
+  // themselves. Above 64, the rest is contacted only at the start.
   std::vector<std::string> seeds{};
-  // Where this node keeps what must outlive its process: its incarnation and clocks, so that nobody takes its next
-  // life for old news; the members that it knows, so that it finds them again; and keys that were changed at run
-  // time, which count for as long as config.crypto.keys stays the same. For one host at a time; made if only its
-  // parent is there. Tags are the program's affair, and not kept. When the disk fails later, the host goes on and
-  // the log says so. Empty: nothing is kept.
+  // The directory for everything that must survive a restart. That is the incarnation and the clocks, so that
+  // others do not take new messages for old ones; the known members, so that the node finds them again; and keys
+  // that were changed at run time, which are used as long as config.crypto.keys stays the same. Tags are not saved:
+  // the program sets them. Only one host may use the directory. It is created if its parent exists. If the disk
+  // fails later, the host continues, and logs the failure. Empty: nothing is saved.
   std::string data_dir{};
-  // Keep the cluster's configuration (kv.h) there as well, so that a write ends only when it is safe on this disk.
-  // False: in memory alone, and the other members give it to this node's next life.
+  // Also saves the shared configuration (kv.h) there, so that a write ends only after it is on this disk. False: it
+  // is only in memory, and after a restart the other members send it.
   bool kv_on_disk = true;
-  // Look for the members of the last life as well, unless it left on purpose.
+  // Also looks for the members of the last run, unless the node left on purpose.
   bool rejoin = true;
-  // A keyring that Serf agents can read, too: a JSON list of keys, the first one encrypts. It counts when
-  // config.crypto.keys is empty, and a change is written there before it takes effect. Empty: the keyring is kept
-  // in data_dir, or else changes in memory only.
+  // A keyring file that Serf agents can read, too: a JSON list of keys, of which the first encrypts. It is read if
+  // config.crypto.keys is empty. Changes are written there before they take effect. Empty: changes are saved in
+  // data_dir, or are only in memory.
   std::string keyring_file{};
-  // Where callbacks run (notices, and functions that are called at the end of a command). Null: on the host's
-  // thread. Else on your event loop, one at a time and in order; for Boost.Asio of any version
+  // Where callbacks run: notices, and functions for the ends of commands. Null: on the host's thread. Otherwise on
+  // your event loop, one at a time and in order. For any version of Boost.Asio:
   //   .deliver = [&loop](auto work) { boost::asio::post(loop, std::move(work)); }
-  // The gossip itself never waits for that loop. When 10,000 notices wait, further ones are replaced by one
-  // Warning.
+  // The gossip itself never waits for that loop. If 10,000 notices are waiting, one Warning replaces all further
+  // ones.
   Deliver deliver{};
   LogSink log{};
-  // Called with every notice but the ends of commands; the first ones may come before start() has returned. What
-  // needs the host itself is added with on_notice.
+  // Called with every notice, except the ends of commands. The first may come before start() has returned.
+  // Callbacks that need the host itself are added with on_notice.
   std::function<void(const Notice&)> notices{};
-  // Seed of the node's randomness; 0: taken from the system.
+  // Seed for the node's random numbers; 0: chosen by the system.
   std::uint64_t seed = 0;
 };
 
-// Is this host found where it says that it is? Host::info().of<OwnAddress>() tells.
+// Whether other members can reach the advertised address: Host::info().of<OwnAddress>().
 struct OwnAddress {
   static constexpr std::string_view kKind = "address";
-  // Members answer this host, and none of them knows it: they may not reach the address that it advertises.
+  // Members answer this host, but none of them knows it. So they may not reach its advertised address.
   bool unseen = false;
   Address advertised{};
   void fields(Fields& to) const;
   std::string line() const;
 };
 
-// All functions may be called from any thread, callbacks included, unless said otherwise. Callbacks run one at a
-// time (HostOptions::deliver: where) and must not throw: what one throws is logged as an error, and the host goes
-// on.
+// All functions may be called from any thread, also by callbacks, unless stated otherwise. Callbacks run one at a
+// time (HostOptions::deliver says where). They must not throw: an exception is logged as an error, and the host
+// continues.
 class Host final : public Membership {
  public:
-  // Binds and starts. Errors: invalid_config, io (naming the address and what to do about it); of data_dir and
-  // keyring_file also wrong_state (another host has it), refused (others may write there), invalid_argument
-  // (damaged). The host lives as long as what is returned.
+  // Binds the sockets and starts. The host lives as long as the returned object. Errors: invalid_config; io, with
+  // the address and a cure; for data_dir and keyring_file also wrong_state (another host uses it), refused (others
+  // may write there), invalid_argument (damaged).
   [[nodiscard]] static Result<std::unique_ptr<Host>> start(HostOptions options);
-  // Stops WITHOUT leaving: the others will find this node failed, unless it is back within CrashConfig::pause_max.
-  // Call leave() first to be seen as left. No
-  // callback runs any more, not even for commands that have not ended: their functions are destroyed without a
-  // call. Waits for a callback that runs on another thread, so hold no lock that it may want.
+  // Stops WITHOUT leaving: the others will report this node as failed, unless it is back within
+  // CrashConfig::pause_max. To be seen as left, call leave() first. No callback runs afterwards, not even for
+  // commands that have not ended; their functions are destroyed. Waits for a callback that runs on another thread,
+  // so do not hold a lock that it may need.
   ~Host();
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // Exchange tables with these peers, once; the result is how many answered. Host names are resolved each time. To
-  // look for a cluster until it is there: HostOptions::seeds.
-  // The first one waits. Errors: unreachable; timed_out: it goes on; wrong_state: called by a callback on the
-  // host's own thread, which cannot wait for itself: the join has begun, and goes on.
+  // Exchanges tables with these peers, once. The result is how many answered. Host names are resolved each time. To
+  // look for a cluster until it appears, use HostOptions::seeds.
+  //
+  // The first function waits. Errors: unreachable; timed_out: the join continues; wrong_state: called by a callback
+  // on the host's own thread, which cannot wait for itself; the join has begun, and continues.
   Result<std::uint32_t> join(std::vector<std::string> peers, Duration patience = std::chrono::seconds(30));
   void join(std::vector<std::string> peers, Done done);
-  // join(peers, {}): nobody waits for the end.
+  // join(peers, {}): does not report the end.
   void join(std::vector<std::string> peers, std::initializer_list<std::monostate> nobody);
-  // Say goodbye, and wait until it was told often enough to reach everybody (a second or two). Afterwards the host
-  // may be destroyed, or join again. Errors: unreachable: it has left, but no other member was heard from
-  // meanwhile; the others as with join.
+  // Leaves the cluster, and waits until the others were told often enough, which takes a second or two. Then the
+  // host may be destroyed, or join again. Errors: unreachable: it has left, but no other member was heard from
+  // during the leave; the others as with join.
   Result<void> leave(Duration patience = std::chrono::seconds(30));
   void leave(Done done) override;
-  // Replaces all tags; or changes some, and leaves the others as they are.
+  // set_tags replaces all tags. change_tags changes some, and keeps the others.
   void set_tags(Tags tags, Done done = {});
   void change_tags(Tags set, std::vector<std::string> remove, Done done = {}) override;
-  // Lists or changes the keys of all up members; see ManageKeys for what is refused. The answers say who did what;
-  // none when nobody was asked.
+  // Lists or changes the keys of all up members; see ManageKeys for what is refused. `answers` has the result of
+  // each member. It is empty if no member was asked.
   using KeysDone = std::function<void(Result<std::uint32_t>, const std::vector<KeyAnswer>& answers)>;
   void manage_keys(KeyAction action, Bytes key, bool force, KeysDone done = {});
-  // Why this node believes what it believes of a member; asks its accuser, which takes up to a probe interval.
-  // Errors: not_found.
+  // Explains this node's view of a member. Asks the accuser, which takes up to a probe interval. Errors: not_found.
   void why(std::string member, std::function<void(Result<Explanation>)> done);
-  // Say of a failed member that it left; `prune`: forget it at once.
+  // Declares that a failed member has left. `prune`: forgets it at once.
   void force_leave(std::string name, bool prune, Done done = {});
-  // Services: ask(WriteState{...}, done) and read(ReadState{"n7"}), see service.h and the header of each service.
-  // What is read is a copy taken on the host's thread, as with info(). What withdraws a command may be called from
-  // any thread, and later than its end.
+  // Services: ask(WriteState{...}, done) and read(ReadState{"n7"}); see service.h and the header of each service.
+  // Values are copied on the host's thread, as with info(). The function that withdraws a command may be called
+  // from any thread, even after the command's end.
   using Services::ask;
-  // The same, and waits for the end. Errors besides: as with join.
+  // The same, but waits for the end. Additional errors: as with join.
   template <ServiceCommand T>
   Result<typename T::Answer> ask(T command, Duration patience) {
     return unwrapped<typename T::Answer>(finish_any(std::move(command), patience));
   }
   std::function<void()> ask_any(std::any command, AnyDone done, AnyPart part) override;
   std::any read_any(const std::any& question) const override;
-  // Names of hearsay 0.1 for read(ReadState{}), ask(WriteState{}) and ask(WatchState{}); new programs use those.
+  // Functions of hearsay 0.1. New programs use read(ReadState{}), ask(WriteState{}) and ask(WatchState{}).
   std::optional<NodeState> state(std::string member) const;
   void write_state(std::vector<StateWrite> writes, Done done = {});
   using WatchDone = std::function<void(Result<std::uint32_t>, const std::optional<StateHolders>& holders)>;
   std::function<void()> watch_state(WatchState command, WatchDone done);
-  // Take over what can change in a running node (command.h: Reconfigure). All of it counts: tags as they are to be,
-  // and in config.contact.seeds those of HostOptions::seeds that are still to be looked for.
+  // Applies the settings that a running node can change (command.h: Reconfigure). `config` must be complete, with
+  // all tags, and with the HostOptions::seeds to keep in config.contact.seeds.
   void reconfigure(Config config, Done done = {});
-  // Whoever looks at members() after this returns misses nothing. Waits for the host's thread: hold no lock that a
-  // callback may want. subscribe() does not wait.
+  // After this returns, no change is missed: read members() then. Waits for the host's thread, so do not hold a
+  // lock that a callback may need. subscribe() does not wait.
   std::function<void()> on_notice(std::function<void(const Notice&)> listener) override;
   std::function<void()> subscribe(OnMembers listener) override;
 
-  // As of at most 50 ms ago (a shared immutable snapshot, built only after somebody asked). When the host's thread
-  // is held up, by a callback that waits for a lock of the caller for example, this waits a second, and gives the
-  // last list that was asked for.
+  // The members as of at most 50 ms ago: a shared immutable snapshot, built only on request. If the host's thread
+  // is blocked, for example by a callback that waits for a lock of the caller, this waits for a second, and returns
+  // the last snapshot.
   MemberList members() const override;
-  // Copies taken on the host's thread; other threads wait for it, so hold no lock that a callback may want.
+  // These return copies made on the host's thread. Other threads wait for it, so do not hold a lock that a callback
+  // may need.
   NodeInfo info() const;
   std::vector<Notice> history() const;
   SocketCounters socket_counters() const;
 
-  // The address that this node really listens on, and the one that it advertises now.
+  // The address that this node listens on, and the one that it advertises now.
   Address bound() const;
   Address advertised() const;
-  // Runs the function on the host's own thread, with the node; inputs that it gives take effect. For tools and
-  // tests.
+  // Calls the function with the node on the host's own thread. Inputs that it gives to the node take effect. For
+  // tools and tests.
   void post(std::function<void(Node&, Now)> work);
 
  private:

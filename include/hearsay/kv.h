@@ -1,13 +1,13 @@
-// Configuration for a whole cluster: keys and values that every member holds whole and anybody may write, also
-// while parts of the cluster do not reach each other. Within seconds all members have the latest write of each key.
+// Configuration for a whole cluster: keys and values that every member stores completely. Anybody may write, even
+// while parts of the cluster cannot reach each other. Within seconds all members have the latest write of each key.
 //
-//   host->ask(WriteKv{{{"app/limit", "250"}}}, [](Result<KvVersion> written) { ... });
+//   host->ask(WriteKv{{"app/limit", "250"}}, [](Result<KvVersion> written) { ... });
 //   host->ask(WatchKv{"app/"}, {}, [](const KvUpdates& news) { ... });
 //   auto limit = host->read(ReadKv{"app/limit"});
 //
-// It is no database and no lock: of two writes of one key that do not know of each other the later one counts, and
-// nobody tells the writer of the other. What needs a lock, a name that is taken only once, or one order for all
-// belongs into etcd or the like.
+// This is neither a database nor a lock. If two writers change a key at the same time, the later write wins, and
+// the other writer is not told. For locks, unique names, or one order of writes for all, use etcd or a similar
+// system.
 #pragma once
 
 #include <compare>
@@ -28,21 +28,21 @@ namespace hearsay {
 
 inline constexpr std::size_t kKvKeyBytesMax = 512;
 inline constexpr std::size_t kKvValueBytesMax = std::size_t{1} << 20;
-// Of one WriteKv: changes, and the bytes of their keys and values together.
+// Limits for one WriteKv: changes, and the bytes of their keys and values together.
 inline constexpr std::size_t kKvChangesMax = 1024;
 inline constexpr std::size_t kKvWriteBytesMax = std::size_t{2} << 20;
-// How long an entry may live that ends by itself.
+// The longest time to live of an entry.
 inline constexpr Duration kKvTtlMax = std::chrono::hours(24 * 3653);
-// What an entry counts for beside its key and value, when the store is measured.
+// What an entry adds to the size of the store, in addition to its key and value.
 inline constexpr std::size_t kKvEntryBytes = 64;
 
-// Names a write. Of two the greater one is the later one, and counts.
+// Identifies a write. Of two writes the greater version is the later one, and wins.
 struct KvVersion {
   // Hybrid logical clock (Kulkarni et al. 2014): milliseconds since 1970 times 65536, and a counter. It is later
-  // than everything that its writer had seen, whatever the clocks of both say.
+  // than everything that its writer had seen, even if clocks differ.
   std::uint64_t time = 0;
   std::string writer;      // the member that was asked to write
-  std::uint32_t life = 0;  // of the writer's store: another one when it began anew with an empty disk
+  std::uint32_t life = 0;  // of the writer's store; changes when it starts again with an empty disk
   auto operator<=>(const KvVersion&) const = default;
   WallTime written() const { return WallTime(std::chrono::milliseconds(time >> 16)); }
 };
@@ -53,96 +53,97 @@ struct KvEntry {
   std::string key;
   std::string value;  // any bytes
   KvVersion version;
-  std::optional<WallTime> ends{};  // it is deleted then, unless it is written again
-  // Other values of this key that were written without knowing of this one (KvConfig::siblings); this is the
-  // latest.
+  std::optional<WallTime> ends{};  // then it is deleted, unless it is written again
+  // How many other values this key has, which were written without knowledge of this one (KvConfig::siblings). This
+  // one is the latest.
   std::uint32_t siblings = 0;
 };
 
 // One change of a write.
 struct KvChange {
-  // 1 .. 512 bytes of UTF-8 without control characters. '/' parts names, so that a prefix stands for many.
+  // 1 .. 512 bytes of UTF-8 without control characters. '/' separates names, so that a prefix selects many keys.
   std::string key;
   std::optional<std::string> value{};  // at most 1 MiB; none: the key is deleted
-  Duration ttl{};                      // so long it lives unless it is written again; 0: for ever. 1 s .. 10 years
-  // Only if this node holds that version (to_string); "": only if it holds no such key. It says nothing of what
-  // others write at the same time, so it guards against a mistake, and is no lock. Of a key that keeps siblings it
-  // is the latest value, and without `replaces` the only one that goes.
+  Duration ttl{};                      // time to live, unless it is written again; 0: unlimited. 1 s .. 10 years
+  // Write only if this node has this version (to_string); "": only if it has no such key. This guards against
+  // mistakes, but is no lock, because others may write at the same time. If the key keeps siblings, it refers to
+  // the latest value, and without `replaces` only that one is replaced.
   std::optional<std::string> if_version{};
-  // Of a key that keeps siblings: the versions of the values that this one replaces (to_string), which are those
-  // that its writer has read. Others stay beside it. None: all that this node holds.
+  // For a key that keeps siblings: the versions that this value replaces (to_string), which are those that its
+  // writer has read. Others stay beside it. None: all that this node has.
   std::optional<std::vector<std::string>> replaces{};
 };
 
-// Write keys: all or nothing, and other members see all of it or nothing. It ends when it is safe on this node's
-// disk, if it has one (KvConfig::keep); the others are told then. Errors: invalid_argument (a key, a time to live,
+// Writes keys: all or none, and other members also see all changes or none. Ends when the write is on this node's
+// disk, if it has one (KvConfig::keep); then the others are told. Errors: invalid_argument (a key, a time to live,
 // no changes, or one key twice), too_large (a key, a value, all together, or the store), not_found (deletion of a
-// key that is not there), wrong_state (another version than expected; too many writes wait; most members would not
-// take it, for it is dated more than a day ahead), outdated (this signed value is there already, or a later one),
-// io (the disk).
+// missing key), wrong_state (the version is not the expected one; too many writes are waiting; most members would
+// refuse the write, because its time is more than a day ahead), outdated (this signed value, or a later one, is
+// there already), io (the disk).
 struct WriteKv {
   using Answer = KvVersion;  // of all its changes
-  std::vector<KvChange> changes;
+  OneOrMore<KvChange> changes;
 };
 
-// What this node holds.
+// The entry as this node has it.
 struct ReadKv {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<KvEntry>;
   std::string key;
 };
-// Of all keys that begin like this, in their order (bytes), those behind `after`; at most `most`, and one that is
-// larger than 4 MiB with those before it ends the list. Ask again with the last key for the rest.
+// All entries whose keys begin with a prefix, ordered by bytes, after the key `after`. The list ends after `most`
+// entries, or with the entry that brings it above 4 MiB. For the rest, ask again with the last key.
 struct ListKv {
   static constexpr bool kIsQuestion = true;
   using Answer = std::vector<KvEntry>;
   std::string prefix{};
   std::string after{};
   std::uint32_t most = 1000;
-  bool values = true;  // false: they are left empty
-  // Keys that somebody's signature has deleted are there, too. What was written stands in ReadKvSiblings alone.
+  bool values = true;  // false: values are empty
+  // Includes keys with a signed deletion. Only ReadKvSiblings has the text that was written.
   bool raw = false;
 };
 
-// All values of a key, the latest first: several only where KvConfig::siblings says so.
+// All values of a key, the latest first. More than one only with KvConfig::siblings.
 struct ReadKvSiblings {
   static constexpr bool kIsQuestion = true;
   using Answer = std::vector<KvEntry>;
   std::string key;
-  bool raw = false;  // as they were written: with their signatures (kv_signed.h), and signed deletions are values
+  bool raw = false;  // unchanged: with signatures (kv_signed.h), and with signed deletions as values
 };
-// Values that a node does not let pile up: a write that would leave more beside it is refused.
+// Limit for the values of one key. A write that would exceed it is refused.
 inline constexpr std::size_t kKvSiblingsMax = 64;
 
-// What became of a key.
+// A change of a key.
 struct KvUpdate {
   std::string key;
-  std::optional<std::string> value;  // none: it is deleted
+  std::optional<std::string> value;  // none: it was deleted
   KvVersion version;
   std::uint32_t siblings = 0;       // as in KvEntry
-  std::optional<WallTime> ended{};  // of a past one without a value: no write deleted it, its time to live was over
-  std::uint32_t skipped = 0;        // of a watch: changes of this key before it that a slow reader has not heard
+  std::optional<WallTime> ended{};  // of a former value: when its time to live was over
+  std::uint32_t skipped = 0;        // in a watch: earlier changes of this key that a slow reader has missed
 };
-// What a key was, the latest first and the present one before them: values, deletions, and writes that were
-// outranked when they came, as far as this node has seen them and KvConfig::history_bytes_max has room. At most
-// kKvHistoryMax of each key. With KvConfig::keep the next life knows them, too.
+// The history of a key, the latest value first, including the present one. It has values, deletions, and writes
+// that were already outdated when they arrived, as far as this node has seen them, and KvConfig::history_bytes_max
+// has room. At most kKvHistoryMax per key. With KvConfig::keep it survives restarts.
 struct ReadKvHistory {
   static constexpr bool kIsQuestion = true;
   using Answer = std::vector<KvUpdate>;
   std::string key;
 };
 inline constexpr std::size_t kKvHistoryMax = 32;
-// The same of all keys that begin like this and were written or deleted since then, in their order (bytes), those
-// behind `after`. A write that comes late, from who was cut off, counts by when it was written: look further back.
+// The same for all keys with a prefix that were written or deleted since a given time, ordered by bytes, after the
+// key `after`. If a write arrives late, for example after a partition, the time of the write counts. So look
+// further back.
 //
 //   host->read(ListKvHistory{WallTime(std::chrono::system_clock::now().time_since_epoch() - 24h)});
 struct KvPasts {
   struct Past {
     std::string key;
-    std::vector<KvUpdate> values;  // the last one may be older: what it was before
+    std::vector<KvUpdate> values;  // the last one may be older: the value before the changes
   };
   std::vector<Past> keys;
-  // There may be more: ask again with this as `after`. None: that was all.
+  // Set if there may be more; then ask again with this as `after`.
   std::optional<std::string> after{};
 };
 struct ListKvHistory {
@@ -154,28 +155,28 @@ struct ListKvHistory {
 };
 struct KvUpdates {
   std::vector<KvUpdate> updates;  // the changes of one write come together
-  bool present = false;           // what was there when the watch began; the last such part may be empty
-  bool last = false;              // ... and this is the last of it
-  // Takes what came next, while these wait for a slow reader: the latest change of each key stays. False: what was
-  // there at first stands by itself.
+  bool present = false;           // entries that existed when the watch began; the last such part may be empty
+  bool last = false;              // the last of these parts
+  // Merges the next part while this one waits for a slow reader. Keeps the latest change of each key. False:
+  // existing entries are not merged with changes.
   bool merge(const KvUpdates& next);
 };
-// Told of every change, from now on until it is withdrawn: the latest value of a key never fails to come. Who reads
-// slowly hears that one only. Errors: wrong_state (kKvWatchesMax run already). A node that has just started without
-// a disk holds nothing for a moment: wait until CompareKv says that another member has the same before you take an
-// empty list for the truth.
+// Reports every change until it is withdrawn. The latest value of each key always arrives; slow readers may get
+// only that one. Errors: wrong_state (kKvWatchesMax are running). A node that has just started without a disk has
+// no entries for a moment. So before you rely on an empty list, wait until CompareKv finds another member with the
+// same entries.
 struct WatchKv {
   struct Answer {};
   using Part = KvUpdates;
   std::string prefix{};  // "": everything
-  bool whole = false;    // the prefix is the whole key
-  bool present = true;   // begin with what is there
+  bool whole = false;    // the prefix is the complete key
+  bool present = true;   // begin with the existing entries
 };
 inline constexpr std::size_t kKvWatchesMax = 4096;
 
-// Wait until so many members have this write, or until the time is up: `answered` of the answer have it, `silent`
-// are not known to, and `others` run no hearsay, or 0.1. Errors: not_found (this node has no such write), and
-// those of Query.
+// Waits until enough members have this write, or until the timeout. In the answer, `answered` members have it,
+// `silent` ones may not, and `others` do not run hearsay, or run version 0.1. Errors: not_found (this node has no
+// such write), and those of Query.
 struct FindKvHolders {
   using Answer = QueryEnd;
   using Part = QueryReply;
@@ -183,8 +184,8 @@ struct FindKvHolders {
   Holders wanted{};
   Duration timeout = std::chrono::seconds(10);  // 1 ms .. kQueryTimeoutMax
 };
-// The same for everything: `answered` members hold the same entries as this one. While somebody writes, that is
-// true for moments only.
+// The same for all entries: `answered` members have the same as this one. While somebody writes, that changes from
+// moment to moment.
 struct CompareKv {
   using Answer = QueryEnd;
   using Part = QueryReply;
@@ -192,37 +193,37 @@ struct CompareKv {
   Duration timeout = std::chrono::seconds(2);
 };
 
-// What a comparison of all entries with another member found and mended.
+// The result of comparing all entries with another member, and of exchanging the differences.
 struct KvRepair {
   std::string peer;
-  std::uint64_t received = 0;  // entries that it had, and this node had not
-  std::uint64_t sent = 0;      // the reverse
+  std::uint64_t received = 0;  // entries that only the other member had
+  std::uint64_t sent = 0;      // entries that only this node had
   std::uint64_t dropped = 0;   // entries that were deleted long ago, while this node was away
-  // Entries that it has and this node does not take: none of their signers (KvConfig::signers) has signed them.
-  // Some 65,000 are counted at most.
+  // Entries of the other member that this node refuses, because none of their signers (KvConfig::signers) has
+  // signed them. Counts up to about 65,000.
   std::uint64_t not_signed = 0;
   std::uint64_t bytes = 0;  // both ways, before compression and encryption
   std::uint32_t round_trips = 0;
   Duration took{};
 };
-// Nodes do it by themselves whenever they find that they differ; this does it now. A node whose clock was more than
-// a day ahead has entries that nobody else takes: then what others hold of these keys counts, and what nobody else
-// has is written again, dated now. Errors: not_found (no such member, or nobody is there), wrong_state (another one
-// that was asked for runs; this machine's clock is still ahead), unreachable (it ended without an answer; what came
-// before stays).
+// Starts a comparison now. Nodes also do that themselves when they find that they differ. If a node's clock was
+// more than a day ahead, nobody else accepts its entries. Then it takes the others' values of these keys, and
+// writes its remaining entries again with the present time. Errors: not_found (no such member, or no other member),
+// wrong_state (another RepairKv is running; this machine's clock is still ahead), unreachable (it ended without an
+// answer; entries received before stay).
 struct RepairKv {
   using Answer = KvRepair;
-  std::string peer{};  // "": somebody at random
+  std::string peer{};  // "": a random member
 };
 
-// Entries changed, by anybody; what changes within a tenth of a second is told at once. Read the values with
-// ReadKv, or watch them.
+// Entries were changed, by any member. Changes within a tenth of a second are reported together. Read the values
+// with ReadKv, or watch them.
 struct KvChanged {
   static constexpr std::string_view kKind = "kv";
   void fields(Fields& to) const;
   std::string line() const;
   std::vector<std::string> keys;  // in order; at most 64
-  std::uint64_t count = 0;        // of all that changed
+  std::uint64_t count = 0;        // number of all changed keys
 };
 
 // Figures about the store (NodeInfo::of).
@@ -231,35 +232,35 @@ struct KvFigures {
   void fields(Fields& to) const;
   std::string line() const;
   std::uint64_t entries = 0;
-  std::uint64_t bytes = 0;    // keys, values and kKvEntryBytes for each, the deleted ones included
-  std::uint64_t deleted = 0;  // keys of which only that is remembered
-  std::uint64_t hash = 0;     // of all entries: members with the same hold the same
-  std::uint64_t writes = 0;   // taken since the start, from here and from others
+  std::uint64_t bytes = 0;    // keys, values, and kKvEntryBytes per entry, deleted ones included
+  std::uint64_t deleted = 0;  // remembered deletions
+  std::uint64_t hash = 0;     // of all entries; equal if two members have the same
+  std::uint64_t writes = 0;   // accepted since the start, from this node and from others
   std::uint64_t repairs = 0;  // comparisons that found a difference
   std::uint32_t watches = 0;
-  std::uint32_t unsaved = 0;    // entries on their way to the disk
+  std::uint32_t unsaved = 0;    // not yet on the disk
   std::uint8_t progress = 100;  // how much of another member's store has come, in percent
-  std::int64_t clock_ms = 0;    // so far this machine's clock is ahead of most others'
-  std::string fault;            // why the disk does not take them; empty: it does
-  // It has just come back, and others may hold later values: its entries have not been compared with another
-  // member's yet. That ends within seconds, also when nobody answers.
+  std::int64_t clock_ms = 0;    // by how much this machine's clock is ahead of most others
+  std::string fault;            // why the disk refuses entries; empty: no fault
+  // True shortly after a start: others may have later values, because the entries have not yet been compared with
+  // another member. Ends within seconds, even if no member answers.
   bool behind = false;
 };
 
-// ---- what drivers keep (Host does) ----
+// ---- for drivers that save the store (Host does) ----
 
 struct KeptKv {
   std::string key;
-  std::optional<std::string> value;  // none: remembered as deleted
+  std::optional<std::string> value;  // none: a remembered deletion
   KvVersion version;
   std::uint64_t ends_ms = 0;  // since 1970; 0: never
   bool together = false;      // other entries have the same version
 };
-// Which writes of a member are known, whatever became of them: all up to `until`, and these later ones.
+// The known writes of a member, even if their entries are gone: all up to `until`, and these later ones.
 struct KnownKv {
   struct Later {
     std::uint64_t time = 0;
-    std::uint64_t before = 0;  // the writer's write before it
+    std::uint64_t before = 0;  // the writer's previous write
     auto operator<=>(const Later&) const = default;
   };
   std::string writer;
@@ -268,7 +269,7 @@ struct KnownKv {
   std::vector<Later> later;
   bool operator==(const KnownKv&) const = default;
 };
-// What a key was. Each has a number of its own, a later one a greater one.
+// A former value of a key. Later ones have higher numbers.
 struct FormerKv {
   std::uint64_t number = 0;
   KvUpdate what;
@@ -276,32 +277,32 @@ struct FormerKv {
 struct KvToKeep {
   std::uint64_t number = 0;
   std::uint32_t life = 0;                         // of this node's store
-  std::vector<KeptKv> entries;                    // in place of what is kept of these keys
-  std::vector<std::string> forgotten;             // nothing more is kept of these
-  std::vector<KnownKv> known;                     // in place of what is kept of these writers
-  std::vector<FormerKv> former{};                 // restored before any entry
-  std::vector<std::uint64_t> former_forgotten{};  // their numbers
+  std::vector<KeptKv> entries;                    // replace the saved entries with these keys
+  std::vector<std::string> forgotten;             // delete the saved entries with these keys
+  std::vector<KnownKv> known;                     // replace what was saved about these writers
+  std::vector<FormerKv> former{};                 // must be restored before all entries
+  std::vector<std::uint64_t> former_forgotten{};  // numbers of former values to delete
 };
-// With KvConfig::keep: keep all of this, or nothing, before what comes later; then say so with KvKept. It is no
-// news for people.
+// The action SaveKv (action.h) as a notice, for drivers that only handle notices.
 struct KeepKv {
   static constexpr std::string_view kKind = "keep";
   void fields(Fields& to) const;
   std::string line() const;
   std::shared_ptr<const KvToKeep> what;
 };
+// The answer to SaveKv.
 struct KvKept {
   struct Answer {};
   std::uint64_t number = 0;
-  std::string fault{};  // empty: it is safe
+  std::string fault{};  // empty: it is on the disk
 };
-// What was kept, at the start before anything else; it may come in pieces.
+// The saved store, to be passed at the start before anything else. May come in several pieces.
 struct RestoreKv {
   struct Answer {};
   std::shared_ptr<const KvToKeep> what;
 };
 
-// What is wrong with this key; none: nothing.
+// What is wrong with this key; none: it is valid.
 std::optional<Error> fault_of_kv_key(std::string_view key);
 
 }  // namespace hearsay

@@ -14,10 +14,10 @@
 
 namespace hearsay {
 
-// The one status word that people see, in both families, spelled like this everywhere.
+// The status that people see, with both protocols, spelled like this everywhere.
 enum class Status : std::uint8_t {
   alive,    // answers, or nobody has reason to doubt it
-  suspect,  // failed to answer somebody; may still refute
+  suspect,  // did not answer some member; may still refute
   leaving,  // has announced that it will leave
   left,     // left on purpose
   failed,   // declared dead
@@ -30,28 +30,28 @@ using Versions = std::array<std::uint8_t, 6>;
 // Key -> value, set by the member itself. Ordered, so that its encoding is deterministic.
 using Tags = std::map<std::string, std::string, std::less<>>;
 
-// It is known why a member is silent, and that this is no end.
+// It is known why a member is silent, and that it has not ended.
 struct Excuse {
-  bool restarts = false;  // it said so when it ended; else its process stands still
-  Time until{};           // nobody calls it failed before
+  bool restarts = false;  // it announced a restart; otherwise its process is paused
+  Time until{};           // it is not declared failed before this time
 };
 
-// A copy of one row, folded for people and programs.
+// A copy of what is known about a member, for people and programs.
 struct Member {
   std::string name;  // unique in the cluster
-  Address address;   // normalised; where we dial it
+  Address address;   // normalised; where we contact it
   Status status = Status::alive;
   Incarnation incarnation;  // of the owner's facts
-  LamportTime intent_time;  // Serf's status time; 0 when no intent was heard
-  Tags tags;                // decoded from meta; empty when meta holds none
+  LamportTime intent_time;  // Serf's status time; 0 if no intent was heard
+  Tags tags;                // decoded from meta; empty if there are none
   Bytes meta;               // verbatim as its owner sent it
   Versions versions{};
   Time status_since{};             // when this node learned the present status
-  Time last_contact{};             // the last first-hand sign of life; Time{} when there was none
+  Time last_contact{};             // the last direct sign of life; Time{}: none
   std::optional<Excuse> excuse{};  // of a suspect
-  // Another number is another life: its process was started anew, or it is back after it had failed or left, so
-  // whatever it held in memory may be gone. Numbers rise, and are this node's own. None: nobody can tell, for it is
-  // a Serf agent, or CrashConfig::watch is off; only that it failed or left is heard of then.
+  // Another number means another run: the member's process was restarted, or it is back after it had failed or
+  // left. What it had in memory may be gone. The numbers grow, and each node has its own. None if restarts cannot
+  // be noticed, because it is a Serf agent or CrashConfig::watch is off.
   std::optional<std::uint32_t> life{};
   bool is_self = false;
 };

@@ -1,15 +1,15 @@
-// Door 1: the sans-I/O node. A function with memory: (state, now, input) -> (state, actions).
+// The state machine without I/O: (state, now, input) -> (state, actions).
 //
 //   auto node = Node::create(config, resources, now).value();
 //   for (;;) {
-//     // wait until node->next_deadline() or until something arrived; hand over ALL that has arrived
-//     // (bounded) before telling the time: acks that lie in the socket must be heard before timers fire
+//     // Wait until node->next_deadline() or until something arrives. Pass in everything that has arrived (bounded)
+//     // before the time: if timers ran before waiting packets were read, every member would be suspected.
 //     node->on_datagram(now, from, bytes);   perform(node->actions());
 //     node->on_time(now);                    perform(node->actions());
 //   }
 //
-// A node owns no clock, socket, file, thread or random source. It belongs to one thread. Calls that return
-// nothing cannot fail: what a peer did wrong is counted, what the caller did wrong ends in a CommandDone.
+// A node owns no clock, socket, file, thread or random source. It belongs to one thread. Calls that return nothing
+// cannot fail: a peer's faults are counted, the caller's faults end in a CommandDone.
 #pragma once
 
 #include <cstdint>
@@ -42,21 +42,22 @@ namespace hearsay {
 namespace base {
 class Interner;
 }
-namespace node {
+namespace engine {
 class Router;
 struct Scratch;
-}  // namespace node
+}  // namespace engine
+namespace node = engine;  // its name up to 0.2: programs that share memory between nodes use node::Scratch
 
-// Names, addresses and metas are kept once per interner. Nodes on one thread may share one; it is not
-// thread-safe. Sharing is never visible but in memory.
+// Stores names, addresses and metas once. Nodes on one thread may share an interner, which is not thread-safe.
+// Sharing it only saves memory.
 std::shared_ptr<base::Interner> make_interner();
 
-// The memory in which a node works at an input, and in which its actions lie. Nodes on one thread may share one:
-// thousands of them then fit the processor's caches better. The actions of each are valid until the next input of
+// The memory that a node uses for an input, and that holds its actions. Nodes on one thread may share it, so that
+// thousands of them fit the processor's caches better. Then the actions of each are valid until the next input of
 // any of them, or until another one is created.
-std::shared_ptr<node::Scratch> make_scratch();
+std::shared_ptr<engine::Scratch> make_scratch();
 
-// Somebody who was a member when this node last lived, and had not left.
+// A member from before this node's restart that had not left.
 struct FormerMember {
   std::string name;
   Address address;
@@ -64,39 +65,38 @@ struct FormerMember {
 
 // What a node borrows from its driver. Everything must outlive the node.
 struct Resources {
-  std::uint64_t seed = 0;                      // of all randomness but nonces; same seed, same behaviour
-  Aead* aead = nullptr;                        // required when keys are configured or may be installed
-  NonceSource* nonces = nullptr;               // likewise
+  std::uint64_t seed = 0;         // of all randomness except nonces; the same seed gives the same behaviour
+  Aead* aead = nullptr;           // required if keys are configured or may be installed
+  NonceSource* nonces = nullptr;  // likewise
   std::shared_ptr<base::Interner> interner{};  // null: the node makes its own
-  std::shared_ptr<node::Scratch> scratch{};    // likewise
-  // Members that the node knows from the first moment on, as alive, at their address, tags and incarnation: as if
-  // it had learned of them long ago, so that nobody is notified and nothing is gossiped; they are taken for hearsay
-  // nodes of this version. A node of its own name
-  // among them is passed over, and so is one that the limits or the protocol refuse. Quickest in the order of
-  // names. For simulators that begin with a cluster that has joined; empty (the default): the node knows itself.
+  std::shared_ptr<engine::Scratch> scratch{};  // likewise
+  // Members that the node knows from the start, as alive and with their address, tags and incarnation. Nobody is
+  // notified of them, and nothing is gossiped. They count as hearsay nodes of this version. Members with this
+  // node's name are skipped, and so are those that the limits or the protocol refuse. Fastest if sorted by name.
+  // For simulators that start with a joined cluster; empty by default.
   std::span<const Member> known{};
-  // Members of this node's last life, as far as its driver has kept them. They are not known yet. Those of whom
-  // nothing is heard within CrashConfig::pause_max count as failed, unless a peer that has been up since then knows
+  // Members from before this node's restart, as far as its driver has kept them. They are not known yet. Those
+  // that are not heard within CrashConfig::pause_max count as failed, unless a peer that was not restarted knows
   // better.
   std::span<const FormerMember> former{};
 };
 
-// Why a datagram or a connection did not get there. The kernel of a machine refuses in the name of a process that
-// is gone, and says nothing when it is gone itself: what a node makes of that, docs/protocol/crash.md tells.
+// Why a datagram or a connection did not arrive. When a process has ended, its kernel refuses. When the machine is
+// gone, nothing answers. docs/protocol/crash.md tells how a node uses this.
 enum class NetFault : std::uint8_t {
-  refused,      // the machine is there, and nobody listens on that port
-  unreachable,  // silence until the deadline, or a router or our own kernel knows no way there
-  own,          // no descriptor, port or buffer of ours is left: nobody else's fault
+  refused,      // the machine is there, but nobody listens on that port
+  unreachable,  // silence until the deadline, or no route there
+  own,          // we have no descriptor, port or buffer left: not the peer's fault
 };
 
-// What happened to a stream.
+// The events of a stream.
 struct StreamOpened {
   StreamId stream;
   Address peer;
-  bool inbound = false;  // accepted by the driver (odd id), else the answer to OpenStream
-  Address local{};       // inbound: where the peer reached us; invalid when the driver does not know
+  bool inbound = false;  // accepted by the driver (odd id); otherwise the answer to OpenStream
+  Address local{};       // inbound: our address that the peer reached; invalid if unknown
 };
-struct StreamFailed {  // the answer to OpenStream that failed; the stream is gone
+struct StreamFailed {  // the answer to an OpenStream that failed; the stream is gone
   StreamId stream;
   std::string why;  // for people
   NetFault fault = NetFault::unreachable;
@@ -114,12 +114,12 @@ struct StreamClosed {  // the peer closed or reset; the stream is gone
 };
 using StreamInput = std::variant<StreamOpened, StreamFailed, StreamData, StreamWritable, StreamClosed>;
 
-// The answer to ResolveName: no addresses means that the name could not be resolved, `why` tells.
+// The answer to ResolveName. Without addresses the name could not be resolved; see `why`.
 struct Resolved {
   std::vector<Address> addresses;
   std::string why;
 };
-// The answer to SaveKeys: no fault means that they are safe.
+// The answer to SaveKeys. Without a fault the keys are saved.
 struct Saved {
   std::string fault;
 };
@@ -131,19 +131,19 @@ struct WatchedMember {
   HeartbeatView seen;
 };
 
-// Of a node of the heartbeat family.
+// Only with the heartbeat protocol.
 struct HeartbeatInfo {
   std::uint64_t heartbeat = 0;  // our own counter
-  Duration age_of_news{};       // news that is older than this is one in a million, in a cluster of this size
+  Duration age_of_news{};       // only one in a million news is older than this, in a cluster of this size
   double highest_phi = 0;       // of all members that are up, at the last round
   std::string highest_phi_member;
-  // Members that are up, as the detector saw them at the last round: those closest to a suspicion, closest first.
+  // The members that are up and were closest to a suspicion at the last round, closest first.
   std::vector<WatchedMember> watched;
 };
 
-// Most of the cluster has failed within a minute: more likely this node is cut off from it. What it shows of the
-// others is old then, and whoever acts on failures had better wait. The first failures come before this is known,
-// and a crash of most others looks the same.
+// Most of the cluster has failed within a minute, so this node is probably cut off. Then its view of the others is
+// old, and programs that act on failures should wait. The first failures come before this is known, and a crash of
+// most other members looks the same.
 struct CutOff {
   Time since{};
   std::uint32_t lost = 0;  // members that have failed
@@ -159,34 +159,34 @@ struct NodeInfo {
   std::uint32_t rumor_bytes_queued = 0;
   std::uint32_t suspicions_running = 0;
   std::uint32_t streams_open = 0;
-  std::vector<Link> links;              // those that do not carry datagrams as they should, oldest first
+  std::vector<Link> links;              // links that do not carry datagrams as they should, oldest first
   std::vector<NameConflict> conflicts;  // names that two nodes claimed within the last five minutes
-  std::uint32_t relays_pending = 0;     // pings for others that wait for their answer
+  std::uint32_t relays_pending = 0;     // pings for others that wait for an answer
   std::uint32_t intents_kept = 0;       // intents about members that are not known yet
-  std::vector<Refusal> refusals;        // members not taken lately, with the reason; the latest first, at most 16
-  std::vector<CatchUp> catch_ups;       // that run: at most one of each kind
-  std::uint32_t lifelines = 0;          // members that this one watches, and hears at once when their process ends
+  std::vector<Refusal> refusals;        // members refused lately, with the reason; the latest first, at most 16
+  std::vector<CatchUp> catch_ups;       // running ones: at most one of each kind
+  std::uint32_t lifelines = 0;          // members that this one watches: it notices at once when their process ends
   std::uint32_t watchers = 0;           // members that watch this one
-  std::optional<CutOff> cut_off;        // perhaps it is; set also when most others have really crashed
-  std::optional<HeartbeatInfo> heartbeat;  // none: the family is swim
-  bool is_seeking = false;                 // has peers to join, and none has let it in: nobody else is up here
-  std::vector<FormerMember> missed;        // of Resources::former: they may still return
-  // Members answer, and none of them knows this node: others may not reach it where it says that it is.
+  std::optional<CutOff> cut_off;        // this node may be cut off; also set if most others have really crashed
+  std::optional<HeartbeatInfo> heartbeat;  // none with the swim protocol
+  bool is_seeking = false;                 // it has peers to join, none has accepted it, and no other member is up
+  std::vector<FormerMember> missed;        // members of Resources::former that may still return
+  // Members answer, but none of them knows this node. They may not reach it at the address that it advertises.
   bool is_unseen = false;
   bool encrypted = false;
   bool has_left = false;
   bool defunct = false;
   Counters counters;
-  std::vector<Told> services;  // what each of them says about itself: StateFigures, ...
+  std::vector<Told> services;  // the figures of each service: StateFigures, ...
 
-  // StateFigures by their names of hearsay 0.1; new programs use of<StateFigures>().
+  // The StateFigures by their names in hearsay 0.1. New programs use of<StateFigures>().
   std::uint32_t generation = 0;
   std::uint64_t state_version = 0;
   std::uint32_t states_known = 0;
   std::uint64_t state_bytes = 0;
   std::uint32_t state_watches = 0;
 
-  // The figures of one service; all zero when it is switched off.
+  // The figures of one service; all zero if it is switched off.
   template <SelfDescribing T>
   T of() const {
     for (const Told& told : services) {
@@ -198,13 +198,13 @@ struct NodeInfo {
 
 class Node {
  public:
-  // Starts a node: it knows itself and announces itself. Errors: invalid_config (all faults in the cause).
+  // Creates a node, which announces itself. Errors: invalid_config (the cause names all faults).
   static Result<std::unique_ptr<Node>> create(const Config& config, const Resources& resources, Now now);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  // Inputs. `now.steady` must not be earlier than with the input before.
+  // Inputs. `now.steady` must not be earlier than at the previous input.
   void on_datagram(Now now, const Address& from, ByteView bytes);
   void on_stream(Now now, const StreamInput& input);
   void on_time(Now now);
@@ -213,33 +213,33 @@ class Node {
   // A datagram to this address was not sent, or came back as undeliverable.
   void on_send_failed(Now now, const Address& to, NetFault fault);
 
-  // What the last input asks of the driver, in order. Valid until the next input.
+  // What the driver must do after the last input, in order. Valid until the next input.
   std::span<const Action> actions() const;
-  // When on_time wants to be called at the latest; kNever when nothing waits.
+  // When to call on_time at the latest; kNever if nothing waits.
   Time next_deadline() const;
 
-  // Reading. Copies; O(N) where they return all members. Order: as first learned.
+  // Reading returns copies. members() is O(N) and sorted by name.
   std::vector<Member> members() const;
-  std::optional<Member> member(std::string_view name) const;  // none: it knows nobody of that name
-  std::vector<Notice> history() const;  // the bounded record of accepted changes, oldest first
-  // What a service knows, for example node->read(ReadState{"n7"}). Nothing changes. Empty when it is switched off.
+  std::optional<Member> member(std::string_view name) const;  // none if the name is unknown
+  std::vector<Notice> history() const;                        // accepted changes, oldest first; bounded
+  // What a service knows, for example node->read(ReadState{"n7"}). Changes nothing. Empty if it is switched off.
   template <ServiceQuestion T>
   typename T::Answer read(const T& question) const {
     return answer_in<T>(read_any(question));
   }
-  // The same for a question whose type is known elsewhere.
+  // The same if the type is not known at compile time.
   std::any read_any(const std::any& question) const;
   NodeInfo info() const;
   const Counters& counters() const;  // those of info(), without a copy
   const Sent& sent() const;
-  // Grows whenever members() would answer differently; snapshots are rebuilt by it.
+  // Grows whenever members() would return something else. Use it to know when a snapshot is old.
   std::uint64_t members_version() const;
-  // A hash of all protocol state: two nodes that were fed the same inputs agree on it, on any compiler.
+  // A hash of the whole protocol state. Two nodes with the same inputs have the same one, with any compiler.
   std::uint64_t state_hash() const;
 
  private:
   Node();
-  std::unique_ptr<node::Router> router_;
+  std::unique_ptr<engine::Router> router_;
 };
 
 }  // namespace hearsay

@@ -1,8 +1,4 @@
-// How a call says that it failed: the cause, the cure, and whether anything changed.
-//
-//   auto host = Host::start(options);
-//   if (!host) return complain(host.error().cause, host.error().cure);
-//   (*host)->join({"10.0.0.1"});
+// Errors as return values: the cause, the cure, and whether anything changed.
 #pragma once
 
 #include <concepts>
@@ -15,19 +11,19 @@
 
 namespace hearsay {
 
-// What kind of failure; programs branch on it, people read Error::cause.
+// The kind of failure, for programs. People read Error::cause.
 enum class Errc {
   invalid_argument,  // the caller's input; nothing changed
   invalid_config,    // the configuration; nothing was started
   too_large,         // over a documented limit; nothing changed
   not_found,         // no such member, stream, key; nothing changed
   wrong_state,       // e.g. a command to a node that has left; nothing changed
-  outdated,          // what is there already is this, or later than it; nothing changed
+  outdated,          // what is there is the same or newer; nothing changed
   unreachable,       // nobody answered; may be tried again
-  refused,           // a peer said no
-  timed_out,         // no end within the given time; what was begun may still have an effect
-  io,                // the operating system said no
-  defunct,           // this node hit a fault of its own and stopped
+  refused,           // a peer refused
+  timed_out,         // did not end within the given time; may still have an effect
+  io,                // the operating system refused
+  defunct,           // this node found a fault of its own and stopped
 };
 
 // An error for people and programs. `cause` says what is wrong, `cure` what to do about it (may be empty).
@@ -41,8 +37,7 @@ struct Error {
 // "cause; cure"
 std::string describe(const Error& error);
 
-// What value(), * and -> throw when there is no value. Programs that print what() of an exception, or nothing at
-// all, show cause and cure.
+// Thrown by value(), * and -> if there is no value. what() has the cause and the cure.
 class NoValue : public std::exception {
  public:
   explicit NoValue(Error error) : error_(std::move(error)), text_(describe(error_)) {}
@@ -55,7 +50,7 @@ class NoValue : public std::exception {
 };
 [[noreturn]] void throw_no_value(const Error& error);
 
-// What a function returns in place of a value: `return Failure(error);`.
+// What a function returns instead of a value: `return Failure(error);`.
 template <class E>
 struct Failure {
   explicit Failure(E why) : error(std::move(why)) {}
@@ -66,7 +61,7 @@ inline Failure<Error> fail(Errc code, std::string cause, std::string cure = {}) 
   return Failure(Error{code, std::move(cause), std::move(cure)});
 }
 
-// A value, or why there is none. Its interface is a part of that of std::expected (C++23).
+// A value, or the reason why there is none. The interface is a part of std::expected (C++23).
 template <class T, class E = Error>
 class Result {
   using Value = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
@@ -91,7 +86,7 @@ class Result {
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
 
-  // REQUIRES: there is a value; else NoValue is thrown.
+  // REQUIRES: there is a value; otherwise throws NoValue.
   Value& value() & { return *checked(this); }
   const Value& value() const& { return *checked(this); }
   Value&& value() && { return std::move(*checked(this)); }
@@ -109,7 +104,7 @@ class Result {
     return has_value() ? *std::move(*this) : static_cast<Value>(std::forward<U>(other));
   }
 
-  // Equal to a value: there is one, and it is that.
+  // True if there is a value, and it equals this one.
   template <class U>
   requires(!std::same_as<U, Result> && std::convertible_to<const U&, Value>) friend bool operator==(
       const Result& result, const U& value) {
@@ -117,13 +112,14 @@ class Result {
   }
   friend bool operator==(const Result& left, const Result& right) { return left.state_ == right.state_; }
 
-  // REQUIRES: there is none.
+  // REQUIRES: there is no value.
   const E& error() const& { return std::get<1>(state_); }
   E& error() & { return std::get<1>(state_); }
   E&& error() && { return std::get<1>(std::move(state_)); }
 
-  // What to do next, in one expression. map: with the value, giving another value. and_then: the same, giving a
-  // Result. or_else: with the error, giving a Result or nothing. map_error: with the error, giving another one.
+  // The next step in one expression. map: calls f with the value, and returns its result. and_then: the same, but
+  // f returns a Result. or_else: calls f with the error; f returns a Result or nothing. map_error: calls f with
+  // the error, and returns its result as the new error.
   template <class F>
   auto map(F&& f) const& {
     return mapped(*this, std::forward<F>(f));
@@ -201,7 +197,7 @@ class Result {
     const auto value = std::get_if<0>(&self->state_);
     if (value == nullptr) {
       if constexpr (std::same_as<E, Error>) throw_no_value(self->error());
-      std::terminate();  // errors of other types are nobody's but the library's own
+      std::terminate();  // only the library itself uses errors of other types
     }
     return value;
   }

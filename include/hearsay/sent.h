@@ -1,4 +1,4 @@
-// What a node sent, by the type of message: where its traffic comes from.
+// What a node sent, by type of message.
 #pragma once
 
 #include <array>
@@ -7,7 +7,7 @@
 
 namespace hearsay {
 
-// X(name, help). One list: from it come the enumerators and the names in JSON and reports.
+// X(name, help). The enumerators and the names in JSON and reports come from this list.
 #define HEARSAY_MESSAGE_KINDS(X)                                           \
   X(ping, "are you there? (over UDP and TCP)")                             \
   X(indirect_ping, "please ping that one for me")                          \
@@ -37,9 +37,9 @@ inline constexpr std::size_t kMessageKinds = 0 HEARSAY_MESSAGE_KINDS(HEARSAY_MES
 const char* name_of(MessageKind kind);
 const char* help_of(MessageKind kind);
 
-// Each message as often as it was sent, and its bytes before compression and encryption; together with the framing
-// of compounds these are all bytes but labels, checksums and what encryption adds. A stream's message counts when
-// the stream is asked for.
+// Counts each message that was sent, and its bytes before compression and encryption. With the framing of
+// compounds, these are all bytes except labels, checksums and what encryption adds. A message on a stream counts
+// when the stream is requested.
 struct Sent {
   struct Tally {
     std::uint64_t messages = 0;

@@ -1,11 +1,11 @@
-// What the sockets of a host dropped or refused. What its node drops is counted by the node (counters.h).
+// What a host's sockets dropped or refused. The node counts what it drops itself (counters.h).
 #pragma once
 
 #include <cstdint>
 
 namespace hearsay {
 
-// X(name, help). One list, as for the counters of a node.
+// X(name, help). One list for all uses, as for the node's counters.
 #define HEARSAY_SOCKET_COUNTERS(X)                                                                  \
   X(datagrams_truncated, "datagrams dropped because they were larger than the receive buffer")      \
   X(datagrams_unrouted, "datagrams dropped because they were for an address that no node here has") \

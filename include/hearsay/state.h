@@ -1,4 +1,4 @@
-// What nodes say about themselves: each node owns keys and values that only it writes and everybody reads.
+// Values that nodes publish: each node has its own keys, which only it writes, and all nodes can read them.
 #pragma once
 
 #include <cstdint>
@@ -17,76 +17,76 @@ namespace hearsay {
 
 inline constexpr std::size_t kStateKeyBytesMax = 128;
 inline constexpr std::size_t kStateValueBytesMax = std::size_t{256} << 10;
-// What an entry counts for beside its key and value, when a node's state is measured.
+// What an entry adds to the size of a node's values, in addition to its key and value.
 inline constexpr std::size_t kStateEntryBytes = 16;
-// The first generation to start with is not higher: it can be outbid for a lifetime.
+// Limit for the first generation at a start, so that enough higher ones remain.
 inline constexpr std::uint32_t kFirstGenerationMax = 0xf000'0000u;
 
-// Keys with a meaning that everybody agrees on; any other key is the application's own.
+// Keys with a common meaning. All other keys are free for applications.
 namespace state_keys {
 inline constexpr std::string_view kDc = "dc", kRack = "rack", kZone = "zone", kLoad = "load", kTokens = "tokens",
                                   kSchema = "schema", kHealth = "health", kSeverity = "severity",
                                   kServices = "services", kRelease = "release", kStatus = "status",
-                                  kAddresses = "addresses";
+                                  kAddresses = "addresses", kKvRefused = "kv_refused";
 }  // namespace state_keys
 
-// One change of this node's own state.
+// One change of this node's own values.
 struct StateWrite {
   // 1 .. 128 bytes of UTF-8 without spaces, control characters and '='.
   std::string key;
   // At most 256 KiB of any bytes. None: the key is deleted.
   std::optional<std::string> value{};
-  // After this long without another write the key is deleted; 0: never. 1 ms .. 49 days.
+  // The key is deleted after this time without another write; 0: never. 1 ms .. 49 days.
   Duration ttl{};
-  // Only if this is the key's version; 0: only if there is no such key.
+  // Write only if the key has this version; 0: only if there is no such key.
   std::optional<std::uint64_t> if_version{};
 };
 
-// One key of somebody's state.
+// One published value.
 struct StateItem {
   std::string key;
   std::string value;
-  std::uint64_t version = 0;  // rises with every write of its owner, over all keys
-  Duration ttl{};             // how long it will live unless it is written again; 0: until it is deleted
-  Duration age{};             // so long this node has known it: it was written then, or before
+  std::uint64_t version = 0;  // rises with every write of its owner, counted over all keys
+  Duration ttl{};             // remaining time to live, unless it is written again; 0: unlimited
+  Duration age{};             // how long this node has known it, which is at most its real age
 };
 
-// What this node knows of one member's state.
+// The published values of one member, as known to this node.
 struct NodeState {
   std::string member;
-  std::uint32_t generation = 0;  // rises when its owner starts
+  std::uint32_t generation = 0;  // rises at each start of its owner
   std::uint64_t version = 0;     // of its latest change
   std::vector<StateItem> items;  // by key
-  std::uint32_t life = 0;        // at random: tells lives apart that began with the same generation
+  std::uint32_t life = 0;        // random: distinguishes runs that began with the same generation
 };
 
-// Watches of one node at the same time.
+// Limit for simultaneous watches of one node.
 inline constexpr std::size_t kStateWatchesMax = 8;
 inline constexpr Duration kStateWatchMax = std::chrono::minutes(10);
 
-// ---- what the node is asked, and what it tells (service.h) ----
+// ---- commands and notices (service.h) ----
 
-// Write keys of this node's own state: set them, delete them, or only if they have a certain version. All or
-// nothing; the others hear of it. The answer is this node's own state right after the write. Errors:
-// invalid_argument (a key or a time to live), too_large (a key, a value or the whole state), not_found (deletion of
-// a key that is not there), wrong_state (another version than expected).
+// Sets or deletes this node's own values, if required only at certain versions. All or none. Other nodes are told.
+// The answer has this node's values after the write. Errors: invalid_argument (a key or a time to live), too_large
+// (a key, a value, or all together), not_found (deletion of a missing key), wrong_state (the version is not the
+// expected one).
 struct WriteState {
   using Answer = NodeState;
-  std::vector<StateWrite> writes;
+  OneOrMore<StateWrite> writes;
 };
 
-// Who holds a version of our own state.
+// Which members have a version of our values.
 struct StateHolders {
   std::uint64_t version = 0;
   std::uint32_t needed = 0;
-  std::uint32_t held = 0;            // members known to hold it, ourselves included
-  std::uint32_t members = 0;         // that could: all that are up, but for the others
-  std::uint32_t others = 0;          // up, and no hearsay nodes: they never hold it
-  std::vector<std::string> missing;  // not known to hold it, by name; at most kMissingToldMax
-  bool more = false;                 // more than these
+  std::uint32_t held = 0;            // members known to have it, this node included
+  std::uint32_t members = 0;         // members that could have it: all that are up, except `others`
+  std::uint32_t others = 0;          // up, but without hearsay, so they never have it
+  std::vector<std::string> missing;  // may not have it, by name; at most kMissingToldMax
+  bool more = false;                 // there are more missing ones
   Duration took{};
-  // What it cost, in messages and bytes before compression, encryption and headers: questions, which all members
-  // tell on as they do any rumor, and answers that came here. Watches that run together share both.
+  // The cost, in messages, and in bytes before compression, encryption and headers: questions, which all members
+  // gossip, and answers to this node. Simultaneous watches share both.
   std::uint64_t questions = 0;
   std::uint64_t question_bytes = 0;
   std::uint64_t answers = 0;
@@ -94,11 +94,11 @@ struct StateHolders {
 };
 inline constexpr std::size_t kMissingToldMax = 64;
 
-// Wait until so many members are known to hold this version of our own state, or a later one; we count as one of
-// them. Only hearsay nodes can hold it: members that answered first-hand without saying that they are hearsay nodes
-// are counted apart. Errors: invalid_argument (the holders, the timeout), not_found (there is no such version yet),
-// wrong_state (as many watches run as may): nothing is watched. timed_out: fewer hold it, or did not say so in
-// time; before that comes a part that says who holds it. wrong_state: it was withdrawn.
+// Waits until enough members have this version of our values, or a later one. This node counts, too. Only hearsay
+// nodes can have it; known Serf agents are counted separately. Errors; then nothing is watched: invalid_argument
+// (the holders, the timeout), not_found (there is no such version yet), wrong_state (too many watches are running).
+// timed_out: fewer members have it, or did not answer in time; before the error comes a part with the holders.
+// wrong_state: the watch was withdrawn.
 struct WatchState {
   using Answer = StateHolders;
   using Part = StateHolders;
@@ -107,36 +107,37 @@ struct WatchState {
   Duration timeout = std::chrono::seconds(10);  // 1 ms .. kStateWatchMax
 };
 
-// What is known of a member's own keys; none: no such member has published anything.
+// The published values of a member; none: no such member has published any.
 struct ReadState {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<NodeState>;
   std::string member;
+  std::vector<std::string> keys{};  // only these; none: all
 };
-// Of all members that have published something, by name.
+// Of all members with published values, by name.
 struct ReadStates {
   static constexpr bool kIsQuestion = true;
   using Answer = std::vector<NodeState>;
   std::vector<std::string> keys{};  // only these; none: all
 };
 
-// A member together with what it says about itself, of one moment.
+// A member and its published values at the same moment.
 struct MemberView : Member {
-  // With version 0, if it has published nothing. After a restart they are those of its last life until the new one
-  // has told its own, some tenths of a second later.
+  // Has version 0 if nothing was published. After a restart, these are the old values until the new ones arrive,
+  // some tenths of a second later.
   NodeState keys;
-  // The value of one of its keys; none: there is no such key.
+  // The value of one key; none: there is no such key.
   std::optional<std::string> state(std::string_view key) const;
 };
-// None: nobody of that name is known.
+// None: no member with this name is known.
 struct ReadMember {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<MemberView>;
   std::string member;
 };
 
-// A member's own keys changed, this node's included; what changes within a tenth of a second is told at once. Read
-// the values with ReadState.
+// Published values of a member changed, or of this node. Changes within a tenth of a second are reported together.
+// Read the values with ReadState.
 struct StateChanged {
   static constexpr std::string_view kKind = "state";
   void fields(Fields& to) const;
@@ -145,24 +146,24 @@ struct StateChanged {
   std::uint32_t generation = 0;
   std::uint64_t version = 0;
   std::vector<std::string> keys;  // in order; at most 64
-  bool more = false;              // more keys than these
+  bool more = false;              // there are more changed keys
 };
 
-// Figures about the states (NodeInfo::of).
+// Figures about published values (NodeInfo::of).
 struct StateFigures {
   static constexpr std::string_view kKind = "state";
   void fields(Fields& to) const;
   std::string line() const;
-  std::uint32_t generation = 0;  // of our own state
-  std::uint64_t version = 0;     // of our own state; 0: nothing was ever published
-  std::uint32_t members = 0;     // whose state is known, ourselves included
-  std::uint64_t bytes = 0;       // of all states that are known
+  std::uint32_t generation = 0;  // of our own values
+  std::uint64_t version = 0;     // of our own values; 0: nothing was ever published
+  std::uint32_t members = 0;     // members with known values, this node included
+  std::uint64_t bytes = 0;       // size of all known values
   std::uint32_t watches = 0;     // WatchState commands that have not ended
 };
 
-// May a key be called so?
+// Whether a key may have this name.
 bool is_state_key(std::string_view key);
-// A fault of one write, whatever else is in the state: its key, value or time to live.
+// What is wrong with one write by itself: its key, value or time to live.
 std::optional<Error> fault_of(const StateWrite& write);
 
 }  // namespace hearsay

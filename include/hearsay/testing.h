@@ -1,5 +1,5 @@
-// Door 3: a cluster for the tests of your own program. Its members are the real ones, without sockets and under
-// virtual time: a minute takes milliseconds, and the same seed gives the same run.
+// A cluster for the tests of your own program. Its members are the real ones, without sockets and under virtual
+// time: a minute takes milliseconds, and the same seed gives the same run.
 //
 //   VirtualCluster cluster({"ada", "bob", "cleo"});
 //   MyLogic logic(cluster["ada"]);  // takes a Membership&, in production a Host
@@ -7,8 +7,8 @@
 //   cluster.run_for(10s);
 //   EXPECT_EQ(logic.owner_of("key"), "bob");
 //
-// For one thread. Callbacks run in run_for only, and may do all that is below. Whoever names a member that is not
-// there, or brings a faulty configuration, gets the exception NoValue (result.h).
+// For one thread. Callbacks run only in run_for, and may call everything below. An unknown member or a faulty
+// configuration throws NoValue (result.h).
 #pragma once
 
 #include <cstdint>
@@ -25,24 +25,24 @@ namespace hearsay {
 
 class VirtualCluster {
  public:
-  // Starts these members, and lets them meet. `config` is for all of them; their names and addresses are their own.
+  // Starts these members, and lets them meet. `config` is for all of them; each has its own name and address.
   explicit VirtualCluster(const std::vector<std::string>& names, const Config& config = {}, std::uint64_t seed = 1);
   ~VirtualCluster();
   VirtualCluster(const VirtualCluster&) = delete;
   VirtualCluster& operator=(const VirtualCluster&) = delete;
 
-  // What the program on this member's machine does with its membership. It lives as long as the cluster.
+  // The membership of this member, for the program that you test. It lives as long as the cluster.
   Membership& operator[](std::string_view name);
   void run_for(Duration duration);
 
-  // Its process is gone, and with it its listeners and the functions for commands that have not ended. Until it is
-  // started again it knows no members, and its commands end with the error wrong_state.
+  // Ends the member's process, with its listeners and the callbacks of unfinished commands. Until it is started
+  // again it knows no members, and its commands end with the error wrong_state.
   void crash(std::string_view name);
-  // A new member, or one that crashed, with an empty memory. It joins the others while time passes.
+  // Starts a new member, or a crashed one with empty memory. It joins the others while time passes.
   void start(const std::string& name);
-  // Nothing passes any more between these members and all others.
+  // Separates these members from all others.
   void cut(const std::vector<std::string>& names);
-  // All cuts are over.
+  // Ends all separations.
   void heal();
 
  private:

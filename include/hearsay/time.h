@@ -1,7 +1,7 @@
-// Time as the core knows it: a parameter, never something to be read.
+// The core gets the time as a parameter and never reads a clock.
 //
-// The clock types below have no now(). Code of the core that tries to read the time does not compile;
-// a driver (real or simulated) says what time it is with every input.
+// The clock types below have no now(), so core code that tries to read the time does not compile. The driver (real
+// or simulated) tells the time with every input.
 #pragma once
 
 #include <chrono>
@@ -12,9 +12,9 @@ namespace hearsay {
 // A span of time, in whole nanoseconds. Every duration of the public interface has this type.
 using Duration = std::chrono::nanoseconds;
 
-// Orders everything. Includes time spent suspended and never goes back. Its zero means nothing. The driver says
-// what it is: a Host tells Linux's CLOCK_BOOTTIME, so what members and notices hold is compared with that, and not
-// with std::chrono::steady_clock, which leaves out the time spent suspended.
+// Orders everything. It includes time spent suspended and never goes back. Its zero has no meaning. A Host uses
+// Linux's CLOCK_BOOTTIME. So compare the times of members and notices with that, and not with
+// std::chrono::steady_clock, which leaves out the time spent suspended.
 struct SteadyClock {
   using duration = Duration;
   using rep = duration::rep;
@@ -24,7 +24,7 @@ struct SteadyClock {
 };
 using Time = SteadyClock::time_point;
 
-// Nanoseconds since the Unix epoch, UTC. May jump either way and orders nothing: it serves people.
+// Nanoseconds since the Unix epoch, UTC. It may jump either way, so it is for people and orders nothing.
 struct WallClock {
   using duration = Duration;
   using rep = duration::rep;
@@ -34,19 +34,19 @@ struct WallClock {
 };
 using WallTime = WallClock::time_point;
 
-// What time it is, as the driver tells it with every input.
+// The present time, as the driver tells it with every input.
 struct Now {
   Time steady{};
   WallTime wall{};
 };
 
-// "Nothing waits": later than every deadline.
+// Later than every deadline: nothing waits.
 inline constexpr Time kNever = Time::max();
 
 // `at + after`, saturating at kNever instead of overflowing. REQUIRES: after >= 0.
 constexpr Time later(Time at, Duration after) { return at >= kNever - after ? kNever : at + after; }
 
-// The first of these times. Without jumps, unlike std::min: deadlines are compared at every input.
+// The earliest of these times. Has no branches, unlike std::min, because deadlines are compared at every input.
 template <class... Times>
 constexpr Time first_of(Time first, Times... others) {
   ((first = others < first ? others : first), ...);

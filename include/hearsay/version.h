@@ -1,4 +1,4 @@
-// Which release this is. CMakeLists.txt reads it from here.
+// The version of this release. CMakeLists.txt reads it from here.
 #pragma once
 
 #define HEARSAY_VERSION_MAJOR 0

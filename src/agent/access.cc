@@ -3,10 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
 
 #include "agent/config.h"
-#include "disk/file.h"
+#include "runtime/disk/file.h"
 
 namespace hearsay::agent {
 namespace {
@@ -27,7 +28,7 @@ Result<std::string> read_token(const std::string& path) {
   return text;
 }
 
-// Takes as long for each guess of this length.
+// Takes the same time for every guess of this length, so that the time does not tell how much of it is right.
 bool is_same(std::string_view given, std::string_view token) {
   if (token.empty() || given.size() != token.size()) return false;
   unsigned difference = 0;
@@ -38,10 +39,15 @@ bool is_same(std::string_view given, std::string_view token) {
   return difference == 0;
 }
 
+// The token of "Bearer TOKEN". The case of the first word does not matter (RFC 9110 section 11.1).
 std::string_view token_of(const http::Request& request) {
-  static constexpr std::string_view kBearer = "Bearer ";
+  static constexpr std::string_view kBearer = "bearer";
   const auto field = request.field("authorization").value_or("");
-  return field.starts_with(kBearer) ? field.substr(kBearer.size()) : std::string_view();
+  const std::size_t space = std::min(field.find(' '), field.size());
+  const bool is_bearer = std::ranges::equal(field.substr(0, space), kBearer, [](char given, char letter) {
+    return given == letter || given == letter - 'a' + 'A';
+  });
+  return is_bearer ? field.substr(std::min(field.find_first_not_of(' ', space), field.size())) : std::string_view();
 }
 
 }  // namespace
@@ -61,6 +67,14 @@ Result<Access> Access::open(const AgentConfig& config) {
   return access;
 }
 
+Result<Access> Access::open_again(const AgentConfig& config) {
+  for (const std::string& path : {config.http_read_token_file, config.http_write_token_file}) {
+    if (std::error_code ignored; std::filesystem::is_fifo(path, ignored))
+      return fail(Errc::io, path + " is a pipe, and can be read only once", "keep the token in a file");
+  }
+  return open(config);
+}
+
 std::optional<http::Response> Access::refuses(Right right, const http::Request& request,
                                               const FindUser& find_user) const {
   if (right == Right::look && look_token_.empty()) return std::nullopt;
@@ -68,7 +82,7 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
   if (is_same(token, change_token_)) return std::nullopt;
   if (right == Right::look && is_same(token, look_token_)) return std::nullopt;
   const auto user = find_user();
-  // The system calls everybody "nobody" whom a container does not know.
+  // In a container, all users that it does not know have this id. So it does not identify anybody.
   constexpr unsigned kOverflowUser = 65534;
   if (user && (*user == 0 || (*user == ::geteuid() && *user != kOverflowUser))) return std::nullopt;
   const char* what = right == Right::look ? "look at this" : "do this";
@@ -76,9 +90,10 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
       403, "refused",
       !token.empty() ? "the token is not one with which you may " + std::string(what)
       : user         ? "user " + std::to_string(*user) + " may not " + what + " here"
-                     : "whoever asks from elsewhere may not " + std::string(what) + " without a token",
+                     : "a client on another machine may not " + std::string(what) + " without a token",
       std::string("ask as the agent's own user or as root on its machine, or with the token of ") +
-          (right == Right::look ? "http_read_token_file" : "http_write_token_file") + " (--token-file FILE)");
+          (right == Right::look ? "http_read_token_file" : "http_write_token_file") +
+          " (--token-file FILE, or \"Authorization: Bearer TOKEN\")");
 }
 
 }  // namespace hearsay::agent

@@ -1,8 +1,8 @@
 // Who may do what over HTTP.
 //
-// To look is open to whoever reaches the interface, unless a token guards it. To change something takes the rights
-// of the agent's own user, which that user and root have on this machine without a word, and others by a token.
-// docs/decisions/0033 says why.
+// Everybody who can reach the interface may read, unless a token protects it. Changes need the rights of the
+// agent's own user. That user and root have them on this machine without a token; others need a token.
+// docs/decisions/0033 has the reasons.
 #pragma once
 
 #include <cstdint>
@@ -18,18 +18,21 @@ namespace hearsay::agent {
 struct AgentConfig;
 
 enum class Right : std::uint8_t { look, change };
-// GET looks, all others change something.
+// Read for GET, change for all other methods.
 Right right_of_method(const http::Request& request);
 
 class Access {
  public:
-  // Reads the files that the configuration names. Errors: io, invalid_argument (what is there is no token).
+  // Reads the files that the configuration names. Errors: io, invalid_argument (a file contains no token).
   static Result<Access> open(const AgentConfig& config);
+  // The same for a reload. Refuses pipes, which can be read only once.
+  static Result<Access> open_again(const AgentConfig& config);
 
-  // Why this is not for whoever asks; none: it is. `user`: http::Exchange::user; the system is asked only if need
-  // be.
+  // The refusal for a caller without this right; none: the caller has it. `find_user` is http::Exchange::user, and
+  // is only called if necessary.
   using FindUser = std::function<std::optional<unsigned>()>;
   std::optional<http::Response> refuses(Right right, const http::Request& request, const FindUser& find_user) const;
+  bool operator==(const Access&) const = default;
 
  private:
   std::string look_token_;  // empty: there is none

@@ -56,6 +56,20 @@ TEST_F(AccessTest, a_token_gives_its_right_to_others_and_that_of_changes_gives_b
   EXPECT_TRUE(may(*access, Right::change, std::nullopt, kChangeToken));
 }
 
+TEST_F(AccessTest, the_word_before_a_token_may_be_written_in_any_case) {
+  AgentConfig config;
+  config.http_write_token_file = file("change", kChangeToken);
+  const auto access = Access::open(config);
+  ASSERT_TRUE(access);
+  const auto refused = [&](const std::string& before) {
+    http::Request request;
+    request.fields.emplace_back("authorization", before + kChangeToken);
+    return access->refuses(Right::change, request, [] { return std::nullopt; }).has_value();
+  };
+  for (const char* word : {"Bearer ", "bearer ", "BEARER ", "bearer   "}) EXPECT_FALSE(refused(word)) << word;
+  for (const char* word : {"", "Bearer", "Basic ", "Bearers ", " "}) EXPECT_TRUE(refused(word)) << word;
+}
+
 TEST_F(AccessTest, a_file_without_a_token_is_an_error) {
   AgentConfig config;
   for (const char* text : {"", "short\n", "two words of some length"}) {

@@ -1,15 +1,18 @@
 #include "agent/admission_settings.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
 #include "agent/setting_kinds.h"
 #include "agent/text.h"
+#include "agent/words.h"
 
 namespace hearsay::agent {
 namespace {
 
-// "team=db*" -> key and pattern; a key alone asks for the tag, whatever its value.
+// "team=db*" gives key and pattern. A key alone requires the tag with any value.
 Read read_rule(const Entry& entry, AdmissionRule& rule) {
   static constexpr std::string_view kKeys[] = {"name", "cidr", "tag", "action", "reason"};
   bool has_action = false;
@@ -29,10 +32,12 @@ Read read_rule(const Entry& entry, AdmissionRule& rule) {
       if (rule.tag.empty())
         return Complaint{"\"" + value + "\" is not of the form key=value", "write for example team=db*"};
     } else if (key == "action") {
-      if (value != "admit" && value != "refuse") {
+      static constexpr std::string_view kActions[] = {"admit", "refuse"};
+      const std::string_view action = find_word(value, kActions);
+      if (action.empty()) {
         return Complaint{"the action \"" + value + "\" is neither admit nor refuse", "choose one of them"};
       }
-      rule.admit = value == "admit";
+      rule.admit = action == "admit";
       has_action = true;
     } else if (key == "reason") {
       rule.reason = value;
@@ -64,10 +69,8 @@ Read read_allow(AgentConfig& config, const Given& given) {
 }
 
 Read read_rules(AgentConfig& config, const Given& given) {
-  if (const auto* texts = std::get_if<std::vector<std::string>>(&given.value); texts != nullptr && texts->empty()) {
-    config.node.admission.rules.clear();  // "admit = []"
-    return std::nullopt;
-  }
+  const auto* texts = std::get_if<std::vector<std::string>>(&given.value);
+  if (texts != nullptr && texts->empty()) return std::nullopt;  // "admit = []"
   const auto* tables = std::get_if<std::vector<Entry>>(&given.value);
   if (tables == nullptr)
     return Complaint{given_text(given) + " is not a list of rules", "write [[admit]] tables in the file"};
@@ -80,7 +83,7 @@ Read read_rules(AgentConfig& config, const Given& given) {
     }
     rules.push_back(std::move(rule));
   }
-  config.node.admission.rules = std::move(rules);
+  std::ranges::move(rules, std::back_inserter(config.node.admission.rules));  // after those of earlier files
   return std::nullopt;
 }
 

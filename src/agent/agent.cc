@@ -1,5 +1,7 @@
 #include "agent/agent.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -8,18 +10,25 @@
 #include <utility>
 
 #include "agent/api.h"
+#include "agent/api_settings.h"
+#include "agent/checks/local_services.h"
+#include "agent/consul/server.h"
+#include "agent/dns/dns_api.h"
+#include "agent/first_answers.h"
 #include "agent/handlers/handlers.h"
 #include "agent/leader/elector.h"
 #include "agent/notice_log.h"
 #include "agent/own_keys.h"
+#include "agent/service_settings.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "base/listed.h"
 #include "hearsay/leader.h"
 #include "hearsay/state_values.h"
-#include "host/memory.h"
-#include "host/on_loop.h"
-#include "net/aside.h"
+#include "runtime/disk/file.h"
+#include "runtime/host/on_loop.h"
+#include "runtime/host/persistence.h"
+#include "runtime/net/aside.h"
 
 namespace hearsay::agent {
 namespace asio = boost::asio;
@@ -27,7 +36,8 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::chrono::milliseconds kStopGrace{2000};
-// Shorter than the time for which `hearsay reload` waits, of earlier releases, too.
+constexpr const char* kNewsFile = "/news.json";
+// Shorter than the timeout of `hearsay reload`, also in earlier releases.
 constexpr std::chrono::seconds kReadPatience{8};
 
 }  // namespace
@@ -42,21 +52,24 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
         on_end(std::move(the_end)),
         load_timer(loop),
         log_timer(loop),
-        reader(loop) {}
+        reader(loop),
+        news_writer(loop) {}
 
-  // Reads the configuration beside the loop: its disk may hang.
+  // Reads the configuration in another thread, because its disk may hang.
   LiveSettings::Load reader_of(std::function<Loaded()> load);
 
-  // First, while nobody knows this node yet: a disk may take its time.
-  Result<void> read_tokens();
-  Result<void> open_memory(HostOptions& options);
+  Result<void> open_persistence(HostOptions& options);
   Result<void> start_host();
   Result<void> start_http();
+  http::CertificateSource certificate() const {
+    return [this] { return *config.certificate; };
+  }
+  Result<void> start_discovery();
   Result<void> start_handlers();
   Result<void> start_elections();
-  // What this agent says about itself by its configuration.
+  // The values that this agent publishes because of its configuration.
   Tags own_keys() const;
-  // Publishes those that were not published yet, and deletes those that are gone.
+  // Publishes new ones, and deletes those that are no longer configured.
   void publish_own_keys();
   void watch_load();
   void on_settings_changed();
@@ -65,6 +78,11 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   void check_own_admission();
   void on_notice(const Notice& notice);
   void log_notice(const Notice& notice);
+  // `hearsay leave --drain` took the services out of all answers. They are to be there again after the next start.
+  void end_drain();
+  // News that waits for the programs of [[on]] outlives a restart.
+  void restore_news();
+  void save_news(std::function<void()> done);
   void end(int status);
 
   asio::io_context& loop;
@@ -79,16 +97,21 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   Tags published;                   // of own_keys()
   std::optional<double> told_load;  // none: it is not published
 
-  std::shared_ptr<host::Memory> memory;  // null: nothing is kept
+  std::shared_ptr<host::Persistence> persistence;  // null: nothing is saved
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
+  std::unique_ptr<LocalServices> services;
+  FirstAnswers first_answers{true, {}};
+  std::unique_ptr<DnsApi> dns;
+  std::unique_ptr<consul::Server> consul;
   std::shared_ptr<Handlers> handlers;
   std::unique_ptr<Elections> elections;
   std::unique_ptr<Api> api;
   std::unique_ptr<http::Server> server;
   std::optional<Address> http;
-  Access access;
+  std::optional<Address> https;
   net::Aside<Loaded> reader;
+  net::Aside<Result<void>> news_writer;
 
   bool ending = false;
 };
@@ -103,28 +126,34 @@ LiveSettings::Load Agent::Impl::reader_of(std::function<Loaded()> load) {
                 "look whether `cat " + config.file + "` hangs as well, then reload again"));
     };
     if (reader.busy()) return hangs("since an earlier reload");
-    reader.run(load, kReadPatience, [done, hangs](std::optional<Loaded> loaded) {
+    const auto with_tokens = [load, in_force = config] {
+      Loaded loaded = load();
+      const auto access = Access::open_again(in_force);
+      loaded.config.access = access ? *access : in_force.access;
+      if (!access) loaded.warnings.push_back("the old tokens stay valid: " + describe(access.error()));
+      return loaded;
+    };
+    reader.run(with_tokens, kReadPatience, [done, hangs](std::optional<Loaded> loaded) {
       if (!loaded) return hangs("within " + duration_text(kReadPatience));
       done(*std::move(loaded));
     });
   };
 }
 
-Result<void> Agent::Impl::read_tokens() {
-  auto opened = Access::open(config);
-  if (!opened) return Failure(opened.error());
-  access = *std::move(opened);
-  return {};
-}
-
-// Tags that were changed at run time are in force again.
-Result<void> Agent::Impl::open_memory(HostOptions& options) {
+// Also restores tags that were changed at run time.
+Result<void> Agent::Impl::open_persistence(HostOptions& options) {
   if (options.data_dir.empty()) return {};
-  auto opened = host::Memory::open(options, "--data-dir");
+  auto opened = host::Persistence::open(options, "--data-dir");
   if (!opened) return Failure(opened.error());
-  memory = std::move(*opened);
-  live.restore(memory->tags());
-  memory->keep_tags(live.changed_tags());
+  persistence = std::move(*opened);
+  live.restore(persistence->tags());
+  persistence->keep_tags(live.changed_tags());
+  if (persistence->has_left() && config.join.empty() && config.rejoin) {
+    log.warning(
+        "this node is alone: it left its cluster the last time, and no peers to join are named. `hearsay join "
+        "HOST` "
+        "brings it back, and so does join in its configuration; rejoin = false says that it is to be alone");
+  }
   if (live.changed_tags()) log.info("the tags that were changed at run time are in force again");
   options.config.tags = config.node.tags = live.tags();
   return {};
@@ -148,8 +177,10 @@ Result<void> Agent::Impl::start_host() {
   options.notices = [weak = weak_from_this()](const Notice& notice) {
     if (const auto self = weak.lock()) self->on_notice(notice);
   };
-  if (auto opened = open_memory(options); !opened) return opened;
-  auto started = host::OnLoop::start(loop, std::move(options), memory);
+  if (auto opened = open_persistence(options); !opened) return opened;
+  const bool alone = config.join.empty() && (persistence == nullptr || persistence->peers().empty());
+  first_answers = FirstAnswers(alone, FirstAnswers::Clock::now());
+  auto started = host::OnLoop::start(loop, std::move(options), persistence);
   if (!started) {
     Error error = started.error();
     if (error.code == Errc::io) {
@@ -169,21 +200,28 @@ Result<void> Agent::Impl::start_host() {
 
 Result<void> Agent::Impl::start_http() {
   api = std::make_unique<Api>(*cluster, live, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->end(0);
+    const auto self = weak.lock();
+    if (!self) return;
+    self->end_drain();
+    self->end(0);
   });
   api->set_reload([weak = weak_from_this()](const auto& done) {
     if (const auto self = weak.lock()) self->reload(done);
   });
-  if (memory != nullptr) {
+  if (persistence != nullptr) {
+    api->set_has_left_before(persistence->has_left());
     api->set_keep([weak = weak_from_this()](const auto& done) {
       const auto self = weak.lock();
       if (!self) return;
-      self->memory->when_saved([weak, done](const Result<void>& result) {
+      self->persistence->when_saved([weak, done](const Result<void>& result) {
         if (const auto again = weak.lock(); again && again->api) done(result);
       });
     });
   }
-  api->set_access(std::move(access));
+  services = std::make_unique<LocalServices>(loop, *cluster, log,
+                                             config.data_dir.empty() ? "" : config.data_dir + "/services.json");
+  api->add_services(services.get());
+  api->set_access(config.access);
   AgentFacts facts;
   facts.version = version();
   facts.bound = to_string(host->bound());
@@ -191,7 +229,7 @@ Result<void> Agent::Impl::start_http() {
   facts.data_dir = config.data_dir;
   facts.label = config.node.label;
   facts.started = wall_now();
-  if (config.http || !config.http_socket.empty()) {
+  if (config.http || config.https || !config.http_socket.empty()) {
     http::ServerOptions options;
     options.names = config.http_names;
     options.larger_body = [weak = weak_from_this()](const http::Request& head, const auto& find_user) {
@@ -212,6 +250,12 @@ Result<void> Agent::Impl::start_http() {
       http = *bound;
       facts.http = to_string(*bound);
     }
+    if (config.https) {
+      auto bound = server->listen(*config.https, certificate());
+      if (!bound) return Failure(bound.error());
+      https = *bound;
+      facts.https = to_string(*bound);
+    }
     if (!config.http_socket.empty()) {
       if (auto bound = server->listen_unix(config.http_socket); !bound) return bound;
     }
@@ -221,8 +265,38 @@ Result<void> Agent::Impl::start_http() {
   return {};
 }
 
+// DNS and Consul's API.
+Result<void> Agent::Impl::start_discovery() {
+  const auto is_ready = [this] { return first_answers.are_due(FirstAnswers::Clock::now()); };
+  api->set_has_catalogue(is_ready);
+  if (config.dns) {
+    DnsOptions options = dns_options(config);
+    options.is_ready = is_ready;
+    auto started = DnsApi::start(loop, *cluster, std::move(options));
+    if (!started) return Failure(started.error());
+    dns = *std::move(started);
+  }
+  if (!config.consul && !config.consul_https) return {};
+  consul::Options options;
+  options.listen = config.consul;
+  options.listen_tls = config.consul_https;
+  options.certificate = certificate();
+  options.member = config.node.name;
+  options.is_ready = is_ready;
+  options.datacenter = datacenter_of(config);
+  options.names = config.http_names;
+  options.access = config.access;
+  options.on_left = [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->end(0);
+  };
+  auto started = consul::Server::start(loop, *cluster, *services, std::move(options));
+  if (!started) return Failure(started.error());
+  consul = *std::move(started);
+  return {};
+}
+
 Result<void> Agent::Impl::start_handlers() {
-  Environment environment;  // so that `hearsay members` of a handler asks this agent
+  Environment environment;  // so that `hearsay members` in a handler asks this agent
   const std::string place = http                         ? to_string(*http)
                             : config.http_socket.empty() ? ""
                                                          : "unix:" + config.http_socket;
@@ -232,7 +306,14 @@ Result<void> Agent::Impl::start_handlers() {
         if (const auto self = weak.lock()) self->on_notice({{{}, wall_now()}, std::move(told)});
       });
   handlers->configure(config);
-  api->set_figures([this] { return std::vector<Told>{handlers->figures(), log.figures()}; });
+  restore_news();
+  api->set_figures([this] {
+    std::vector<Told> all{handlers->figures(), log.figures()};
+    if (dns) all.push_back(dns->figures());
+    if (consul) all.push_back(consul->figures());
+    if (config.certificate) all.emplace_back(TlsFigures{config.certificate->expires()});
+    return all;
+  });
   return {};
 }
 
@@ -248,7 +329,7 @@ Result<void> Agent::Impl::start_elections() {
 Tags Agent::Impl::own_keys() const {
   Tags keys = config.state_keys;
   if (told_load) keys.emplace(state_keys::kLoad, write_number(*told_load).value());
-  if (config.state_automatic) keys.merge(automatic_keys(version(), http, host->advertised()));
+  if (config.state_automatic) keys.merge(automatic_keys(version(), http, https, host->advertised()));
   return keys;
 }
 
@@ -294,8 +375,11 @@ void Agent::Impl::on_settings_changed() {
   watch_load();
   handlers->configure(config, cluster->read(ReadLeaders{}));
   elections->configure(config.elections);
+  services->configure(config.services);
+  api->set_access(config.access);
+  if (consul) consul->set_access(config.access);
   log.set_level(config.log_level);
-  if (memory != nullptr) memory->keep_tags(live.changed_tags());
+  if (persistence != nullptr) persistence->keep_tags(live.changed_tags());
 }
 
 void Agent::Impl::reload(const std::function<void(Result<Reloaded>)>& done) {
@@ -329,13 +413,20 @@ void Agent::Impl::check_own_admission() {
 }
 
 void Agent::Impl::on_notice(const Notice& notice) {
-  // The host logs these two itself.
+  if (const auto* asked = notice.as<ChecksAsked>()) {
+    if (services) answer_checks(*cluster, *services, *asked);
+    return;
+  }
+  // The host itself logs these two.
   const bool logged = std::holds_alternative<Warning>(notice.body) || std::holds_alternative<Defunct>(notice.body);
   if (!logged) log_notice(notice);
   if (api) api->on_notice(notice);
+  first_answers.on_notice(notice, FirstAnswers::Clock::now());
+  if (dns) dns->on_notice(notice);
+  if (consul) consul->on_notice(notice);
   if (handlers) handlers->on_notice(notice);
   const auto* change = notice.as<MemberChange>();
-  if (change != nullptr && change->member.is_self) publish_own_keys();  // they tell of our address
+  if (change != nullptr && change->member.is_self) publish_own_keys();  // because they contain our address
   if (std::holds_alternative<Defunct>(notice.body)) end(1);
 }
 
@@ -350,6 +441,37 @@ void Agent::Impl::log_notice(const Notice& notice) {
   });
 }
 
+void Agent::Impl::restore_news() {
+  if (config.data_dir.empty()) return;
+  const std::string path = config.data_dir + kNewsFile;
+  const auto text = disk::read_file(path);
+  if (!text) return;  // usually there is none
+  ::unlink(path.c_str());
+  auto news = decode_news(*text);
+  if (!news.empty()) log.info(std::to_string(news.size()) + " pieces of news waited for programs of [[on]]");
+  handlers->restore(std::move(news));
+}
+
+void Agent::Impl::save_news(std::function<void()> done) {
+  const auto news = config.data_dir.empty() ? std::vector<SavedNews>() : handlers->take_waiting();
+  if (news.empty()) return done();
+  const auto write = [path = config.data_dir + kNewsFile, text = encode_news(news)] {
+    return disk::replace_file(path, text, "--data-dir");
+  };
+  news_writer.run(write, kStopGrace, [this, done = std::move(done)](const std::optional<Result<void>>& written) {
+    if (!written || !*written)
+      log.error("news that waited for programs of [[on]] is lost: " +
+                (written ? describe(written->error()) : "the disk of " + config.data_dir + " does not answer"));
+    done();
+  });
+}
+
+void Agent::Impl::end_drain() {
+  const auto checks = services->member_checks();
+  const auto drains = [](const CheckStatus& check) { return check.output == kDrains; };
+  if (std::ranges::any_of(checks, drains)) static_cast<void>(services->set_maintenance("", std::nullopt));
+}
+
 void Agent::Impl::end(int status) {
   if (on_end) asio::post(loop, [done = std::exchange(on_end, nullptr), status] { done(status); });
 }
@@ -358,15 +480,22 @@ Agent::Agent(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<Agent>> Agent::start(asio::io_context& loop, AgentConfig config, Log& log,
                                             std::function<void(int)> on_end, std::function<Loaded()> load) {
+  // Must come first: a slow disk does no harm before others know this node.
+  auto access = Access::open(config);
+  if (!access) return Failure(access.error());
+  config.access = *std::move(access);
   auto impl = std::make_shared<Impl>(loop, std::move(config), log, std::move(on_end), std::move(load));
   std::unique_ptr<Agent> agent(new Agent(impl));
-  for (const auto step :
-       {&Impl::read_tokens, &Impl::start_host, &Impl::start_http, &Impl::start_handlers, &Impl::start_elections}) {
+  for (const auto step : {&Impl::start_host, &Impl::start_http, &Impl::start_discovery, &Impl::start_handlers,
+                          &Impl::start_elections}) {
     if (auto done = (*impl.*step)(); !done) return Failure(done.error());
   }
-  // Services are read on the loop's thread, which may not run yet.
+  // Services must be read on the loop's thread, which may not run yet.
   asio::post(loop, [weak = std::weak_ptr(impl)] {
-    if (const auto self = weak.lock(); self && !self->ending) self->watch_load();
+    const auto self = weak.lock();
+    if (!self || self->ending) return;
+    self->watch_load();
+    self->services->configure(self->config.services);
   });
   return agent;
 }
@@ -378,11 +507,14 @@ Agent::~Agent() {
   impl_->notice_log.sum_up();
   impl_->elections.reset();
   impl_->server.reset();
+  impl_->consul.reset();
+  impl_->dns.reset();
   impl_->api.reset();
   impl_->handlers.reset();
+  impl_->services.reset();
   impl_->live.set_cluster(nullptr);
   impl_->cluster.reset();
-  if (impl_->memory != nullptr) impl_->memory->end();
+  if (impl_->persistence != nullptr) impl_->persistence->end();
   impl_->host.reset();
 }
 
@@ -398,12 +530,19 @@ void Agent::stop(std::function<void()> done) {
   impl_->ending = true;
   impl_->load_timer.cancel();
   impl_->log_timer.cancel();
-  const auto one_done = [left = std::make_shared<int>(2), done = std::move(done)] {
+  const auto one_done = [left = std::make_shared<int>(4), done = std::move(done)] {
     if (--*left == 0) done();
   };
-  // Whoever led starts its handlers once more, which end what runs only where this agent leads.
+  impl_->save_news(one_done);
+  // When the elections stop, a leader steps down. That runs its handlers once more, which end programs that only
+  // the leader runs. So the handlers stop last.
   impl_->elections->stop([handlers = impl_->handlers, one_done] { handlers->stop(kStopGrace, one_done); });
-  if (impl_->memory != nullptr) impl_->memory->save();
+  if (impl_->persistence != nullptr) impl_->persistence->save();
+  if (impl_->consul) {
+    impl_->consul->stop(kStopGrace, one_done);
+  } else {
+    one_done();
+  }
   if (!impl_->server) return one_done();
   impl_->server->stop(kStopGrace, one_done);
 }
@@ -424,6 +563,10 @@ std::string Agent::banner() const {
   std::string out = "hearsay " + std::string(version()) + ", agent \"" + config.node.name + "\"\n";
   out += "  gossip     " + bound + (bound == advertised ? "" : ", advertised as " + advertised) + "\n";
   out += "  HTTP       " + http + "\n";
+  if (impl_->https) out += "  HTTPS      " + to_string(*impl_->https) + "\n";
+  if (impl_->dns) out += "  DNS        " + to_string(impl_->dns->bound()) + "\n";
+  if (config.consul) out += "  Consul API " + to_string(impl_->consul->bound()) + "\n";
+  if (config.consul_https) out += "  Consul API " + to_string(impl_->consul->bound_tls()) + " (TLS)\n";
   out += "  encrypted  " + std::string(config.node.crypto.keys.empty() ? "no" : "yes") + "\n";
   if (!config.node.label.empty()) out += "  label      " + config.node.label + "\n";
   out += "  data       " +

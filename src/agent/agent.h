@@ -1,4 +1,4 @@
-// The agent: a host with configuration, memory on disk, an HTTP interface and a log, from start to end.
+// The agent: a host with configuration, a data directory, an HTTP interface and a log.
 #pragma once
 
 #include <functional>
@@ -22,30 +22,29 @@ namespace hearsay::agent {
 // Belongs to the loop's thread.
 class Agent {
  public:
-  // Takes the data directory, binds, announces itself and begins to join. Errors name cause and cure; nothing
-  // is left running. `on_end` is called once when the agent should end by itself: 0 after a leave that was asked
-  // for over HTTP, 1 when the node has turned defunct.
-  // `load` reads the configuration again for a reload; null: there is no file.
+  // Opens the data directory, binds, and begins to join. Errors have cause and cure; nothing is left running then.
+  // `on_end` is called once if the agent should end: with 0 after a leave over HTTP, with 1 if the node has become
+  // defunct. `load` reads the configuration for a reload; null: there is no file.
   static Result<std::unique_ptr<Agent>> start(boost::asio::io_context& loop, AgentConfig config, Log& log,
                                               std::function<void(int status)> on_end,
                                               std::function<Loaded()> load = {});
-  // Stops without leaving. What is to be kept is written before this returns.
+  // Stops without leaving. Saves its state before this returns.
   ~Agent();
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
 
-  // Tells the others that it leaves; `done` comes when they have been told.
+  // Leaves the cluster; `done` is called when the others know.
   void leave(std::function<void(Result<void>)> done);
-  // Reads the configuration again, takes over what it can and logs what came of it.
+  // Reads the configuration again, applies the changes that it can, and logs the result.
   void reload(std::function<void(Result<Reloaded>)> done = {});
-  // Ends the HTTP server, letting requests in progress finish.
+  // Ends the HTTP server. Requests in progress may finish.
   void stop(std::function<void()> done);
 
-  // What is in force.
+  // The settings in force.
   const AgentConfig& config() const;
   std::optional<Address> http() const;
   Address gossip() const;
-  // What the operator sees first.
+  // What the agent prints at its start.
   std::string banner() const;
 
   struct Impl;
@@ -55,8 +54,8 @@ class Agent {
   std::shared_ptr<Impl> impl_;
 };
 
-// Runs an agent in this process until a signal or a command ends it; the exit status. Takes SIGINT, SIGTERM and, to
-// reload with `load`, SIGHUP.
+// Runs an agent in this process until a signal or a command ends it, and returns the exit status. Handles SIGINT,
+// SIGTERM, and SIGHUP, which reloads with `load`.
 int run_agent(AgentConfig config, const std::vector<std::string>& warnings, std::function<Loaded()> load);
 
 }  // namespace hearsay::agent

@@ -1,4 +1,4 @@
-// Two real agents in one process, on real sockets of the loopback network, driven through their HTTP interface.
+// Two real agents in one process on the loopback network, controlled through their HTTP interface.
 #include "agent/agent.h"
 
 #include <gmock/gmock.h>
@@ -14,9 +14,9 @@
 #include <map>
 #include <thread>
 
-#include "disk/data_dir.h"
 #include "http/client.h"
 #include "http/json.h"
+#include "runtime/disk/data_dir.h"
 
 namespace hearsay::agent {
 namespace {
@@ -40,7 +40,7 @@ AgentConfig config_of(const std::string& name, const std::vector<Given>& more = 
   return loaded.config;
 }
 
-// An agent with a thread of its own.
+// An agent with its own thread.
 class Running {
  public:
   explicit Running(AgentConfig config) : log_(config.log_level, config.log_format) {
@@ -56,7 +56,7 @@ class Running {
   Running(const Running&) = delete;
   Running& operator=(const Running&) = delete;
 
-  // Orderly, but without leaving.
+  // Stops in order, but without leaving.
   void stop() {
     if (!thread_.joinable()) return;
     asio::post(loop_, [this] { agent_->stop([this] { loop_.stop(); }); });
@@ -86,7 +86,8 @@ class Running {
   }
   std::int64_t incarnation() const { return ask("GET", "/v1/info").at("self").at("incarnation").as_int64(); }
 
-  // Follows the notices, does `begin` once it listens, and returns when one of this kind is about this member.
+  // Follows the notices, calls `begin` once the stream is open, and returns at the first notice of this kind about
+  // this member.
   void until(const std::string& kind, const std::string& name, const std::function<void()>& begin) const {
     const auto ended = client().events(
         {"GET", "/v1/monitor", {}, std::chrono::seconds(30)}, std::chrono::seconds(60), -1, begin,
@@ -107,7 +108,7 @@ class Running {
   std::thread thread_;
 };
 
-// Asks until it is so; the deadline is for a test that fails.
+// Polls until the condition is true. The deadline only ends failing tests.
 void eventually(const std::function<bool()>& is_so) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   while (!is_so()) ASSERT_LT(std::chrono::steady_clock::now(), deadline);

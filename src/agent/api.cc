@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <iterator>
+#include <numeric>
 
-#include "agent/faces/body.h"
+#include "agent/api/body.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "hearsay/kv.h"
@@ -31,7 +33,8 @@ Result<Tags> tags_of(const json::value& value) {
   return tags;
 }
 
-// What follows the path of a route that ends in '/', or nothing; none: that is another path.
+// Returns the rest of the path if the route ends in '/', and an empty text for other routes. Returns none if the
+// path does not belong to the route.
 std::optional<std::string> name_at(const Route& route, std::string_view path) {
   if (route.path.back() != '/') return path == route.path ? std::optional<std::string>("") : std::nullopt;
   if (!path.starts_with(route.path) || path.size() == route.path.size()) return std::nullopt;
@@ -44,11 +47,18 @@ Api::Api(Cluster& cluster, LiveSettings& live, std::function<void()> on_left)
     : cluster_(cluster),
       live_(live),
       on_left_(std::move(on_left)),
-      faces_(all_faces(cluster)),
+      apis_(all_apis(cluster)),
       routes_(own_routes()) {
-  for (const auto& face : faces_) {
-    for (Route& route : face->routes()) routes_.push_back(std::move(route));
+  for (const auto& api : apis_) {
+    for (Route& route : api->routes()) routes_.push_back(std::move(route));
   }
+}
+
+void Api::add_services(LocalServices* local) {
+  auto api = make_services_api(cluster_, local);
+  services_ = api.get();
+  for (Route& route : api->routes()) routes_.push_back(std::move(route));
+  apis_.push_back(std::move(api));
 }
 
 std::vector<Route> Api::own_routes() {
@@ -75,6 +85,8 @@ void Api::handle(const Request& request, Reply reply) {
     if (request.method == route.method) {
       if (auto refusal = access_.refuses(route.right(request), request, [&] { return reply->user(); }))
         return reply->respond(std::move(*refusal));
+      if (route.needs_catalogue && has_catalogue_ && !has_catalogue_())
+        return reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
       return route.run(request, *name, std::move(reply));
     }
     allowed += (allowed.empty() ? "" : ", ") + std::string(route.method);
@@ -90,7 +102,8 @@ void Api::handle(const Request& request, Reply reply) {
   const auto near = closest(request.path, paths);
   reply->respond(http::error_response(
       404, "not_found", "there is nothing at " + in_quotes(request.path),
-      near.empty() ? "docs/operating.md lists all paths" : "did you mean " + std::string(near) + "?"));
+      near.empty() ? "docs/reference/http.md lists all paths"
+                   : "did you mean " + std::string(near) + (near.ends_with('/') ? "NAME" : "") + "?"));
 }
 
 std::size_t Api::larger_body(const Request& head, const Access::FindUser& find_user) const {
@@ -130,15 +143,19 @@ void Api::health(const Request&, const std::string&, Reply reply) {
   });
 }
 
-// Whoever has peers to join is not in before it knows somebody; the first of a cluster has none but itself.
+// A node with peers to join is ready when it knows another member. The first node of a cluster has no peers but
+// itself, and is ready at once.
 void Api::ready(const Request&, const std::string&, Reply reply) {
-  cluster_.info([reply](const NodeInfo& info, const SocketCounters&, Now) {
+  cluster_.info([this, reply](const NodeInfo& info, const SocketCounters&, Now) {
     const bool behind = info.of<KvFigures>().behind;
-    const bool ready = !info.is_seeking && !info.defunct && !info.has_left && !behind;
+    const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
+    const bool apart = has_left_before_ && !knows_others && live_.config().join.empty() && live_.config().rejoin;
+    const bool ready = !info.is_seeking && !info.defunct && !info.has_left && !behind && !apart;
     const char* why = info.defunct      ? "it is defunct"
                       : info.has_left   ? "it has left"
                       : info.is_seeking ? "none of the peers to join has answered yet"
-                                        : "its configuration is being compared with another member's";
+                      : apart ? "it left its cluster the last time and has no peers to join: `hearsay join HOST`"
+                              : "its configuration is being compared with another member's";
     json::object body{{"ready", ready}};
     if (!ready) body["why"] = why;
     Response response = http::ok_json(std::move(body));
@@ -181,10 +198,12 @@ void Api::monitor(const Request& request, const std::string&, Reply reply) {
 }
 
 void Api::on_notice(const Notice& notice) {
+  const auto* told = std::get_if<Told>(&notice.body);
+  if (told != nullptr && services_ != nullptr) services_->on_notice(*told);
   if (streams_.empty()) return;
   json::object out = notice_view(notice);
-  if (const auto* told = std::get_if<Told>(&notice.body)) {
-    for (const auto& face : faces_) face->add_to(*told, out);
+  if (told != nullptr) {
+    for (const auto& api : apis_) api->add_to(*told, out);
   }
   const std::string data = json::serialize(out);
   for (const auto& stream : streams_) stream->send("notice", data);
@@ -202,14 +221,14 @@ void Api::leave(const Request& request, const std::string&, Reply reply) {
   if (!request.body.empty()) return reply->respond(bad_request("a leave takes no body", "send none"));
   cluster_.leave([this, reply](const Result<std::uint32_t>& left) {
     const auto answer = left ? http::ok_json(json::object{{"left", true}}) : http::error_response(left.error());
-    // Unreachable: it has left all the same.
+    // Unreachable: no other member was heard from, but this node has left.
     if (!left && left.error().code != Errc::unreachable) return reply->respond(answer);
     const auto end = [this, reply, answer](const Result<void>&) {
       reply->respond(answer);
       on_left_();
     };
     if (!keep_) return end({});
-    keep_(end);  // a restart does not rejoin by itself, however this process ends
+    keep_(end);  // saved before we answer, so that a restart never rejoins by itself
   });
 }
 

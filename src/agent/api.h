@@ -1,7 +1,7 @@
 // The agent's HTTP interface: a table of routes under /v1, the stream of notices, and metrics.
 //
-// Requests run on the loop's thread and answer when the node has; nothing here blocks. All answers are JSON but
-// /metrics (Prometheus text) and /v1/monitor (server-sent events).
+// Requests run on the loop's thread, and are answered when the node has answered. Nothing here blocks. All answers
+// are JSON, except /metrics (Prometheus text) and /v1/monitor (server-sent events).
 #pragma once
 
 #include <functional>
@@ -9,8 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/service_api.h"
+#include "agent/api/services.h"
 #include "agent/cluster.h"
-#include "agent/faces/face.h"
+#include "agent/info_views.h"
 #include "agent/live_settings.h"
 #include "agent/views.h"
 #include "http/server.h"
@@ -19,33 +21,41 @@ namespace hearsay::agent {
 
 class Api {
  public:
-  // `on_left` is called when a leave that came in here has been answered.
+  // `on_left` is called after the answer to a leave over HTTP.
   Api(Cluster& cluster, LiveSettings& live, std::function<void()> on_left);
 
   using Reload = std::function<void(const std::function<void(Result<Reloaded>)>& done)>;
-  // What reloads; without it nothing can.
+  // Sets the function that reloads. Without it, reloads are refused.
   void set_reload(Reload reload) { reload_ = std::move(reload); }
 
   using Keep = std::function<void(std::function<void(const Result<void>&)> done)>;
-  // Calls back when what was changed before is on the disk. Without it nothing is kept.
+  // Calls `done` when all earlier changes are on the disk. Without it, nothing is saved.
   void set_keep(Keep keep) { keep_ = std::move(keep); }
 
-  // Figures of the agent's own, shown beside those of the services.
+  // This node left its cluster before it was started, and does not look for its members.
+  void set_has_left_before(bool has_left_before) { has_left_before_ = has_left_before; }
+
+  // Adds the routes of services. `local` may be null, and must outlive the server.
+  void add_services(LocalServices* local);
+
+  // The agent's own figures, shown beside those of the services.
   void set_figures(std::function<std::vector<Told>()> figures) { figures_ = std::move(figures); }
 
-  // Without it the agent's own user and root may change something, and everybody may look.
+  // Without it, the agent's own user and root may change something, and everybody may read.
   void set_access(Access access) { access_ = std::move(access); }
+  // Until this is true, reads of services wait.
+  void set_has_catalogue(std::function<bool()> has) { has_catalogue_ = std::move(has); }
 
   void set_facts(AgentFacts facts) { facts_ = std::move(facts); }
-  // The server whose figures /v1/info shows; must outlive this. Null: zeros.
+  // The server whose figures /v1/info shows; must outlive this object. Null: zeros.
   void set_server(const http::Server* server) { server_ = server; }
 
   void handle(const http::Request& request, std::shared_ptr<http::Exchange> exchange);
   // http::ServerOptions::larger_body
   std::size_t larger_body(const http::Request& head, const Access::FindUser& find_user) const;
-  // To all that follow /v1/monitor.
+  // Sends the notice to all readers of /v1/monitor.
   void on_notice(const Notice& notice);
-  // Ends the streams.
+  // Ends these streams.
   void close_streams() { streams_.clear(); }
 
  private:
@@ -63,7 +73,7 @@ class Api {
   void change_tags(const http::Request& request, const std::string& name, Reply reply);
   void settings(const http::Request& request, const std::string& name, Reply reply);
   void reload(const http::Request& request, const std::string& name, Reply reply);
-  // Makes the change and answers with the tags then in force.
+  // Makes the change, and answers with the new tags.
   void apply_tags(const TagChange& change, Reply reply);
   http::ServerCounters server_counters() const;
   NodeInfo with_own_figures(NodeInfo info) const;
@@ -72,12 +82,15 @@ class Api {
   LiveSettings& live_;
   Reload reload_;
   Keep keep_;
+  bool has_left_before_ = false;
   std::function<void()> on_left_;
   Access access_;
+  std::function<bool()> has_catalogue_;  // null: always
   AgentFacts facts_;
   std::function<std::vector<Told>()> figures_;
   const http::Server* server_ = nullptr;
-  std::vector<std::unique_ptr<Face>> faces_;
+  ServicesApi* services_ = nullptr;  // one of apis_
+  std::vector<std::unique_ptr<ServiceApi>> apis_;
   std::vector<Route> routes_;
   std::vector<std::shared_ptr<http::EventStream>> streams_;
 };

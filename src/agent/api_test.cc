@@ -15,6 +15,7 @@ TEST_F(ApiTest, members_are_filtered_by_status_name_and_tag) {
   EXPECT_THAT(names("/v1/members?status=failed"), UnorderedElementsAre("web2"));
   EXPECT_THAT(names("/v1/members?status=failed,alive&name=web*"), UnorderedElementsAre("web1", "web2"));
   EXPECT_THAT(names("/v1/members?status=failed&status=alive&tag=role%3Dweb"), UnorderedElementsAre("web1", "web2"));
+  EXPECT_THAT(names("/v1/members?status=Failed,ALIVE&tag=role=%5Ew.b$"), UnorderedElementsAre("web1", "web2"));
   EXPECT_THAT(names("/v1/members?tag=role=d*&tag=zone=x"), testing::IsEmpty());
 }
 
@@ -41,6 +42,7 @@ TEST_F(ApiTest, a_wrong_filter_is_refused_with_a_suggestion) {
   EXPECT_EQ(ask("GET", "/v1/members?status=alife").error("cure"), "did you mean alive?");
   EXPECT_EQ(ask("GET", "/v1/members?stauts=alive").error("cure"), "did you mean status?");
   EXPECT_EQ(ask("GET", "/v1/members?tag=role").status, 400u);
+  EXPECT_THAT(ask("GET", "/v1/members?tag=role=%5Eweb(").error("cause"), HasSubstr("no regular expression"));
 }
 
 TEST_F(ApiTest, an_unknown_path_or_method_is_answered_with_json) {
@@ -193,7 +195,7 @@ TEST_F(ApiTest, health_is_for_load_balancers) {
   EXPECT_EQ(ask("GET", "/v1/health").body.at("status").as_string(), "defunct");
 }
 
-TEST_F(ApiTest, whoever_may_be_cut_off_says_so_and_is_not_to_be_restarted) {
+TEST_F(ApiTest, an_agent_that_may_be_cut_off_says_so_and_is_not_to_be_restarted) {
   cluster_.node.lifelines = 3;
   cluster_.node.watchers = 2;
   EXPECT_FALSE(ask("GET", "/v1/health").body.as_object().contains("why"));
@@ -221,11 +223,23 @@ TEST_F(ApiTest, info_names_the_profile_in_force) {
   EXPECT_EQ(ask("GET", "/v1/info").body.at("agent").at("profile").as_string(), "wan");
 }
 
-TEST_F(ApiTest, whoever_looks_for_its_cluster_is_alive_and_not_ready) {
+TEST_F(ApiTest, an_agent_that_looks_for_its_cluster_is_alive_and_not_ready) {
   EXPECT_EQ(ask("GET", "/v1/ready").status, 200u) << "it has nobody to join: it is the first";
   cluster_.node.is_seeking = true;
   EXPECT_EQ(ask("GET", "/v1/health").status, 200u);
   EXPECT_EQ(ask("GET", "/v1/ready").status, 503u);
+}
+
+TEST_F(ApiTest, an_agent_that_left_its_cluster_and_has_nobody_to_join_is_not_ready) {
+  on_loop([&] { return api_.set_has_left_before(true), true; });
+  EXPECT_THAT(ask("GET", "/v1/ready").response.body, HasSubstr("it left its cluster the last time"));
+  cluster_.node.members[static_cast<int>(Status::alive)] = 2;
+  EXPECT_EQ(ask("GET", "/v1/ready").status, 200u) << "somebody has joined it";
+  cluster_.node.members[static_cast<int>(Status::alive)] = 1;
+  AgentConfig alone;
+  alone.rejoin = false;
+  on_loop([&] { return live_ = LiveSettings(alone, {}), true; });
+  EXPECT_EQ(ask("GET", "/v1/ready").status, 200u) << "it is to be alone";
 }
 
 TEST_F(ApiTest, info_and_metrics_show_every_counter) {
@@ -286,43 +300,6 @@ TEST_F(ApiTest, a_monitor_can_begin_with_the_past) {
   EXPECT_THAT(seen, testing::ElementsAre("n2", "n3", "n4"));
   EXPECT_EQ(ask("GET", "/v1/monitor?last=x").status, 400u);
   EXPECT_EQ(ask("GET", "/v1/monitor?lats=1").status, 400u);
-}
-
-TEST_F(ApiTest, keys_are_listed_with_who_holds_and_who_uses_them) {
-  cluster_.key_answers = {{{}, "a", KeyAnswer::Result::done, "", {"new", "old"}},
-                          {{}, "b", KeyAnswer::Result::done, "", {"old"}},
-                          {{}, "c", KeyAnswer::Result::silent, "no answer came", {}}};
-  cluster_.answer = fail(Errc::timed_out, "1 of 3 members did not answer: c");
-  const auto answer = ask("GET", "/v1/keys");
-  EXPECT_EQ(answer.status, 200u);
-  EXPECT_EQ(cluster_.key_change, "list 0");
-  EXPECT_EQ(json::serialize(answer.body.at("keys")),
-            R"([{"key":"new","held_by":1,"encrypts_for":1},{"key":"old","held_by":2,"encrypts_for":1}])");
-  EXPECT_EQ(answer.body.at("members").as_array().size(), 3u);
-  EXPECT_EQ(answer.body.at("silent").as_int64(), 1);
-  EXPECT_EQ(answer.error("code"), "timed_out");
-}
-
-TEST_F(ApiTest, a_key_is_changed_and_each_member_s_word_is_told) {
-  cluster_.key_answers = {{{}, "a", KeyAnswer::Result::done, "", {}},
-                          {{}, "b", KeyAnswer::Result::failed, "disk full", {}}};
-  const auto answer = ask("POST", "/v1/keys", R"({"use":"AAECAwQFBgcICQoLDA0ODw==","force":true})");
-  EXPECT_EQ(answer.status, 200u);
-  EXPECT_EQ(cluster_.key_change, "use 16 force");
-  EXPECT_TRUE(answer.body.at("error").is_null());
-  EXPECT_EQ(answer.body.at("failed").as_int64(), 1);
-  EXPECT_EQ(answer.body.at("members").at(1).at("message").as_string(), "disk full");
-}
-
-TEST_F(ApiTest, a_refused_key_change_is_an_error) {
-  cluster_.answer = fail(Errc::wrong_state, "encryption is not enabled", "start the agents with keys");
-  const auto answer = ask("POST", "/v1/keys", R"({"install":"AAECAwQFBgcICQoLDA0ODw=="})");
-  EXPECT_EQ(answer.status, 409u);
-  EXPECT_EQ(answer.error("cause"), "encryption is not enabled");
-  for (const char* body : {"", "[]", "{}", R"({"install":5})", R"({"install":"?"})", R"({"force":true})",
-                           R"({"install":"AAAA","use":"AAAA"})", R"({"forget":"AAAA"})"}) {
-    EXPECT_EQ(ask("POST", "/v1/keys", body).status, 400u) << body;
-  }
 }
 
 TEST_F(ApiTest, why_puts_together_the_row_the_changes_the_probes_and_what_the_accuser_says) {

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::chrono::seconds kEndPatience{2};
 
-// Waits for as long as it takes. False: it cannot be written.
+// Blocks until everything is written. False on an error.
 bool write_whole(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(fd, bytes.data(), bytes.size());
@@ -25,7 +25,7 @@ bool write_whole(int fd, std::string_view bytes) {
       bytes.remove_prefix(static_cast<std::size_t>(written));
     } else if (written == 0) {
       return false;
-    } else if (errno == EAGAIN) {  // another program that shares it wanted it so
+    } else if (errno == EAGAIN) {  // another program that shares the file has made it non-blocking
       pollfd room{fd, POLLOUT, 0};
       ::poll(&room, 1, -1);
     } else if (errno != EINTR) {
@@ -37,11 +37,11 @@ bool write_whole(int fd, std::string_view bytes) {
 
 }  // namespace
 
-// Owned by the writer and by its thread, which may outlive it.
+// Shared by the writer and its thread, which may outlive the writer.
 struct BackgroundWriter::Shared {
   struct Record {
     std::string text;
-    std::uint64_t stands_for = 0;  // so many dropped ones
+    std::uint64_t stands_for = 0;  // the number of dropped records that it reports
   };
 
   const int fd;
@@ -51,9 +51,9 @@ struct BackgroundWriter::Shared {
   std::condition_variable wake;
   std::condition_variable ended;
   std::deque<Record> waiting;
-  std::size_t bytes = 0;  // that wait, or are being written
+  std::size_t bytes = 0;  // waiting, or being written
   std::uint64_t dropped = 0;
-  std::uint64_t untold = 0;  // of the dropped ones
+  std::uint64_t untold = 0;  // dropped, but not yet reported
   bool ending = false;
   bool done = false;
 
@@ -97,7 +97,8 @@ struct BackgroundWriter::Shared {
 
 BackgroundWriter::BackgroundWriter(int fd, Missing missing, std::size_t waiting_bytes_max)
     : shared_(std::make_shared<Shared>(fd, std::move(missing), waiting_bytes_max)) {
-  // Signals are for the other threads; and a terminal may take what is written from the background.
+  // The thread blocks all signals, so that other threads handle them. It also lets us write to a terminal from the
+  // background.
   sigset_t all, before;
   sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);

@@ -1,8 +1,8 @@
-// Writes records to a file descriptor in a thread of its own. A terminal after Ctrl-S, a pipe that nobody reads or
-// a disk that hangs stops that thread, and nobody who has something to say.
+// Writes records to a file descriptor in its own thread. If a terminal is paused with Ctrl-S, a pipe is not read,
+// or a disk hangs, only that thread blocks.
 //
-// What waits is bounded. Records that do not fit, or that cannot be written, are dropped and counted; as soon as
-// there is room again, one record in their place says how many are missing.
+// The number of waiting bytes is limited. Records that do not fit, or cannot be written, are dropped and counted.
+// Once there is room again, one record reports how many are missing.
 #pragma once
 
 #include <chrono>
@@ -18,22 +18,22 @@ namespace hearsay::agent {
 class BackgroundWriter {
  public:
   static constexpr std::size_t kWaitingBytesMax = std::size_t{1} << 20;
-  // The record that stands for so many dropped ones; called with a lock held.
+  // Makes the record that reports dropped ones. Called with a lock held.
   using Missing = std::function<std::string(std::uint64_t dropped)>;
 
-  // `fd` stays open for as long as the process runs, or until end() has said true.
+  // `fd` must stay open until the process ends, or until end() has returned true.
   BackgroundWriter(int fd, Missing missing, std::size_t waiting_bytes_max = kWaitingBytesMax);
-  // end(2 s), if it was not ended before.
+  // Calls end(2 s), unless that was done.
   ~BackgroundWriter();
   BackgroundWriter(const BackgroundWriter&) = delete;
   BackgroundWriter& operator=(const BackgroundWriter&) = delete;
 
-  // Never waits. From any thread.
+  // Never blocks. From any thread.
   void write(std::string record);
-  // Takes no more records, and gives those that wait so long to get out. False: they did not, and the thread, which
-  // may hang for ever, is left behind.
+  // Accepts no more records, and waits this long until the others are written. False: they were not; the thread may
+  // hang for ever, and is left behind.
   bool end(std::chrono::milliseconds patience);
-  // Since the beginning.
+  // Since the start.
   std::uint64_t dropped() const;
 
  private:

@@ -17,7 +17,7 @@ class BackgroundWriterTest : public testing::Test {
     ASSERT_EQ(::pipe2(ends_.data(), O_CLOEXEC), 0);
     ASSERT_GT(::fcntl(ends_[1], F_SETPIPE_SZ, 4096), 0);
   }
-  void TearDown() override { stop_reading(); }  // a writer that was left behind still has the other end
+  void TearDown() override { stop_reading(); }  // also unblocks a writer's thread that was left behind
   void stop_reading() {
     if (ends_[0] >= 0) ::close(ends_[0]);
     ends_[0] = -1;
@@ -47,7 +47,7 @@ TEST_F(BackgroundWriterTest, a_reader_that_stands_still_holds_up_neither_records
   EXPECT_FALSE(writer.end(std::chrono::milliseconds(0)));
 }
 
-TEST_F(BackgroundWriterTest, whoever_reads_again_finds_in_their_place_how_many_records_are_missing) {
+TEST_F(BackgroundWriterTest, a_reader_that_continues_is_told_how_many_records_are_missing) {
   BackgroundWriter writer(ends_[1], &missing, 2000);
   for (int i = 0; i < 100; ++i) writer.write(std::to_string(i) + std::string(500, ' ') + "\n");
   int expected = 0;

@@ -2,13 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <thread>
 
 #include "agent/log.h"
 #include "agent/text.h"
-#include "net/interfaces.h"
+#include "runtime/net/interfaces.h"
 
 namespace hearsay::agent {
 namespace {
@@ -18,12 +19,12 @@ using std::chrono::steady_clock;
 constexpr std::chrono::seconds kLook{1};
 constexpr std::chrono::minutes kSayAgain{5};
 
-// Nothing has been opened yet that would have to be closed.
+// Nothing is open yet that would need to be closed.
 void end_at_once(int /*signal*/) { ::_exit(0); }
 
 std::string missing_at(const std::string& key, const Address& address) {
   if (net::can_bind(address)) return {};
-  return key + ": no interface of this machine has the address " + ip_to_string(address) + std::string(net::kSoFar);
+  return key + ": no interface of this machine has the address " + ip_to_string(address) + " so far";
 }
 
 }  // namespace
@@ -32,13 +33,27 @@ std::string awaited(const Loaded& loaded) {
   std::string all;
   const auto add = [&](const std::string& one) { all += (all.empty() || one.empty() ? "" : "; ") + one; };
   for (const Fault& fault : loaded.faults) {
-    if (!fault.cause.ends_with(net::kSoFar)) return {};
+    if (!fault.may_pass) return {};
     add(fault.key + ": " + fault.cause);
   }
   if (!all.empty()) return all;
   add(missing_at("bind", loaded.config.bind));
   if (loaded.config.http) add(missing_at("http", *loaded.config.http));
+  if (loaded.config.https) add(missing_at("https", *loaded.config.https));
+  if (loaded.config.dns) add(missing_at("dns", *loaded.config.dns));
+  if (loaded.config.consul) add(missing_at("consul", *loaded.config.consul));
+  if (loaded.config.consul_https) add(missing_at("consul_https", *loaded.config.consul_https));
   return all;
+}
+
+ReadAgain read_again(const Loaded& before, const Loaded& now) {
+  const auto had_text = [&](const Spent& file) {
+    return std::ranges::none_of(before.spent,
+                                [&](const Spent& one) { return one.fault.where == file.fault.where; });
+  };
+  const auto lost = std::ranges::find_if(now.spent, had_text);
+  if (lost == now.spent.end()) return ReadAgain::counts;
+  return lost->why == Spent::Why::read_before ? ReadAgain::is_lost : ReadAgain::waits;
 }
 
 Loaded wait_until_booted(Loaded loaded, const std::function<Loaded()>& load) {
@@ -59,11 +74,10 @@ Loaded wait_until_booted(Loaded loaded, const std::function<Loaded()>& load) {
     }
     std::this_thread::sleep_for(kLook);
     Loaded again = load();
-    if (again.spent) {  // the file was a pipe: what stands in it is known, and names cannot be looked up again
-      if (!loaded.faults.empty()) return loaded;
-    } else {
-      loaded = std::move(again);
-    }
+    const ReadAgain what = read_again(loaded, again);
+    if (what == ReadAgain::counts) loaded = std::move(again);
+    // The configuration cannot be read again, so its names cannot be looked up again, either.
+    if (what == ReadAgain::is_lost && !loaded.faults.empty()) return loaded;
     missing = awaited(loaded);
   }
   const auto waited = std::chrono::duration_cast<std::chrono::seconds>(steady_clock::now() - began);

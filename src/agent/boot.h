@@ -1,8 +1,9 @@
-// Waiting for a machine that is still booting. The address, interface or host name that an agent is to listen on or
-// to advertise may come later than the agent: DHCP, a VPN or the name server is slow. Whoever ended for that would
-// be started a few times within a second by systemd, and then never again.
+// Waits on a machine that is still booting. The address, interface or host name that an agent listens on or
+// advertises may appear later than the agent, because DHCP, a VPN or the name server is slow. If the agent ended
+// instead, systemd would restart it a few times within a second, and then give up.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -11,12 +12,20 @@
 
 namespace hearsay::agent {
 
-// What is missing, for people: nothing else is wrong, and time may mend it. Empty: the agent can start, or has
-// faults to tell.
+// What is missing, as a text for people, if nothing else is wrong, and it may still appear. Empty: the agent can
+// start, or has faults to report.
 std::string awaited(const Loaded& loaded);
 
-// Reads the configuration again, once a second, until nothing is awaited. What it waits for stands in the log.
-// SIGINT and SIGTERM end the process meanwhile, with status 0; SIGHUP does nothing.
+// What to do with a configuration that was read again during the wait.
+enum class ReadAgain : std::uint8_t {
+  counts,   // use it instead of the previous one
+  waits,    // its file is being written, so use the previous one until that is done
+  is_lost,  // it came from a pipe, so the previous one is the only one
+};
+ReadAgain read_again(const Loaded& before, const Loaded& now);
+
+// Reads the configuration again once a second, until nothing is missing. Logs what it waits for. Meanwhile SIGINT
+// and SIGTERM end the process with status 0, and SIGHUP does nothing.
 Loaded wait_until_booted(Loaded loaded, const std::function<Loaded()>& load);
 
 }  // namespace hearsay::agent

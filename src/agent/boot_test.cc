@@ -13,7 +13,7 @@ std::string awaited_for(const std::string& toml) {
   return awaited(load_config_text("name = \"a\"\n" + toml, "a.toml", {}));
 }
 
-// A documentation address (RFC 5737): no machine has it.
+// An address for documentation (RFC 5737), which no machine has.
 constexpr const char* kNobodys = "192.0.2.77";
 
 TEST(Boot, an_address_that_no_interface_has_yet_is_awaited) {
@@ -32,6 +32,18 @@ TEST(Boot, an_interface_that_may_come_is_awaited) {
 TEST(Boot, what_no_time_mends_is_told_at_once) {
   EXPECT_THAT(awaited_for("bind = \"wg77\"\nprofile = \"moon\""), IsEmpty());
   EXPECT_THAT(awaited_for("bind = \"1.2.3\""), IsEmpty());
+}
+
+TEST(Boot, a_file_that_is_being_written_is_waited_for_and_a_pipe_is_not) {
+  const Loaded text = load_config_text("bind = \"wg77\"", "a.toml", {});
+  Loaded nothing = load_config_text("", "a.toml", {});
+  EXPECT_EQ(read_again(text, nothing), ReadAgain::counts);
+  nothing.spent = {{Spent::Why::empty, {"a.toml", "", "", ""}}};
+  EXPECT_EQ(read_again(text, nothing), ReadAgain::waits);
+  EXPECT_EQ(read_again(nothing, text), ReadAgain::counts);
+  EXPECT_EQ(read_again(nothing, nothing), ReadAgain::counts) << "it was empty from the beginning";
+  nothing.spent = {{Spent::Why::read_before, {"a.toml", "", "", ""}}};
+  EXPECT_EQ(read_again(text, nothing), ReadAgain::is_lost);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace hearsay::agent {
 namespace {
 
 using What = MemberChange::What;
-using Source = Evidence::Source;
+using Reason = Evidence::Source;
 
 std::string accusers_of(const Evidence& evidence) {
   std::vector<std::string> names = evidence.confirmers;
@@ -19,27 +19,27 @@ std::string accusers_of(const Evidence& evidence) {
   return base::in_words(names);
 }
 
-bool is_hearsay(Source source) { return source == Source::gossip || source == Source::push_pull; }
+bool is_hearsay(Reason source) { return source == Reason::gossip || source == Reason::push_pull; }
 
-// What stands behind a change, after "it has failed: ".
+// The reason for a change. Follows "it has failed: ".
 std::string reason(What what, const Evidence& evidence, const Address& there) {
   if (auto found = explain(evidence, there); !found.empty()) return found;
   const std::string who = accusers_of(evidence);
   switch (evidence.source) {
-    case Source::own_probe:
+    case Reason::own_probe:
       return "it did not answer " + (who.empty() ? "this agent" : who) +
              (evidence.nacks > 0 ? ", nor others who were asked to try" : "");
-    case Source::own_timer:
+    case Reason::own_timer:
       return (who.empty() ? "" : "it did not answer " + who + ", and ") + "it has not objected in time";
-    case Source::gossip:
-    case Source::push_pull:
+    case Reason::gossip:
+    case Reason::push_pull:
       if (who.empty()) return "others say so";
       return what == What::failed ? "that is what " + who + " told" : "it did not answer " + who;
-    case Source::silence:
+    case Reason::silence:
       return "its heartbeat stands still" + (who.empty() ? "" : " for " + who);
-    case Source::moved:
+    case Reason::moved:
       return "another node answers at its place, or it answers elsewhere: its former life is over";
-    case Source::command:
+    case Reason::command:
       return "somebody said so by `hearsay force-leave`";
     default:
       return "it said so itself";
@@ -57,7 +57,7 @@ struct Story {
   static const MemberChange& change_in(const Notice& notice) { return std::get<MemberChange>(notice.body); }
 };
 
-// After "it is alive".
+// Follows "it is alive".
 std::string recent_trouble(const Story& story) {
   std::string before;
   std::string text;
@@ -99,15 +99,18 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
     std::string text = name + state;
     if (notice == nullptr) return text;
     const MemberChange& change = Story::change_in(*notice);
-    // Who said so may know better than what its word was.
+    // If we only heard of the change, the first accuser's own evidence says more than the message did.
     const bool asked = is_hearsay(change.evidence.source) && told.testimony && told.testimony->missing.empty();
     const Evidence& evidence = asked ? told.testimony->evidence : change.evidence;
     return text + ": " + reason(change.what, evidence, row->address);
   };
   if (told.unreadable && row->status != Status::left) {
     const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now.steady - told.unreadable->last);
+    const std::string& old_key = told.unreadable->old_key;
     return name + " is " + name_of(row->status) + ", but its process runs: what it sends is " +
-           (told.unreadable->plaintext ? "not encrypted" : "encrypted with a key that this agent does not have") +
+           (told.unreadable->plaintext ? "not encrypted"
+            : old_key.empty()          ? "encrypted with a key that this agent does not have"
+                                       : "encrypted with an old key, " + old_key + ": it has missed a change") +
            " (the last of it " + duration_text(ago) + " ago). Give it the keys of this cluster, and restart it";
   }
   switch (row->status) {

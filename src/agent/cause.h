@@ -1,5 +1,5 @@
-// The one sentence with which `hearsay why` begins: what a member's state is, and why. Whoever is woken at 3 a.m.
-// reads that, and the story below it only if it is not enough.
+// The first sentence of `hearsay why`: a member's state, and the reason for it. Somebody who is woken at night
+// reads that first, and the details below only if necessary.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace hearsay::agent {
 
-// `row`: null when the member is forgotten. `history`: changes of all members, oldest first.
+// `row`: null if the member was forgotten. `history`: the changes of all members, oldest first.
 std::string cause_of(const Member* row, const std::vector<Notice>& history, const Explanation& told, Now now);
 
 // "this agent may be cut off itself: ..."

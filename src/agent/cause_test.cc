@@ -47,7 +47,7 @@ TEST_F(Cause, a_failure_is_told_with_what_its_machine_said) {
             "n7 has failed: its machine refuses connections to port 7946: the process is gone, say n1, n2 and n3");
 }
 
-TEST_F(Cause, whoever_told_of_it_may_know_better) {
+TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
   is(Status::failed);
   happened(What::failed, Source::gossip, {"n2"});
   EXPECT_EQ(said(), "n7 has failed: that is what n2 told");
@@ -75,7 +75,7 @@ TEST_F(Cause, an_excuse_says_how_long_it_holds) {
             "says n2");
 }
 
-TEST_F(Cause, of_whoever_is_well_the_last_trouble_is_told) {
+TEST_F(Cause, the_last_trouble_of_a_healthy_member_is_told) {
   EXPECT_EQ(said(), "n7 is alive, and nobody doubts it");
   happened(What::joined, Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it joined at 2001-09-09T01:46:40.000Z");
@@ -102,7 +102,7 @@ TEST_F(Cause, a_forgotten_member_has_no_state) {
   EXPECT_TRUE(cause_of(nullptr, history_, told_, kThen).starts_with("n7 is forgotten"));
 }
 
-TEST_F(Cause, whoever_sends_what_cannot_be_read_runs) {
+TEST_F(Cause, a_member_that_sends_what_cannot_be_read_runs) {
   happened(What::failed, Source::refused, {"n2", "n3"});
   is(Status::failed);
   told_.unreadable = Unreadable{kThen.steady - std::chrono::seconds(3)};
@@ -112,6 +112,8 @@ TEST_F(Cause, whoever_sends_what_cannot_be_read_runs) {
       "(the last of it 3s ago). Give it the keys of this cluster, and restart it");
   told_.unreadable->plaintext = true;
   EXPECT_NE(said().find("what it sends is not encrypted"), std::string::npos);
+  told_.unreadable = Unreadable{kThen.steady, false, "8d9f3a01"};
+  EXPECT_NE(said().find("encrypted with an old key, 8d9f3a01: it has missed a change"), std::string::npos);
 }
 
 TEST_F(Cause, a_member_that_did_not_return_with_this_agent_is_told_as_such) {

@@ -10,7 +10,7 @@ constexpr Duration kSignsOfLifeAge = std::chrono::seconds(1);
 void HostCluster::members(std::function<void(Members, Now)> done) {
   host_.post([snapshot = snapshot_, done = std::move(done)](Node& node, Now now) {
     const std::uint64_t version = node.members_version();
-    // Signs of life do not count as a change of the members, and age.
+    // A new sign of life does not change the version, so an old snapshot is renewed, too.
     if (!snapshot->members || snapshot->version != version || now.steady - snapshot->at > kSignsOfLifeAge) {
       snapshot->members = std::make_shared<const std::vector<Member>>(node.members());
       snapshot->version = version;

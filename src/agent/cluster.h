@@ -1,4 +1,5 @@
-// What the agent asks of its node, its services included. Host satisfies it (HostCluster); tests bring their own.
+// The agent's interface to its node and the node's services. HostCluster implements it with a Host; tests use
+// fakes.
 #pragma once
 
 #include <functional>
@@ -10,7 +11,7 @@
 
 namespace hearsay::agent {
 
-// Called on the loop's thread; answers come on it, too, at once or later.
+// Called on the loop's thread. Answers come on it as well, at once or later.
 class Cluster : public Services {
  public:
   using Done = Host::Done;
@@ -22,17 +23,17 @@ class Cluster : public Services {
   virtual void manage_keys(KeyAction action, Bytes key, bool force, Host::KeysDone done) = 0;
   virtual void reconfigure(Config config, Done done) = 0;
   virtual void force_leave(std::string name, bool prune, Done done) = 0;
-  // `now` turns steady times of the answer into wall times.
+  // `now` converts steady times of the answer to wall times.
   virtual void members(std::function<void(Members, Now)> done) = 0;
   virtual void info(std::function<void(const NodeInfo&, const SocketCounters&, Now)> done) = 0;
   virtual void history(std::function<void(const std::vector<Notice>&)> done) = 0;
   virtual void why(std::string member, std::function<void(const Result<Explanation>&)> done) = 0;
 };
 
-// The host must run on the same loop as the callers, and outlive this.
+// The host must run on the callers' loop, and outlive this object.
 //
-// It keeps the members of its own last answer instead of asking for the host's snapshot, which may be 50 ms old:
-// who has just seen a notice and asks for the members must not be told the past.
+// It keeps its own list of members. The host's snapshot may be 50 ms old, and a caller that has just seen a notice
+// must not get an older list.
 class HostCluster final : public Cluster {
  public:
   explicit HostCluster(Host& host) : host_(host) {}

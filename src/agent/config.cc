@@ -1,70 +1,53 @@
 #include "agent/config.h"
 
 #include <sys/stat.h>
-#include <toml++/toml.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <utility>
 
+#include "agent/api_settings.h"
+#include "agent/config_file.h"
+#include "agent/service_settings.h"
 #include "agent/settings.h"
 #include "agent/text.h"
-#include "disk/file.h"
-#include "disk/keyring_file.h"
+#include "agent/words.h"
 #include "hearsay/state.h"
+#include "runtime/disk/file.h"
+#include "runtime/disk/keyring_file.h"
 
 namespace hearsay::agent {
 namespace {
 
-// A key of 0.1, so that its files still serve.
-constexpr std::string_view kRetired = "join_interval";
+constexpr std::string_view kOffIfEmpty[] = {"http", "https", "http_socket", "dns", "consul", "consul_https"};
+constexpr std::string_view kUnset = "is a variable not set?";
 
-bool is(const std::string& path, mode_t kind) {
-  struct stat status {};
-  return ::stat(path.c_str(), &status) == 0 && (status.st_mode & S_IFMT) == kind;
+bool is_empty(const Given& given) {
+  const auto* text = std::get_if<std::string>(&given.value);
+  const auto* list = std::get_if<std::vector<std::string>>(&given.value);
+  return (text != nullptr && text->empty()) || (list != nullptr && list->size() == 1 && list->front().empty());
 }
-// `<(make-config)` is one.
-bool is_pipe(const std::string& path) { return is(path, S_IFIFO); }
+
+bool is_pipe(const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 && S_ISFIFO(status.st_mode);
+}
 
 class Loader {
  public:
-  explicit Loader(std::string_view name) : name_(name) {}
-
-  void read_file(const std::string& path) {
-    loaded_.config.file = path;
-    const auto text = disk::read_file(path);
-    if (!text) return add_fault("--config", "", text.error().cause, text.error().cure);
-    read(*text);
-    if (!text->empty()) return;
-    if (is_pipe(path)) {
-      loaded_.spent = Fault{path, "", "this is a pipe, and it can be read only once",
-                            "write the configuration to a file to reload it, or restart the agent"};
-    } else if (is(path, S_IFREG)) {
-      loaded_.warnings.push_back(path + " is empty: every setting has its default, but for those of flags");
-      loaded_.spent = Fault{path, "", "it is empty now: somebody may be writing it, or the disk was full",
-                            "write the configuration and reload again; a comment alone takes all settings back"};
-    }
-  }
-
-  void read(std::string_view toml) {
-    try {
-      walk(toml::parse(toml), "");
-    } catch (const toml::parse_error& error) {
-      given_.clear();  // half a file would only raise faults that are none
-      loaded_.faults.push_back({where(error.source()), "", "not valid TOML: " + std::string(error.description()),
-                                "strings need quotes, tables a head such as [swim]"});
-    }
-  }
-
-  void add_fault(std::string place, std::string key, std::string cause, std::string cure) {
-    loaded_.faults.push_back({std::move(place), std::move(key), std::move(cause), std::move(cure)});
+  explicit Loader(Written written) : files_(std::move(written.files)), given_(std::move(written.given)) {
+    loaded_.faults = std::move(written.faults);
+    loaded_.warnings = std::move(written.warnings);
+    loaded_.notes = std::move(written.notes);
+    loaded_.spent = std::move(written.spent);
   }
 
   Loaded finish(const std::vector<Given>& flags) {
-    given_.insert(given_.end(), flags.begin(), flags.end());
+    for (const Given& flag : flags) take_flag(flag);
     AgentConfig& config = loaded_.config;
-    // The last one wins, and all else depends on it.
+    // The last profile counts. It comes first, because other settings override it.
     for (const Given& given : given_) {
       if (given.key == "profile") apply(given);
     }
@@ -75,128 +58,38 @@ class Loader {
     }
     if (config.node.name.empty() && places_.count("name") == 0) config.node.name = host_name();
     read_keyring();
-    check();
     config.places = places_;
+    check_api_settings(loaded_, wall_now());
+    check();
     return std::move(loaded_);
   }
 
  private:
-  std::string where(const toml::source_region& source) const {
-    return name_ + ":" + std::to_string(source.begin.line);
-  }
-
-  void walk(const toml::table& table, const std::string& prefix) {
-    for (const auto& [key, node] : table) {
-      const std::string path = prefix + std::string(key.str());
-      const Setting* own = find_setting(path);
-      if (own != nullptr && own->kind == kTableOfTexts && node.is_table()) {
-        read_texts(path, *node.as_table());
-        continue;
-      }
-      if (const auto* inner = node.as_table()) {
-        const bool known = std::any_of(settings().begin(), settings().end(), [&](const Setting& setting) {
-          return setting.key.substr(0, path.size() + 1) == path + ".";
-        });
-        if (known) {
-          walk(*inner, path + ".");
-          continue;
-        }
-      }
-      if (path == kRetired) {
-        warn_of_retired(where(node.source()));
-        continue;
-      }
-      if (own == nullptr) {
-        refuse_unknown(path, node);
-        continue;
-      }
-      read_value(path, node);
-    }
-  }
-
-  void refuse_unknown(const std::string& path, const toml::node& node) {
-    if (node.is_table()) {
-      static constexpr std::string_view kTables[] = {"swim",  "heartbeat", "serf",   "contact",
-                                                     "state", "limits",    "crypto", "tags"};
-      const auto near = closest(path, kTables);
-      add_fault(
-          where(node.source()), path, "there is no table [" + path + "]",
-          near.empty()
-              ? "the tables are [tags], [swim], [heartbeat], [serf], [contact], [state], [limits] and [crypto]"
-              : "did you mean [" + std::string(near) + "]?");
-      return;
-    }
-    add_fault(where(node.source()), path, "there is no such key", suggest_setting(path));
-  }
-
-  // Of a text or a list of texts; none: it is neither.
-  static std::optional<std::vector<std::string>> texts_of(const toml::node& node) {
-    if (const auto* text = node.as_string()) return std::vector{text->get()};
-    const auto* list = node.as_array();
-    if (list == nullptr) return std::nullopt;
-    std::vector<std::string> texts;
-    for (const auto& entry : *list) {
-      if (!entry.is_string()) return std::nullopt;
-      texts.push_back(entry.as_string()->get());
-    }
-    return texts;
-  }
-
-  void read_value(const std::string& path, const toml::node& node) {
-    Given given{path, where(node.source()), std::string()};
-    if (const auto* text = node.as_string()) {
-      given.value = text->get();
-    } else if (const auto* number = node.as_integer()) {
-      given.value = number->get();
-    } else if (const auto* fraction = node.as_floating_point()) {
-      given.value = fraction->get();
-    } else if (const auto* flag = node.as_boolean()) {
-      given.value = flag->get();
-    } else if (const auto* list = node.as_array(); list != nullptr && list->is_array_of_tables()) {
-      std::vector<Entry> tables;
-      for (const auto& entry : *list) {
-        Entry texts;
-        for (const auto& [key, value] : *entry.as_table()) {
-          const std::string name(key.str());
-          auto read = texts_of(value);
-          if (!read) {
-            return add_fault(where(value.source()), path, "\"" + name + "\" is not a text", "put it into quotes");
-          }
-          texts[name] = std::move(*read);
-        }
-        tables.push_back(std::move(texts));
-      }
-      given.value = std::move(tables);
-    } else if (list != nullptr) {
-      auto texts = texts_of(*list);
-      if (!texts) {
-        const auto wrong = std::ranges::find_if(*list, [](const auto& entry) { return !entry.is_string(); });
-        return add_fault(where(wrong->source()), path, "an entry is not a text", "put it into quotes");
-      }
-      given.value = std::move(*texts);
-    } else {
-      given.value = Tags{};
-    }
-    given_.push_back(std::move(given));
-  }
-
-  void read_texts(const std::string& path, const toml::table& table) {
-    Tags tags;
-    for (const auto& [key, node] : table) {
-      if (!node.is_string()) {
-        add_fault(where(node.source()), path + "." + std::string(key.str()), "the value is not a text",
-                  "put it into quotes");
-        continue;
-      }
-      tags[std::string(key.str())] = node.as_string()->get();
-    }
-    given_.push_back({path, where(table.source()), std::move(tags)});
+  void add_fault(std::string place, std::string key, std::string cause, std::string cure) {
+    loaded_.faults.push_back({std::move(place), std::move(key), std::move(cause), std::move(cure)});
   }
 
   void warn_of_retired(const std::string& place) {
     loaded_.warnings.push_back(place + ": " + std::string(kRetired) +
                                " has no effect any more: peers are looked for at growing pauses, up to "
                                "contact.reconnect_interval; remove it");
+  }
+
+  // --set KEY=ENTRY adds one entry to a list.
+  void take_flag(Given flag) {
+    const Setting* setting = find_setting(flag.key);
+    const auto* text = std::get_if<std::string>(&flag.value);
+    if (text != nullptr && setting != nullptr && is_list(*setting)) {
+      auto entries = is_written_list(*text) ? split_list(*text) : std::vector{*text};
+      for (Given& before : given_) {
+        auto* list = std::get_if<std::vector<std::string>>(&before.value);
+        if (list == nullptr || before.key != flag.key || before.where != flag.where) continue;
+        std::ranges::move(entries, std::back_inserter(*list));
+        return;
+      }
+      flag.value = std::move(entries);
+    }
+    given_.push_back(std::move(flag));
   }
 
   void apply(const Given& given) {
@@ -206,9 +99,14 @@ class Loader {
       return add_fault(given.where, given.key, "there is no such key", suggest_setting(given.key));
     }
     places_[given.key] = given.where;
-    if (const auto complaint = setting->read(loaded_.config, given)) {
+    const auto complaint = setting->read(loaded_.config, given);
+    const bool is_unset = origin_of(given.where) == Origin::flag && is_empty(given);
+    if (complaint) {
       broken_.insert(given.key);
-      add_fault(given.where, given.key, complaint->cause, complaint->cure);
+      const std::string cure = (is_unset ? std::string(kUnset) + " Else " : "") + complaint->cure;
+      loaded_.faults.push_back({given.where, given.key, complaint->cause, cure, complaint->may_pass});
+    } else if (is_unset && std::ranges::count(kOffIfEmpty, given.key) == 0) {
+      loaded_.warnings.push_back(given.where + " is empty; " + std::string(kUnset));
     }
   }
 
@@ -218,7 +116,7 @@ class Loader {
     return buffer;
   }
 
-  // A JSON list of base64 keys, as Serf keeps it; the first one encrypts.
+  // Reads a JSON list of base64 keys, as in Serf; the first one encrypts.
   void read_keyring() {
     AgentConfig& config = loaded_.config;
     if (config.keyring_file.empty()) return;
@@ -245,22 +143,20 @@ class Loader {
     }
   }
 
-  // Lists come as one text out of variables: "10.0.0.1, 10.0.0.2". No name has a comma or a space.
-  static std::vector<std::string> split(const std::vector<std::string>& texts) {
-    std::vector<std::string> parts;
-    for (const std::string& text : texts) {
-      for (std::size_t at = 0; (at = text.find_first_not_of(", \t\r\n", at)) != std::string::npos;) {
-        const std::size_t end = std::min(text.find_first_of(", \t\r\n", at), text.size());
-        parts.push_back(text.substr(at, end - at));
-        at = end;
-      }
+  // An environment variable has all peers in one text: "10.0.0.1, 10.0.0.2".
+  void split_join() {
+    std::vector<std::string> peers;
+    for (const std::string& text : std::exchange(loaded_.config.join, {})) {
+      auto some = split_list(text);
+      if (some.empty()) add_fault(places_["join"], "join", "\"" + text + "\" names no peer", std::string(kUnset));
+      std::ranges::move(some, std::back_inserter(peers));
     }
-    return parts;
+    loaded_.config.join = std::move(peers);
   }
 
   void check() {
     AgentConfig& config = loaded_.config;
-    config.join = split(config.join);
+    split_join();
     if (config.join.size() > kJoinPeersMax) {
       add_fault(places_["join"], "join", std::to_string(config.join.size()) + " peers are too many",
                 "a few are enough: use at most " + std::to_string(kJoinPeersMax));
@@ -271,6 +167,10 @@ class Loader {
       } else if (const auto split = split_host_port(peer, kGossipPort); !split) {
         add_fault(places_["join"], "join", split.error().cause, "write for example \"10.0.0.1:7946\" or \"node1\"");
       }
+    }
+    if (const auto fault = config.dns ? fault_of(dns_options(config)) : std::nullopt) {
+      const std::string key = fault->cause.find("datacenter") == std::string::npos ? "dns_domain" : "state.keys";
+      add_fault(places_[key], key, fault->cause, fault->cure);
     }
     if (config.handlers_max == 0) {
       add_fault(places_["limits.handlers_max"], "limits.handlers_max", "no handler could run",
@@ -284,27 +184,31 @@ class Loader {
                     std::to_string(config.node.state.node_bytes_max) + " are allowed",
                 "shorten them, or raise state.node_bytes_max");
     }
-    // The host derives what is not given once it is bound.
+    // The host finds missing addresses after it is bound.
     Config whole = config.node;
     if (!whole.advertise.valid()) whole.advertise = parse_address("127.0.0.1", kGossipPort).value();
     if (whole.advertise.port == 0) whole.advertise.port = kGossipPort;
     for (auto& fault : validate(whole)) {
-      if (broken_.count(fault.key) != 0) continue;  // that key has been complained about already
+      if (broken_.count(fault.key) != 0) continue;  // this key already has a fault
       const auto place = places_.find(fault.key);
       add_fault(place == places_.end() ? "" : place->second, fault.key, std::move(fault.cause),
                 std::move(fault.cure));
     }
     std::stable_sort(loaded_.faults.begin(), loaded_.faults.end(),
-                     [this](const Fault& a, const Fault& b) { return line_of(a) < line_of(b); });
+                     [this](const Fault& a, const Fault& b) { return order_of(a) < order_of(b); });
   }
 
-  // In the order of the file; flags and defaults after it.
-  std::uint64_t line_of(const Fault& fault) const {
-    if (fault.where.compare(0, name_.size() + 1, name_ + ":") != 0) return UINT64_MAX;
-    return std::strtoull(fault.where.c_str() + name_.size() + 1, nullptr, 10);
+  // Sorts by the order of the files and their lines, then flags and defaults.
+  std::pair<std::size_t, std::uint64_t> order_of(const Fault& fault) const {
+    for (std::size_t i = 0; i < files_.size(); ++i) {
+      const std::string place = files_[i] + ":";
+      if (fault.where.starts_with(place))
+        return {i, std::strtoull(fault.where.c_str() + place.size(), nullptr, 10)};
+    }
+    return {files_.size(), 0};
   }
 
-  std::string name_;
+  std::vector<std::string> files_;
   std::vector<Given> given_;
   std::map<std::string, std::string> places_;
   std::set<std::string> broken_;
@@ -319,26 +223,31 @@ std::vector<std::string> seeds_of(const AgentConfig& config) {
   return seeds;
 }
 
+Origin origin_of(std::string_view place) {
+  if (place.starts_with("--")) return Origin::flag;
+  // Places in files have a line number.
+  return place.starts_with("HEARSAY_") && place.find(':') == std::string_view::npos ? Origin::environment
+                                                                                    : Origin::file;
+}
+
 const char* name_of(LogFormat format) { return format == LogFormat::json ? "json" : "text"; }
 
 std::string describe(const Fault& fault) {
   std::string out = fault.where;
-  if (!fault.key.empty() && fault.where.compare(0, 2, "--") != 0) out += (out.empty() ? "" : ": ") + fault.key;
+  if (!fault.key.empty() && origin_of(fault.where) == Origin::file) out += (out.empty() ? "" : ": ") + fault.key;
   out += ": " + fault.cause;
   if (!fault.cure.empty()) out += "; " + fault.cure;
   return out;
 }
 
 Loaded load_config(const std::optional<std::string>& path, const std::vector<Given>& flags) {
-  Loader loader(path.value_or(""));
-  if (path) loader.read_file(*path);
-  return loader.finish(flags);
+  Loaded loaded = Loader(path ? read_config_path(*path) : Written()).finish(flags);
+  loaded.config.file = path.value_or("");
+  return loaded;
 }
 
 Loaded load_config_text(std::string_view toml, std::string_view name, const std::vector<Given>& flags) {
-  Loader loader(name);
-  loader.read(toml);
-  return loader.finish(flags);
+  return Loader(read_config_text(toml, name)).finish(flags);
 }
 
 std::string print_config(const AgentConfig& config) {

@@ -1,9 +1,9 @@
-// An agent's configuration: one TOML file and the command line's flags become one AgentConfig, or the list of
-// all that is wrong with them.
+// Reads an agent's configuration from TOML files, the environment and the command line's flags. The result is an
+// AgentConfig and a list of all faults.
 //
-// The profile gives the defaults, the file overrides the profile, flags override the file; tags given by flags
-// are laid over those of the file, and peers to join are added to those of the file. Every key stands in one
-// table (agent/settings.h): reading, printing, suggestions and the test of docs/configuration.md use it.
+// The profile gives the defaults. Files, the environment and flags override them, in this order. Tags are merged
+// with earlier ones, and peers to join are added to them. All keys are in one table (agent/settings.h), which is
+// used for reading, printing, suggestions and docs/reference/settings.md.
 #pragma once
 
 #include <map>
@@ -13,41 +13,61 @@
 #include <variant>
 #include <vector>
 
+#include "agent/access.h"
+#include "agent/checks/definition.h"
 #include "agent/handlers/handler.h"
 #include "agent/leader/election.h"
 #include "hearsay/config.h"
 #include "hearsay/host.h"
+#include "http/certificate.h"
 
 namespace hearsay::agent {
 
 inline constexpr std::uint16_t kHttpPort = 7980;
+inline constexpr std::uint16_t kHttpsPort = 7981;
+inline constexpr std::uint16_t kDnsPort = 8600;          // Consul's
+inline constexpr std::uint16_t kConsulPort = 8500;       // Consul's
+inline constexpr std::uint16_t kConsulHttpsPort = 8501;  // Consul's
 
 enum class LogFormat : std::uint8_t { text, json };
 const char* name_of(LogFormat format);
 
 struct AgentConfig {
-  Config node;       // advertise stays invalid when it is to be derived from the bound address
-  std::string file;  // that it was read from; empty: from none
+  Config node;       // advertise is invalid until it is derived from the bound address
+  std::string file;  // the file or directory that was read; empty: none
   Profile profile = Profile::lan;
   Address bind;                         // invalid: all addresses (HostOptions::bind)
-  std::string advertise_interface;      // whose address node.advertise is; empty: nobody's
-  std::string advertise_host;           // the name that had node.advertise when it was read; empty: none was given
+  std::string advertise_interface;      // node.advertise is the address of this interface; empty: of none
+  std::string advertise_host;           // the host name that node.advertise was looked up from; empty: none
   std::optional<Address> http;          // 127.0.0.1:7980; none: off
+  std::optional<Address> https;         // the same with TLS; none: off
   std::vector<std::string> http_names;  // host names that clients may use, beside IP literals and localhost
   std::string http_socket;              // path of a Unix socket; empty: off
-  std::string http_read_token_file;     // whoever shows this token may look; empty: everybody may
-  std::string http_write_token_file;    // ... and change something; empty: only this agent's user and root may
-  std::vector<std::string> join;        // looked for until a member is at each of them
-  std::string data_dir;                 // empty: nothing is kept
+  std::string http_read_token_file;     // for reading; empty: everybody may read
+  std::string http_write_token_file;    // for changes; empty: only this agent's user and root may make them
+  Access access;                        // the tokens in these two, once an agent has read them
+  std::vector<std::string> join;        // contacted until a member is at each of them
+  std::string data_dir;                 // empty: nothing is saved
   bool rejoin = true;
   bool kv_on_disk = true;         // keep the cluster's configuration in data_dir as well
-  Tags state_keys;                // published at start, each start anew
+  Tags state_keys;                // published at every start
   bool state_automatic = true;    // ... with what the agent knows about itself (agent/own_keys.h)
   bool state_load = false;        // ... and the machine's load
   std::vector<Handler> handlers;  // in the order of the file
   std::uint16_t handlers_max = 16;
   std::uint16_t handlers_waiting_max = 256;
   std::vector<Election> elections;
+  std::vector<ServiceDefinition> services;
+  std::optional<Address> dns;  // none: off
+  std::string dns_domain = "hearsay";
+  Duration dns_ttl{};
+  Duration dns_negative_ttl{};
+  bool dns_only_passing = false;
+  std::optional<Address> consul;        // none: off
+  std::optional<Address> consul_https;  // the same with TLS; none: off
+  std::string tls_cert_file;
+  std::string tls_key_file;
+  std::optional<http::Certificate> certificate;  // from these two, if a port has TLS
   std::string keyring_file;
   LogLevel log_level = LogLevel::info;
   LogFormat log_format = LogFormat::text;
@@ -56,43 +76,58 @@ struct AgentConfig {
   std::map<std::string, std::string> places{};  // key -> where it was given; others are defaults
 };
 
-// Whom the node looks for again and again: the first of `join`, as many as it takes.
+// The peers that the node looks for again and again: the first ones of `join`, up to the node's limit.
 std::vector<std::string> seeds_of(const AgentConfig& config);
 
-// A table of a list such as [[admit]]: lists of texts, and texts as lists of one.
+// One table of a list such as [[admit]]. A single text is stored as a list of one.
 using Entry = std::map<std::string, std::vector<std::string>, std::less<>>;
 
-// A value as it was given, and where: "agent.toml:12" or "--bind".
+// A value as it was given, and where: "agent.toml:12", "HEARSAY_BIND" or "--bind".
 struct Given {
   std::string key;
   std::string where;
   std::variant<std::string, std::int64_t, double, bool, std::vector<std::string>, Tags, std::vector<Entry>> value;
 };
 
+enum class Origin : std::uint8_t { file, environment, flag };
+Origin origin_of(std::string_view place);
+
 struct Fault {
   std::string where;  // empty: a default
   std::string key;
   std::string cause;
   std::string cure;
+  bool may_pass = false;  // it may go away while the machine boots: an address to listen on is still missing
 };
 // "agent.toml:12: swim.probe_interval: cause; cure"
 std::string describe(const Fault& fault);
+
+// A configuration file was empty. At a start, that is a valid configuration. If the file had settings before, it is
+// a fault.
+struct Spent {
+  enum class Why : std::uint8_t {
+    read_before,  // a pipe, which can be read only once
+    empty,        // somebody may be writing it, or the disk was full
+  };
+  Why why = Why::empty;
+  Fault fault;
+};
 
 struct Loaded {
   AgentConfig config;
   std::vector<Fault> faults;  // empty: the configuration can be used
   std::vector<std::string> warnings;
-  // The file is empty: a pipe that was read before, or one that is being written. At a start that is a
-  // configuration; where there was one before, it is a fault.
-  std::optional<Fault> spent{};
+  std::vector<std::string> notes{};  // help to find a mistake: "b.toml:2: name counts, and not ..."
+  std::vector<Spent> spent{};
 };
 
-// Reads the file (if a path is given) and lays the flags over it. Reads the keyring file, too.
+// Reads the file or directory, if a path is given. Then applies the flags, which override it; those of the
+// environment come first (agent/environment). Also reads the keyring file.
 Loaded load_config(const std::optional<std::string>& path, const std::vector<Given>& flags);
-// The same for a text; `name` stands for the file in faults.
+// The same for a text. In faults, `name` is the name of the file.
 Loaded load_config_text(std::string_view toml, std::string_view name, const std::vector<Given>& flags);
 
-// The effective configuration as TOML, keys left out.
+// The effective configuration as TOML, without encryption keys.
 std::string print_config(const AgentConfig& config);
 
 }  // namespace hearsay::agent

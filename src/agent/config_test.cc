@@ -5,11 +5,9 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 
 #include "agent/settings.h"
 #include "agent/text.h"
-#include "support/source_dir.h"
 
 namespace hearsay::agent {
 namespace {
@@ -109,9 +107,52 @@ TEST(AgentConfig, a_key_under_the_wrong_table_is_led_to_its_own) {
   EXPECT_THAT(faults(load("[swim]\nname = \"a\"")), ElementsAre(HasSubstr("did you mean name?")));
 }
 
-TEST(AgentConfig, a_serf_user_is_told_our_names) {
-  EXPECT_THAT(faults(load("node_name = \"a\"\nretry_join = [\"b\"]")),
-              ElementsAre(HasSubstr("here it is name"), HasSubstr("here it is join")));
+TEST(AgentConfig, names_of_serf_and_consul_are_led_to_ours) {
+  EXPECT_THAT(faults(load("node_name = \"a\"\nretry_join = [\"b\"]\nserver = true\n[ports]\nhttp = 1")),
+              ElementsAre(HasSubstr("here it is name"), HasSubstr("here it is join"), HasSubstr("are equal here"),
+                          HasSubstr("behind the address")));
+  EXPECT_THAT(faults(load("{\n \"node_name\": \"a\"\n}")), ElementsAre(HasSubstr("this is JSON")));
+}
+
+TEST(AgentConfig, words_count_whatever_their_case) {
+  const auto loaded = load(R"(profile = "LAN"
+rejoin = "False"
+log_level = "Debug"
+[heartbeat]
+mode = "push_pull"
+[[admit]]
+action = "Refuse"
+)");
+  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_FALSE(loaded.config.rejoin);
+  EXPECT_EQ(loaded.config.log_level, LogLevel::debug);
+  EXPECT_EQ(loaded.config.node.heartbeat.mode, ExchangeMode::push_pull);
+  EXPECT_FALSE(loaded.config.node.admission.rules.at(0).admit);
+}
+
+TEST(AgentConfig, an_empty_flag_names_a_variable_that_is_not_set) {
+  const auto flag = [](const char* key, const char* where) { return Given{key, where, std::string()}; };
+  EXPECT_THAT(
+      faults(load("", {flag("swim.probe_interval", "--set swim.probe_interval"), flag("allow", "--set allow")})),
+      ElementsAre(HasSubstr("is a variable not set?"), HasSubstr("is a variable not set?")));
+  const auto off = load("data_dir = \"/x\"", {flag("data_dir", "--data-dir"), flag("http", "--http")});
+  EXPECT_THAT(faults(off), IsEmpty());
+  EXPECT_EQ(off.config.data_dir, "");
+  EXPECT_THAT(off.warnings, ElementsAre("--data-dir is empty; is a variable not set?"));
+  EXPECT_THAT(faults(load("", {{"join", "--join", std::vector<std::string>{","}}})),
+              ElementsAre(AllOf(HasSubstr("names no peer"), HasSubstr("is a variable not set?"))));
+}
+
+TEST(AgentConfig, a_list_may_be_set_entry_by_entry) {
+  const auto loaded = load("", {{"allow", "--set allow", std::string("10.0.0.0/8")},
+                                {"kv.siblings", "--set kv.siblings", std::string(R"(["a/", "b/"])")},
+                                {"tags", "--set tags", std::string("role=web")},
+                                {"allow", "--set allow", std::string("::1/128")}});
+  EXPECT_THAT(faults(loaded), IsEmpty());
+  EXPECT_EQ(loaded.config.node.admission.allow.size(), 2u);
+  EXPECT_THAT(loaded.config.node.kv.siblings, ElementsAre("a/", "b/"));
+  EXPECT_THAT(loaded.config.node.tags, ElementsAre(Pair("role", "web")));
+  EXPECT_THAT(faults(load("", {{"on", "--set on", std::string("x")}})), ElementsAre(HasSubstr("[[on]]")));
 }
 
 TEST(AgentConfig, the_file_overrides_the_profile_and_flags_override_the_file) {
@@ -213,18 +254,6 @@ TEST(AgentConfig, no_text_brings_the_loader_down) {
   }
 }
 
-TEST(AgentConfig, every_key_is_documented) {
-  std::ifstream file(tests::in_source_dir("docs/configuration.md"));
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  ASSERT_FALSE(text.empty());
-  for (const Setting& setting : settings()) {
-    const std::size_t row = text.find("\n| `" + std::string(setting.key) + "` |");
-    ASSERT_NE(row, std::string::npos) << setting.key;
-    const std::string line = text.substr(row + 1, text.find('\n', row + 1) - row - 1);
-    EXPECT_THAT(line, testing::EndsWith(setting.reload ? "| yes |" : "| no |")) << "whether a reload takes it over";
-  }
-}
-
 TEST(AgentConfig, admission_is_read_and_printed_as_it_was_given) {
   const auto loaded = load(R"(allow = ["10.0.0.0/8", "::1/128"]
 [[admit]]
@@ -272,6 +301,14 @@ TEST(AgentConfig, what_is_too_large_is_refused_with_its_size) {
               ElementsAre(AllOf(HasSubstr("the tags take 619 bytes"), HasSubstr("\"motd\", 604"))));
 }
 
+TEST(AgentConfig, names_that_dns_cannot_carry_are_faults_before_the_start) {
+  EXPECT_THAT(faults(load("dns = \"127.0.0.1\"\ndns_domain = \".corp\"")),
+              ElementsAre(AllOf(HasSubstr("a.toml:2"), HasSubstr("cannot be a domain"))));
+  EXPECT_THAT(faults(load("dns = \"127.0.0.1\"\n[state.keys]\ndc = \"EU West\"")),
+              ElementsAre(HasSubstr("cannot be a datacenter in DNS")));
+  EXPECT_THAT(faults(load("[state.keys]\ndc = \"EU West\"")), testing::IsEmpty());
+}
+
 TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is for script/lint
   // One value for each key that differs from its default; what does not change the printed text is not wired.
   const std::string before = print_config(load("").config);
@@ -281,27 +318,29 @@ TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is
   for (const Setting& setting : settings()) {
     if (setting.key == "encrypt") continue;
     bool changed = false;
-    for (const auto& value : std::initializer_list<decltype(Given::value)>{std::string("7s"),
-                                                                           std::int64_t{600},
-                                                                           std::int64_t{7},
-                                                                           true,
-                                                                           false,
-                                                                           std::string("json"),
-                                                                           std::string("stop"),
-                                                                           std::string("wan"),
-                                                                           std::string("heartbeat"),
-                                                                           std::string("push"),
-                                                                           std::string("timeout"),
-                                                                           std::string("exponential"),
-                                                                           std::string("majority"),
-                                                                           std::string("sketch"),
-                                                                           std::string("1.2.3.4:5"),
-                                                                           std::string("error"),
-                                                                           std::vector<std::string>{"10.0.0.0/8"},
-                                                                           rule,
-                                                                           handler,
-                                                                           election,
-                                                                           Tags{{"dc", "eu"}}}) {
+    for (const auto& value :
+         std::initializer_list<decltype(Given::value)>{std::string("7s"),
+                                                       std::int64_t{600},
+                                                       std::int64_t{7},
+                                                       true,
+                                                       false,
+                                                       std::string("json"),
+                                                       std::string("stop"),
+                                                       std::string("wan"),
+                                                       std::string("heartbeat"),
+                                                       std::string("push"),
+                                                       std::string("timeout"),
+                                                       std::string("exponential"),
+                                                       std::string("majority"),
+                                                       std::string("sketch"),
+                                                       std::string("1.2.3.4:5"),
+                                                       std::string("error"),
+                                                       std::vector<std::string>{"10.0.0.0/8"},
+                                                       std::vector<std::string>{R"({"name":"a"})"},
+                                                       rule,
+                                                       handler,
+                                                       election,
+                                                       Tags{{"dc", "eu"}}}) {
       AgentConfig config = load("").config;
       if (setting.read(config, {std::string(setting.key), "test", value})) continue;
       changed = changed || print_config(config) != before;

@@ -1,30 +1,53 @@
 #include "agent/live_settings.h"
 
 #include <algorithm>
+#include <set>
 
+#include "agent/api_settings.h"
 #include "agent/settings.h"
+#include "agent/text.h"
+#include "hearsay/keys.h"
 
 namespace hearsay::agent {
 namespace {
 
-// Two configurations that say the same of a key.
+// Returns true if both configurations have the same value for this setting.
 bool same(const Setting& setting, const AgentConfig& a, const AgentConfig& b) {
   if (setting.key != "encrypt") return setting.show(a) == setting.show(b);
-  // A secret is not shown. Keys of a keyring file change with the file; they are no setting.
+  // show() omits secrets, so keys are compared here. Keys from a keyring file are not a setting; a reload takes
+  // them over separately.
   const bool from_file = !a.keyring_file.empty() || !b.keyring_file.empty();
   return from_file || a.node.crypto.keys == b.node.crypto.keys;
 }
 
-// Where a value was given: "--bind", or "agent.toml:12".
-bool is_flag(std::string_view place) { return place.starts_with("--"); }
+constexpr const char* kSources[] = {"file", "environment", "flag"};
+
+std::optional<std::string> value_of(const Tags& tags, const std::string& key) {
+  const auto found = tags.find(key);
+  return found == tags.end() ? std::nullopt : std::optional(found->second);
+}
 
 }  // namespace
 
+std::optional<disk::SavedTags> keep_changed_tags(const disk::SavedTags& changed, const Tags& configured) {
+  disk::SavedTags kept{configured, configured};
+  std::set<std::string> keys;
+  for (const Tags* tags : {&changed.tags, &changed.configured}) {
+    for (const auto& [key, value] : *tags) keys.insert(key);
+  }
+  for (const std::string& key : keys) {
+    const auto before = value_of(changed.configured, key);
+    const auto now = value_of(changed.tags, key);
+    if (now == before || value_of(configured, key) != before) continue;
+    kept.tags.erase(key);
+    if (now) kept.tags[key] = *now;
+  }
+  return kept.tags == configured ? std::nullopt : std::optional(kept);
+}
+
 void LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
-  // The configuration's tags were changed since: they count.
-  if (!saved || saved->configured != config_.node.tags) return;
-  changed_tags_ = saved;
-  config_.node.tags = saved->tags;
+  if (saved) changed_tags_ = keep_changed_tags(*saved, config_.node.tags);
+  if (changed_tags_) config_.node.tags = changed_tags_->tags;
 }
 
 std::vector<SettingInForce> LiveSettings::all() const {
@@ -42,7 +65,7 @@ std::vector<SettingInForce> LiveSettings::all() const {
     if (setting.key == "tags" && changed_tags_) {
       one.source = "run time";
     } else if (place != config_.places.end()) {
-      one.source = is_flag(place->second) ? "flag" : "file";
+      one.source = kSources[static_cast<std::size_t>(origin_of(place->second))];
       one.where = place->second;
     } else if (setting.show(plain) != setting.show(profile)) {
       one.source = "profile";
@@ -110,9 +133,16 @@ void LiveSettings::reload(ReloadDone done) {
 void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
   if (!read) return done(Failure(read.error()));
   Loaded loaded = *std::move(read);
-  const bool had_file =
-      std::ranges::any_of(config_.places, [](const auto& place) { return !is_flag(place.second); });
-  if (loaded.spent && had_file) loaded.faults = {*std::move(loaded.spent)};
+  const auto had_settings = [&](const Spent& file) {
+    return std::ranges::any_of(config_.places,
+                               [&](const auto& place) { return place.second.starts_with(file.fault.where); });
+  };
+  if (const auto lost = std::ranges::find_if(loaded.spent, had_settings); lost != loaded.spent.end())
+    loaded.faults = {lost->fault};
+  // A certificate that works is not replaced by one that clients refuse.
+  if (config_.certificate && !flaw_of_certificate(config_, wall_now())) {
+    if (auto flaw = flaw_of_certificate(loaded.config, wall_now())) loaded.faults.push_back(*std::move(flaw));
+  }
   Reloaded result;
   result.warnings = std::move(loaded.warnings);
   if (!loaded.faults.empty()) {
@@ -120,13 +150,9 @@ void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
     return done(std::move(result));
   }
   if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
-  // The tags that were changed at run time stay until the configuration's are changed.
-  const Tags& configured = changed_tags_ ? changed_tags_->configured : config_.node.tags;
   std::optional<disk::SavedTags> changed_tags;
-  if (changed_tags_ && loaded.config.node.tags == configured) {
-    changed_tags = changed_tags_;
-    loaded.config.node.tags = changed_tags_->tags;
-  }
+  if (changed_tags_) changed_tags = keep_changed_tags(*changed_tags_, loaded.config.node.tags);
+  if (changed_tags) loaded.config.node.tags = changed_tags->tags;
   AgentConfig next = config_;
   for (const Setting& setting : settings()) {
     const std::string key(setting.key);
@@ -138,10 +164,26 @@ void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
     if (const auto place = loaded.config.places.find(key); place != loaded.config.places.end())
       next.places[key] = place->second;
   }
+  if (config_.access != loaded.config.access) result.changed.emplace_back("the tokens");
+  next.access = loaded.config.access;
+  // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
+  if (config_.certificate && loaded.config.certificate) {
+    if (config_.certificate != loaded.config.certificate) result.changed.emplace_back("the certificate");
+    next.certificate = loaded.config.certificate;
+  }
+  const bool same_file = !config_.keyring_file.empty() && config_.keyring_file == loaded.config.keyring_file;
+  TakeKeys keys{same_file ? loaded.config.node.crypto.keys : std::vector<Bytes>()};
   take(std::move(next), std::move(changed_tags),
-       [result = std::move(result), done = std::move(done)](const Result<void>& taken) {
+       [this, keys = std::move(keys), result = std::move(result),
+        done = std::move(done)](const Result<void>& taken) mutable {
          if (!taken) return done(Failure(taken.error()));
-         done(result);
+         if (keys.keys.empty()) return done(result);
+         cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
+           if (!keyring)
+             result.warnings.push_back("the keyring file is not taken over: " + describe(keyring.error()));
+           if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
+           done(result);
+         });
        });
 }
 

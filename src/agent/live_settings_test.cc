@@ -16,7 +16,7 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::Pair;
 
-// Plays the node: takes the configuration, now or when the test says so.
+// A fake node: accepts a configuration at once, or when the test allows it.
 class ConfiguredCluster final : public Cluster {
  public:
   void join(std::vector<std::string>, Done) override {}
@@ -57,7 +57,7 @@ class LiveSettingsTest : public testing::Test {
     live_->set_cluster(&cluster_);
     return *live_;
   }
-  // With this configuration in force, a reload reads that one.
+  // Starts with this configuration. A reload reads `next`.
   void restart(AgentConfig config, const Loaded& next) {
     live_.emplace(std::move(config), [next](const auto& done) { done(next); });
     live_->set_cluster(&cluster_);
@@ -117,11 +117,11 @@ streams_max = 5
   EXPECT_THAT(reload().changed, IsEmpty());
 }
 
-// Some other value of this key that is valid, in a configuration that is otherwise empty.
+// A valid value of this key that differs from the default, in an otherwise empty configuration.
 std::optional<Loaded> with_other_value(const Setting& setting) {
   const std::string keyring = testing::TempDir() + "hearsay_live_settings_keyring_" + std::to_string(::getpid());
   std::ofstream(keyring) << R"(["DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk="])";
-  // Whatever may be taken for the name of a host comes after an address, so that nobody looks it up.
+  // Texts that could be host names come after addresses, so that none is looked up.
   const std::vector<std::string> values = {"true",
                                            "false",
                                            "'127.0.0.1:7999'",
@@ -165,6 +165,7 @@ std::optional<Loaded> with_other_value(const Setting& setting) {
                                            "{ 'a/' = 'DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk=' }",
                                            "[{ action = 'refuse', name = 'a*' }]",
                                            "[{ event = 'deploy', run = ['/bin/true'] }]",
+                                           "[{ name = 'web', port = 80 }]",
                                            "[{ name = 'scheduler', etcd = 'http://127.0.0.1:1' }]",
                                            "'DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk='",
                                            "'" + keyring + "'"};
@@ -173,6 +174,8 @@ std::optional<Loaded> with_other_value(const Setting& setting) {
     Loaded loaded = load_config_text(std::string(setting.key) + " = " + value, "a.toml", {});
     const bool differs = setting.show(loaded.config) != setting.show(before) ||
                          loaded.config.node.crypto.keys != before.node.crypto.keys;
+    // One key alone cannot have a certificate, too.
+    std::erase_if(loaded.faults, [](const Fault& fault) { return fault.cause.starts_with("TLS needs"); });
     if (loaded.faults.empty() && differs) return loaded;
   }
   return std::nullopt;
@@ -190,7 +193,7 @@ TEST_F(LiveSettingsTest, of_every_key_a_reload_says_whether_it_is_in_force) {
     if (setting.reload) {
       EXPECT_THAT(result.changed, testing::Contains(key));
       EXPECT_EQ(setting.show(live_->config()), setting.show(other->config)) << key;
-      // What the node is to know has come to it.
+      // The node has received the change, too.
       AgentConfig nodes = live_->config();
       nodes.node = cluster_.config;
       EXPECT_EQ(setting.show(nodes), setting.show(other->config)) << key;
@@ -204,7 +207,7 @@ TEST_F(LiveSettingsTest, of_every_key_a_reload_says_whether_it_is_in_force) {
 TEST_F(LiveSettingsTest, a_pipe_that_was_read_before_takes_nothing_away) {
   start("[tags]\nrole = \"db\"");
   Loaded empty = load_config_text("", "a.toml", {});
-  empty.spent = Fault{"a.toml", "", "a pipe", ""};
+  empty.spent = {{Spent::Why::read_before, {"a.toml", "", "a pipe", ""}}};
   restart(live_->config(), empty);
   EXPECT_EQ(reload().faults.at(0).cause, "a pipe");
   EXPECT_THAT(live_->tags(), ElementsAre(Pair("role", "db")));
@@ -212,7 +215,7 @@ TEST_F(LiveSettingsTest, a_pipe_that_was_read_before_takes_nothing_away) {
   EXPECT_THAT(reload().faults, IsEmpty()) << "it was empty from the beginning";
 }
 
-TEST_F(LiveSettingsTest, whoever_asks_during_a_reload_gets_what_is_read_after_it) {
+TEST_F(LiveSettingsTest, a_client_that_asks_during_a_reload_gets_what_is_read_after_it) {
   start("log_level = \"info\"");
   reads_later_ = true;
   std::vector<std::string> said;
@@ -288,6 +291,15 @@ TEST_F(LiveSettingsTest, tags_changed_at_run_time_stay_until_those_of_the_file_c
   EXPECT_EQ(setting("tags").where, "a.toml:1");
 }
 
+TEST_F(LiveSettingsTest, a_change_of_one_tag_in_the_file_leaves_others_that_were_set_at_run_time) {
+  start("[tags]\nrole = \"db\"\nzone = \"n\"");
+  EXPECT_FALSE(change({false, {{"active", "yes"}, {"role", "web"}}, {"zone"}}));
+  file_ = "[tags]\nrole = \"new\"\nzone = \"n\"";
+  EXPECT_THAT(reload().changed, testing::Contains("tags"));
+  EXPECT_THAT(cluster_.config.tags, ElementsAre(Pair("active", "yes"), Pair("role", "new")));
+  EXPECT_EQ(setting("tags").source, "run time");
+}
+
 TEST_F(LiveSettingsTest, tags_of_an_earlier_life_count_while_the_file_says_the_same) {
   const disk::SavedTags saved{{{"role", "web"}}, {{"role", "db"}}};
   start("[tags]\nrole = \"db\"").restore(saved);
@@ -320,8 +332,14 @@ TEST_F(LiveSettingsTest, without_a_file_there_is_nothing_to_reload) {
 
 TEST_F(LiveSettingsTest, each_setting_says_where_it_comes_from) {
   file_ = "label = \"a\"\nencrypt = \"AAECAwQFBgcICQoLDA0ODw==\"";
-  live_.emplace(load_config_text(file_, "a.toml", {{"name", "--name", std::string("n1")}}).config, nullptr);
+  live_.emplace(
+      load_config_text(file_, "a.toml",
+                       {{"name", "--name", std::string("n1")}, {"cluster", "HEARSAY_CLUSTER", std::string("c")}})
+          .config,
+      nullptr);
   EXPECT_EQ(setting("name").source, "flag");
+  EXPECT_EQ(setting("cluster").source, "environment");
+  EXPECT_EQ(setting("cluster").where, "HEARSAY_CLUSTER");
   EXPECT_EQ(setting("name").where, "--name");
   EXPECT_EQ(setting("label").source, "file");
   EXPECT_EQ(setting("label").where, "a.toml:1");

@@ -45,7 +45,7 @@ bool are_same_file(int a, int b) {
          one.st_ino == other.st_ino;
 }
 
-// A record of text with the word for its level in colour.
+// Colours the level in a text record.
 std::string in_colour(std::string record, LogLevel level) {
   const std::size_t begin = record.find(' ') + 1;
   record.insert(record.find(' ', begin), "\x1b[0m");

@@ -1,5 +1,5 @@
-// The agent's log: one line per record on stderr, as text for people or JSON for collectors. Whoever logs never
-// waits for whoever reads (agent/background_writer.h).
+// The agent's log: one line per record on stderr, as text for people or as JSON for collectors. Logging never waits
+// for a slow reader (agent/background_writer.h).
 #pragma once
 
 #include <atomic>
@@ -16,8 +16,8 @@
 
 namespace hearsay::agent {
 
-// One record without its newline. Control characters in the line (peers choose their names and tags) are
-// escaped, so that nobody forges records or drives a terminal.
+// One record without its newline. Escapes control characters, because peers choose their names and tags, and must
+// not forge records or control a terminal.
 std::string format_record(LogFormat format, WallTime time, LogLevel level, std::string_view line);
 
 struct LogFigures {
@@ -28,7 +28,7 @@ struct LogFigures {
   std::uint64_t dropped = 0;
 };
 
-// From any thread. What was logged before the end of this object gets out, unless nobody takes it for two seconds.
+// From any thread. The destructor waits up to two seconds until all records are written.
 class Log {
  public:
   Log(LogLevel level, LogFormat format);
@@ -39,7 +39,7 @@ class Log {
   void info(std::string_view line) { write(LogLevel::info, line); }
   void warning(std::string_view line) { write(LogLevel::warning, line); }
   void error(std::string_view line) { write(LogLevel::error, line); }
-  // Text for people, as it is, on standard output. On a terminal it stands before what is logged later.
+  // Prints text for people unchanged to standard output. On a terminal, it comes before later log lines.
   void print(std::string text);
 
   LogFigures figures() const { return {errors_.dropped()}; }
@@ -49,10 +49,10 @@ class Log {
   const bool colour_;
   std::atomic<LogLevel> level_;
   BackgroundWriter errors_;
-  std::optional<BackgroundWriter> output_;  // where that is another file
+  std::optional<BackgroundWriter> output_;  // only if standard output is another file
 };
 
-// How important a notice is to an operator.
+// The log level of a notice.
 LogLevel level_of(const Notice& notice);
 
 }  // namespace hearsay::agent

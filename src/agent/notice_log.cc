@@ -7,7 +7,7 @@
 namespace hearsay::agent {
 namespace {
 
-// Who did what, of notices that may come in any number; empty: of others.
+// The member or program, and what it did, for notices that can be very frequent. Empty for all others.
 std::string deed_of(const Notice& notice) {
   if (const auto* change = notice.as<MemberChange>()) return change->member.name + " changed";
   if (const auto* ended = notice.as<HandlerEnded>()) return ended->program + " ran";

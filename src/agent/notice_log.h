@@ -1,6 +1,6 @@
-// Which notices become lines of the log. A member that changes all the time, by a fault or on purpose, must not
-// fill everybody's disk, nor must a program that runs on what others send: the first changes and runs are told as
-// they are, the others of the same ten seconds as one sum.
+// Decides which notices are logged. A member that changes all the time, by a fault or on purpose, must not fill
+// every disk; nor must a program that runs on others' messages. So the first changes and runs in ten seconds are
+// logged one by one, and the others as one sum.
 #pragma once
 
 #include <chrono>
@@ -17,18 +17,18 @@ namespace hearsay::agent {
 
 class NoticeLog {
  public:
-  // Changes of one member (runs of one program) and one level that are told in full. A member that dies and comes
-  // back needs fewer.
+  // How many changes of a member, or runs of a program, are logged one by one at each level. A member that fails
+  // and returns causes fewer.
   static constexpr std::size_t kToldMax = 10;
-  // The owner calls sum_up() so long after the first notice.
+  // The owner calls sum_up() this long after the first notice.
   static constexpr std::chrono::seconds kPeriod{10};
 
   explicit NoticeLog(std::function<void(LogLevel, std::string_view)> write) : write_(std::move(write)) {}
 
   void write(const Notice& notice);
-  // Nothing is counted: the next notice begins a period.
+  // Nothing is counted, so the next notice begins a period.
   bool idle() const { return deeds_.empty(); }
-  // Ends the period: tells what it left out.
+  // Ends the period, and logs the sums.
   void sum_up();
 
  private:
@@ -37,7 +37,7 @@ class NoticeLog {
     std::string last;
   };
   std::function<void(LogLevel, std::string_view)> write_;
-  // By level, so that many harmless changes do not hide a failure.
+  // By name and level, so that many harmless changes do not hide a failure.
   std::map<std::pair<std::string, LogLevel>, Deeds> deeds_;
 };
 

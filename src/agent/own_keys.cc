@@ -9,17 +9,18 @@
 
 namespace hearsay::agent {
 
-Tags automatic_keys(std::string_view version, const std::optional<Address>& http, const Address& advertised) {
+Tags automatic_keys(std::string_view version, const std::optional<Address>& http,
+                    const std::optional<Address>& https, const Address& advertised) {
   Tags keys{{std::string(state_keys::kRelease), std::string(version)}};
-  if (!http) return keys;
-  Address there = *http;
-  if (there.is_unspecified()) {
-    there = advertised;
-    there.port = http->port;
+  for (const auto& [scheme, bound] : {std::pair("http=", http), std::pair("https=", https)}) {
+    if (!bound) continue;
+    Address there = bound->is_unspecified() ? advertised : *bound;
+    there.port = bound->port;
+    // A loopback address is only useful if the whole cluster is on this machine.
+    if (there.is_loopback() && !advertised.is_loopback()) continue;
+    std::string& addresses = keys[std::string(state_keys::kAddresses)];
+    addresses += (addresses.empty() ? "" : ",") + (scheme + to_string(there));
   }
-  // A cluster of one machine is reached there, others are not.
-  if (there.is_loopback() && !advertised.is_loopback()) return keys;
-  keys[std::string(state_keys::kAddresses)] = "http=" + to_string(there);
   return keys;
 }
 

@@ -1,5 +1,5 @@
-// What an agent says about itself unasked, as keys of its state that mean the same everywhere (state_keys).
-// Whatever the configuration says of the same key wins.
+// Values that an agent publishes automatically, under keys with a common meaning (state_keys). If the configuration
+// sets the same key, that takes precedence.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,16 @@
 
 namespace hearsay::agent {
 
-// release=VERSION, and addresses=http=IP:PORT where others can reach it. No status: of that, others judge.
-Tags automatic_keys(std::string_view version, const std::optional<Address>& http, const Address& advertised);
+// release=VERSION, and addresses=http=IP:PORT,https=IP:PORT with those that others can reach. No status: that is
+// for others to judge.
+Tags automatic_keys(std::string_view version, const std::optional<Address>& http,
+                    const std::optional<Address>& https, const Address& advertised);
 
-// How often the load is looked at.
+// How often the load is checked.
 inline constexpr Duration kLoadInterval = std::chrono::seconds(15);
-// The machine's load average of a minute for each processor; none: the system does not tell.
+// The machine's load average over one minute, per processor; none: the system does not say.
 std::optional<double> machine_load();
-// Is this news to those who were told the other? A fifth, and at least a tenth of a processor.
+// Whether the load has changed enough to publish it again: by a fifth, and by at least a tenth of a processor.
 bool has_moved(double told, double now);
 
 }  // namespace hearsay::agent

@@ -10,7 +10,8 @@ TEST(OwnKeys, name_the_release_and_where_others_reach_the_interface) {
     std::optional<Address> address;
     if (*http != '\0') address = parse_address(http, 7980).value();
     std::string text;
-    for (const auto& [key, value] : automatic_keys("1.2.3", address, parse_address(advertised, 7946).value()))
+    for (const auto& [key, value] :
+         automatic_keys("1.2.3", address, std::nullopt, parse_address(advertised, 7946).value()))
       text += key + "=" + value + " ";
     return text;
   };

@@ -1,4 +1,7 @@
-// The process around an agent: signals, the loop, the exit status.
+// The process around an agent: signals, the loop, and the exit status.
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -15,7 +18,7 @@ namespace asio = boost::asio;
 
 constexpr std::chrono::seconds kStopLimit{5};
 
-// The banner as one record: lines become parts, runs of spaces become one.
+// Makes one line of the banner, in which runs of spaces become one.
 std::string one_line(std::string_view banner) {
   std::string out;
   for (const char c : banner) {
@@ -47,7 +50,7 @@ class Process {
     take_signals();
     loop_.run();
     agent_.reset();
-    // What it has left to do there: a goodbye to whoever watches it.
+    // Runs the rest of the agent's work on the loop: the goodbye to members that watch it.
     loop_.restart();
     loop_.poll();
     log_.info(status_ == 0 ? "ended" : "ended with status " + std::to_string(status_));
@@ -65,7 +68,7 @@ class Process {
     for (const auto& warning : warnings) log_.warning(warning);
     const auto http = agent_->http();
     if (http && !http->is_loopback() && agent_->config().http_read_token_file.empty()) {
-      log_.warning("whoever reaches the HTTP interface on " + to_string(*http) +
+      log_.warning("every client that reaches the HTTP interface on " + to_string(*http) +
                    " can read what this agent knows, the cluster's configuration included: http_read_token_file "
                    "guards it");
     }
@@ -124,7 +127,7 @@ class Process {
     if (stopping_) return;
     ending_ = stopping_ = true;
     status_ = status;
-    // A node at fault may not answer any more.
+    // A faulty node may no longer answer, so there is a limit.
     limit_.expires_after(kStopLimit);
     limit_.async_wait([this](const boost::system::error_code& cancelled) {
       if (!cancelled) loop_.stop();
@@ -144,13 +147,27 @@ class Process {
 
 }  // namespace
 
+namespace {
+
+// A thousand reads that wait for a change need a thousand descriptors, and many systems allow 1024 by default.
+void allow_more_descriptors() {
+  constexpr rlim_t kWanted = 16384;
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= kWanted) return;
+  limit.rlim_cur = std::min(limit.rlim_max, kWanted);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+}  // namespace
+
 int run_agent(AgentConfig config, const std::vector<std::string>& warnings, std::function<Loaded()> load) {
-  // A log or terminal that goes away must not end the agent.
+  // If the reader of the log or the terminal goes away, the agent must not end.
   std::signal(SIGPIPE, SIG_IGN);
-  // A write beyond the limit of file sizes (ulimit -f) fails, as on a full disk, and ends nobody.
+  // If a file reaches the size limit (ulimit -f), the write fails as on a full disk, and the process continues.
   std::signal(SIGXFSZ, SIG_IGN);
-  // Whoever started us may have ignored the ends of its children; those of handlers have a status.
+  // Our parent may have ignored SIGCHLD. We need it for the exit status of handlers.
   std::signal(SIGCHLD, SIG_DFL);
+  allow_more_descriptors();
   Log log(config.log_level, config.log_format);
   return Process(log).run(std::move(config), warnings, std::move(load));
 }

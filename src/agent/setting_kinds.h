@@ -1,7 +1,8 @@
-// Settings by the kind of their value: how each is read from a file or a flag, and written again. `get` returns the
-// field of a configuration.
+// Kinds of settings: how to parse a value from a file or a flag, and how to print it. `get` returns the field of a
+// configuration.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <limits>
@@ -14,15 +15,17 @@
 
 #include "agent/settings.h"
 #include "agent/text.h"
+#include "agent/words.h"
 
 namespace hearsay::agent {
 
 using Read = std::optional<Complaint>;
 
 Read to_complaint(const std::optional<Error>& error);
-// What was given, for complaints.
+// The given value, for messages.
 std::string given_text(const Given& given);
-// "a duration, such as \"500ms\"": the part before the comma says what it is, the rest how to write it.
+// `kind`: "a duration, such as \"500ms\"". The part before the comma names the kind, the rest shows how to write
+// it.
 Read not_a(const Given& given, std::string_view kind);
 
 template <class Get>
@@ -52,8 +55,9 @@ Setting flag(std::string_view key, Get get) {
               return std::nullopt;
             }
             const auto* word = std::get_if<std::string>(&given.value);
-            if (word == nullptr || (*word != "true" && *word != "false")) return not_a(given, kKind);
-            get(config) = *word == "true";
+            const auto value = word == nullptr ? std::nullopt : to_flag(*word);
+            if (!value) return not_a(given, kKind);
+            get(config) = *value;
             return std::nullopt;
           },
           [=](const AgentConfig& config) { return get(config) ? "true" : "false"; }, copies(get)};
@@ -127,11 +131,11 @@ Setting choice(std::string_view key, std::string_view kind, std::array<Enum, N> 
   return {key, kind,
           [=](AgentConfig& config, const Given& given) -> Read {
             const auto* word = std::get_if<std::string>(&given.value);
-            std::vector<std::string_view> names;
-            for (const Enum value : values) {
-              names.emplace_back(name_of(value));
-              if (word == nullptr || *word != names.back()) continue;
-              get(config) = value;
+            std::array<std::string_view, N> names;
+            std::ranges::transform(values, names.begin(), [](Enum value) { return name_of(value); });
+            const std::string_view meant = word == nullptr ? std::string_view() : find_word(*word, names);
+            if (!meant.empty()) {
+              get(config) = values[static_cast<std::size_t>(std::ranges::find(names, meant) - names.begin())];
               return std::nullopt;
             }
             const std::string_view near = word == nullptr ? std::string_view() : closest(*word, names);
@@ -143,32 +147,29 @@ Setting choice(std::string_view key, std::string_view kind, std::array<Enum, N> 
 
 template <class Get>
 Setting list(std::string_view key, std::string_view kind, Get get) {
-  return {
-      key, kind,
-      [=](AgentConfig& config, const Given& given) -> Read {
-        std::vector<std::string> values;
-        if (const auto* all = std::get_if<std::vector<std::string>>(&given.value)) {
-          values = *all;
-        } else if (const auto* one = std::get_if<std::string>(&given.value)) {
-          values = {*one};  // --set KEY=VALUE, again and again
-          if (one->starts_with("[\"") || one->starts_with("['"))
-            return Complaint{"one entry is given at a time", "write --set " + std::string(key) + "=ENTRY for each"};
-        } else {
-          return not_a(given, kind);
-        }
-        auto& field = get(config);
-        for (const auto& value : values) {
-          if (value.empty()) return Complaint{"an entry is empty", "remove it"};
-        }
-        field.insert(field.end(), values.begin(), values.end());
-        return std::nullopt;
-      },
-      [=](const AgentConfig& config) {
-        std::string out = "[";
-        for (const auto& value : get(config)) out += (out.size() > 1 ? ", " : "") + toml_text(value);
-        return out + "]";
-      },
-      copies(get)};
+  return {key, kind,
+          [=](AgentConfig& config, const Given& given) -> Read {
+            std::vector<std::string> values;
+            if (const auto* all = std::get_if<std::vector<std::string>>(&given.value)) {
+              values = *all;
+            } else if (const auto* one = std::get_if<std::string>(&given.value)) {
+              values = is_written_list(*one) ? split_list(*one) : std::vector{*one};
+            } else {
+              return not_a(given, kind);
+            }
+            auto& field = get(config);
+            for (const auto& value : values) {
+              if (value.empty()) return Complaint{"an entry is empty", "remove it"};
+            }
+            field.insert(field.end(), values.begin(), values.end());
+            return std::nullopt;
+          },
+          [=](const AgentConfig& config) {
+            std::string out = "[";
+            for (const auto& value : get(config)) out += (out.size() > 1 ? ", " : "") + toml_text(value);
+            return out + "]";
+          },
+          copies(get)};
 }
 
 }  // namespace hearsay::agent

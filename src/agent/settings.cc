@@ -8,12 +8,13 @@
 #include "agent/admission_settings.h"
 #include "agent/handlers/read.h"
 #include "agent/leader/read.h"
+#include "agent/service_settings.h"
 #include "agent/setting_kinds.h"
 #include "agent/text.h"
 #include "base/base64.h"
 #include "hearsay/state.h"
 #include "hearsay/state_values.h"
-#include "net/interfaces.h"
+#include "runtime/net/interfaces.h"
 
 namespace hearsay::agent {
 namespace {
@@ -26,17 +27,45 @@ Read read_place(const Given& given, std::uint16_t port, net::Place& out) {
   if (word == nullptr) return not_a(given, kPlace);
   auto place = net::find_place(*word, port);
   if (!place) {
-    const Error& error = place.error();
-    return Complaint{error.cause, "write " + std::string(kPlace) + (error.cure.empty() ? "" : "; ") + error.cure};
+    const net::NoPlace& error = place.error();
+    return Complaint{error.cause, "write " + std::string(kPlace) + (error.cure.empty() ? "" : "; ") + error.cure,
+                     error.may_come};
   }
   out = *std::move(place);
   return std::nullopt;
 }
 
+// Where a server listens that can be switched off.
+template <class Get>
+Setting optional_place(std::string_view key, std::uint16_t port, Get get) {
+  return {key, "an address like that of bind, or \"\" for off",
+          [=](AgentConfig& c, const Given& given) -> Read {
+            const auto* word = std::get_if<std::string>(&given.value);
+            if (word != nullptr && word->empty()) {
+              get(c).reset();
+              return std::nullopt;
+            }
+            net::Place place;
+            auto complaint = read_place(given, port, place);
+            if (!complaint) get(c) = place.address;
+            return complaint;
+          },
+          [=](const AgentConfig& c) { return toml_text(get(c) ? to_string(*get(c)) : ""); }};
+}
+
+// Accepts a table, or one entry of it: --set state.keys=rack=7, repeatable.
+std::optional<Tags> texts_of(const Given& given) {
+  if (const auto* table = std::get_if<Tags>(&given.value)) return *table;
+  const auto* line = std::get_if<std::string>(&given.value);
+  const std::size_t equals = line == nullptr ? std::string::npos : line->find('=');
+  if (equals == std::string::npos || equals == 0) return std::nullopt;
+  return Tags{{line->substr(0, equals), line->substr(equals + 1)}};
+}
+
 Read read_tags(AgentConfig& config, const Given& given) {
   Tags tags;
-  if (const auto* table = std::get_if<Tags>(&given.value)) {
-    tags = *table;
+  if (const auto line = texts_of(given)) {
+    tags = *line;
   } else if (const auto* pairs = std::get_if<std::vector<std::string>>(&given.value)) {
     for (const auto& pair : *pairs) {
       const std::size_t equals = pair.find('=');
@@ -52,16 +81,7 @@ Read read_tags(AgentConfig& config, const Given& given) {
   return std::nullopt;
 }
 
-// A table, or one of its lines: --set state.keys=rack=7, again and again.
-std::optional<Tags> texts_of(const Given& given) {
-  if (const auto* table = std::get_if<Tags>(&given.value)) return *table;
-  const auto* line = std::get_if<std::string>(&given.value);
-  const std::size_t equals = line == nullptr ? std::string::npos : line->find('=');
-  if (equals == std::string::npos || equals == 0) return std::nullopt;
-  return Tags{{line->substr(0, equals), line->substr(equals + 1)}};
-}
-
-// Faults are found here, where the line is known, and not when they are published.
+// Checks the entries here, where the line is known, and not when they are published.
 Read read_state_keys(AgentConfig& config, const Given& given) {
   const auto texts = texts_of(given);
   if (!texts) return not_a(given, kTableOfTexts);
@@ -105,7 +125,7 @@ std::string show_signers(const AgentConfig& config) {
 Read read_key(AgentConfig& config, const Given& given) {
   const auto* word = std::get_if<std::string>(&given.value);
   auto key = word == nullptr ? std::nullopt : base::from_base64(*word);
-  // The text is a secret: it is not repeated.
+  // Does not repeat the text, because it is secret.
   if (!key) return Complaint{"the key is not base64", "use the output of `hearsay keygen` as it is"};
   if (key->size() != 16 && key->size() != 24 && key->size() != 32) {
     return Complaint{"the key is " + std::to_string(key->size()) + " bytes long, not 16, 24 or 32",
@@ -115,10 +135,23 @@ Read read_key(AgentConfig& config, const Given& given) {
   return std::nullopt;
 }
 
-// A reload takes over these, and every key of these tables but one.
-constexpr std::string_view kReloaded[] = {
-    "join",  "tags", "profile", "log_level",          "leave_on_interrupt",  "leave_on_terminate",         "allow",
-    "admit", "on",   "leader",  "limits.members_max", "limits.handlers_max", "limits.handlers_waiting_max"};
+// A reload applies these keys, and all keys of these tables, with one exception.
+constexpr std::string_view kReloaded[] = {"join",
+                                          "tags",
+                                          "profile",
+                                          "log_level",
+                                          "leave_on_interrupt",
+                                          "leave_on_terminate",
+                                          "allow",
+                                          "admit",
+                                          "on",
+                                          "leader",
+                                          "service",
+                                          "tls_cert_file",
+                                          "tls_key_file",
+                                          "limits.members_max",
+                                          "limits.handlers_max",
+                                          "limits.handlers_waiting_max"};
 constexpr std::string_view kReloadedTables[] = {"swim.",  "heartbeat.", "serf.",   "contact.",
                                                 "crash.", "state.",     "events.", "kv."};
 constexpr std::string_view kNotReloaded = "kv.on_disk";
@@ -130,8 +163,8 @@ bool is_reloaded(std::string_view key) {
                      [&](std::string_view table) { return key.substr(0, table.size()) == table; });
 }
 
-std::vector<Setting> make_settings() {
-  std::vector<Setting> all;
+// Where this agent is reached, and by whom.
+void add_addresses(std::vector<Setting>& all) {
   all.push_back(text(
       "name", "a name unique in the cluster", [](auto& c) -> auto& { return c.node.name; }));
   all.push_back(
@@ -143,7 +176,7 @@ std::vector<Setting> make_settings() {
          return complaint;
        },
        [](const AgentConfig& c) { return c.bind.valid() ? toml_text(to_string(c.bind)) : std::string(); }});
-  // Port 0 stands for "the bound port" until the host knows it.
+  // Port 0 stands for the bound port, which the host knows later.
   all.push_back({"advertise", kPlace,
                  [](AgentConfig& c, const Given& given) -> Read {
                    net::Place place;
@@ -164,19 +197,10 @@ std::vector<Setting> make_settings() {
                    }
                    return c.node.advertise.valid() ? toml_text(to_string(c.node.advertise)) : std::string();
                  }});
-  all.push_back({"http", "an address like that of bind, or \"\" for off",
-                 [](AgentConfig& c, const Given& given) -> Read {
-                   const auto* word = std::get_if<std::string>(&given.value);
-                   if (word != nullptr && word->empty()) {
-                     c.http.reset();
-                     return std::nullopt;
-                   }
-                   net::Place place;
-                   auto complaint = read_place(given, kHttpPort, place);
-                   if (!complaint) c.http = place.address;
-                   return complaint;
-                 },
-                 [](const AgentConfig& c) { return toml_text(c.http ? to_string(*c.http) : ""); }});
+  all.push_back(optional_place(
+      "http", kHttpPort, [](auto& c) -> auto& { return c.http; }));
+  all.push_back(optional_place(
+      "https", kHttpsPort, [](auto& c) -> auto& { return c.https; }));
   all.push_back(list(
       "http_names", "a list of host names", [](auto& c) -> auto& { return c.http_names; }));
   all.push_back(text(
@@ -185,8 +209,16 @@ std::vector<Setting> make_settings() {
       "http_read_token_file", "the path of a file", [](auto& c) -> auto& { return c.http_read_token_file; }));
   all.push_back(text(
       "http_write_token_file", "the path of a file", [](auto& c) -> auto& { return c.http_write_token_file; }));
+  all.push_back(text(
+      "tls_cert_file", "the path of a file", [](auto& c) -> auto& { return c.tls_cert_file; }));
+  all.push_back(text(
+      "tls_key_file", "the path of a file", [](auto& c) -> auto& { return c.tls_key_file; }));
   all.push_back(list(
       "join", "a list of peers, such as [\"10.0.0.1:7946\"]", [](auto& c) -> auto& { return c.join; }));
+}
+
+// What it keeps, and what the cluster knows of it.
+void add_identity(std::vector<Setting>& all) {
   all.push_back(text(
       "data_dir", "the path of a directory", [](auto& c) -> auto& { return c.data_dir; }));
   all.push_back(flag(
@@ -212,6 +244,30 @@ std::vector<Setting> make_settings() {
                  copies([](auto& c) -> auto& { return c.handlers; })});
   all.push_back({"leader", "a list of elections", read_elections, show_elections,
                  copies([](auto& c) -> auto& { return c.elections; })});
+}
+
+// Services, and the servers that answer for them.
+void add_services(std::vector<Setting>& all) {
+  all.push_back({"service", "a list of services", read_services, show_services,
+                 copies([](auto& c) -> auto& { return c.services; })});
+  all.push_back(optional_place(
+      "dns", kDnsPort, [](auto& c) -> auto& { return c.dns; }));
+  all.push_back(text(
+      "dns_domain", "a domain", [](auto& c) -> auto& { return c.dns_domain; }));
+  all.push_back(duration(
+      "dns_ttl", [](auto& c) -> auto& { return c.dns_ttl; }));
+  all.push_back(duration(
+      "dns_negative_ttl", [](auto& c) -> auto& { return c.dns_negative_ttl; }));
+  all.push_back(flag(
+      "dns_only_passing", [](auto& c) -> auto& { return c.dns_only_passing; }));
+  all.push_back(optional_place(
+      "consul", kConsulPort, [](auto& c) -> auto& { return c.consul; }));
+  all.push_back(optional_place(
+      "consul_https", kConsulHttpsPort, [](auto& c) -> auto& { return c.consul_https; }));
+}
+
+// Protocol, profile, log and end of the process.
+void add_process(std::vector<Setting>& all) {
   all.push_back(choice(
       "family", "\"swim\", \"heartbeat\"", std::array{Family::swim, Family::heartbeat},
       [](auto& c) -> auto& { return c.node.family; }));
@@ -235,7 +291,9 @@ std::vector<Setting> make_settings() {
       "leave_on_interrupt", [](auto& c) -> auto& { return c.leave_on_interrupt; }));
   all.push_back(flag(
       "leave_on_terminate", [](auto& c) -> auto& { return c.leave_on_terminate; }));
+}
 
+void add_swim(std::vector<Setting>& all) {
   all.push_back(duration(
       "swim.probe_interval", [](auto& c) -> auto& { return c.node.swim.probe_interval; }));
   all.push_back(duration(
@@ -262,7 +320,9 @@ std::vector<Setting> make_settings() {
       "swim.push_pull_interval", [](auto& c) -> auto& { return c.node.swim.push_pull_interval; }));
   all.push_back(duration(
       "swim.stream_timeout", [](auto& c) -> auto& { return c.node.swim.stream_timeout; }));
+}
 
+void add_heartbeat(std::vector<Setting>& all) {
   all.push_back(duration(
       "heartbeat.interval", [](auto& c) -> auto& { return c.node.heartbeat.interval; }));
   all.push_back(duration(
@@ -301,7 +361,9 @@ std::vector<Setting> make_settings() {
   all.push_back(choice(
       "heartbeat.verdict", "\"own\", \"majority\"", std::array{VerdictRule::own, VerdictRule::majority},
       [](auto& c) -> auto& { return c.node.heartbeat.verdict; }));
+}
 
+void add_serf(std::vector<Setting>& all) {
   all.push_back(duration(
       "serf.broadcast_timeout", [](auto& c) -> auto& { return c.node.serf.broadcast_timeout; }));
   all.push_back(duration(
@@ -312,19 +374,25 @@ std::vector<Setting> make_settings() {
       "serf.forget_after", [](auto& c) -> auto& { return c.node.serf.forget_after; }));
   all.push_back(duration(
       "serf.tombstone_timeout", [](auto& c) -> auto& { return c.node.serf.tombstone_timeout; }));
+}
 
+void add_contact(std::vector<Setting>& all) {
   all.push_back(duration(
       "contact.reconnect_interval", [](auto& c) -> auto& { return c.node.contact.reconnect_interval; }));
   all.push_back(duration(
       "contact.pause_min", [](auto& c) -> auto& { return c.node.contact.pause_min; }));
+}
 
+void add_crash(std::vector<Setting>& all) {
   all.push_back(flag(
       "crash.watch", [](auto& c) -> auto& { return c.node.crash.watch; }));
   all.push_back(duration(
       "crash.pause_max", [](auto& c) -> auto& { return c.node.crash.pause_max; }));
   all.push_back(duration(
       "crash.silence_max", [](auto& c) -> auto& { return c.node.crash.silence_max; }));
+}
 
+void add_state(std::vector<Setting>& all) {
   all.push_back(duration(
       "state.sync_interval", [](auto& c) -> auto& { return c.node.state.sync_interval; }));
   all.push_back(duration(
@@ -340,14 +408,18 @@ std::vector<Setting> make_settings() {
   all.push_back({"state.keys", kTableOfTexts, read_state_keys,
                  [](const AgentConfig& c) { return show_texts(c.state_keys); },
                  copies([](auto& c) -> auto& { return c.state_keys; })});
+}
 
+void add_events(std::vector<Setting>& all) {
   all.push_back(number(
       "events.bytes_max", [](auto& c) -> auto& { return c.node.events.bytes_max; }));
   all.push_back(duration(
       "events.order_window", [](auto& c) -> auto& { return c.node.events.order_window; }));
   all.push_back(flag(
       "events.replay", [](auto& c) -> auto& { return c.node.events.replay; }));
+}
 
+void add_kv(std::vector<Setting>& all) {
   all.push_back(duration(
       "kv.tombstone_age", [](auto& c) -> auto& { return c.node.kv.tombstone_age; }));
   all.push_back(number(
@@ -365,7 +437,9 @@ std::vector<Setting> make_settings() {
       "kv.history_bytes_max", [](auto& c) -> auto& { return c.node.kv.history_bytes_max; }));
   all.push_back(flag(
       "kv.on_disk", [](auto& c) -> auto& { return c.kv_on_disk; }));
+}
 
+void add_limits(std::vector<Setting>& all) {
   all.push_back(number(
       "limits.members_max", [](auto& c) -> auto& { return c.node.limits.members_max; }));
   all.push_back(number(
@@ -386,11 +460,20 @@ std::vector<Setting> make_settings() {
       "limits.handlers_max", [](auto& c) -> auto& { return c.handlers_max; }));
   all.push_back(number(
       "limits.handlers_waiting_max", [](auto& c) -> auto& { return c.handlers_waiting_max; }));
+}
 
+void add_crypto(std::vector<Setting>& all) {
   all.push_back(flag(
       "crypto.verify_incoming", [](auto& c) -> auto& { return c.node.crypto.verify_incoming; }));
   all.push_back(flag(
       "crypto.verify_outgoing", [](auto& c) -> auto& { return c.node.crypto.verify_outgoing; }));
+}
+
+std::vector<Setting> make_settings() {
+  std::vector<Setting> all;
+  for (const auto add : {add_addresses, add_identity, add_services, add_process, add_swim, add_heartbeat, add_serf,
+                         add_contact, add_crash, add_state, add_events, add_kv, add_limits, add_crypto})
+    add(all);
   for (Setting& setting : all) setting.reload = is_reloaded(setting.key);
   return all;
 }
@@ -398,9 +481,15 @@ std::vector<Setting> make_settings() {
 }  // namespace
 
 std::span<const Setting> settings() {
-  // Never destroyed: a thread that reads a configuration may outlive the program's end (net/aside.h).
+  // Never destroyed, because a thread that reads a configuration may run until after the program's end
+  // (net/aside.h).
   static const auto& all = *new std::vector<Setting>(make_settings());
   return all;
+}
+
+bool is_list(const Setting& setting) {
+  return setting.kind.starts_with("a list of") &&
+         std::ranges::find(kListsOfTables, setting.key) == std::end(kListsOfTables);
 }
 
 const Setting* find_setting(std::string_view key) {

@@ -1,4 +1,5 @@
-// The table of all configuration keys. A new knob is one line in settings.cc and one in docs/configuration.md.
+// The table of all configuration keys. To add one, add a line to settings.cc and one to setting_texts.cc. Then run
+// script/reference, which writes it into docs/reference/settings.md.
 #pragma once
 
 #include <functional>
@@ -14,28 +15,34 @@ namespace hearsay::agent {
 struct Complaint {
   std::string cause;
   std::string cure;
+  bool may_pass = false;  // see Fault
 };
 
-// The kind of a table whose keys are the user's own.
+// The kind of a table whose keys the user chooses.
 inline constexpr std::string_view kTableOfTexts = "a table of texts";
 
 struct Setting {
   std::string_view key;   // "swim.probe_interval"
   std::string_view kind;  // for people: "a duration, such as \"500ms\""
-  // Stores the value; a complaint leaves the configuration as it was.
+  // Stores the value. If it returns a complaint, the configuration is unchanged.
   std::function<std::optional<Complaint>(AgentConfig&, const Given&)> read;
   // The present value as TOML; empty when it is unset or secret.
   std::function<std::string(const AgentConfig&)> show;
-  // Gives the first configuration the value that the second one has. Null: nobody needs it.
+  // Copies the value from one configuration to the other. Null: not needed.
   std::function<void(AgentConfig& to, const AgentConfig& from)> copy{};
-  // A reload takes it over; otherwise a restart does.
+  // True: a reload applies a change. False: only a restart does.
   bool reload = false;
 };
+
+// Lists of tables, such as [[on]]. Flags and variables cannot set them.
+inline constexpr std::string_view kListsOfTables[] = {"admit", "on", "leader", "service"};
+// Returns true if the value is a list of texts.
+bool is_list(const Setting& setting);
 
 std::span<const Setting> settings();
 // Null: no such key.
 const Setting* find_setting(std::string_view key);
-// What an unknown key was probably meant to be, as a cure: "did you mean swim.probe_interval?"
+// Suggests the key that an unknown one was probably meant to be: "did you mean swim.probe_interval?"
 std::string suggest_setting(std::string_view key);
 
 }  // namespace hearsay::agent

@@ -6,7 +6,8 @@
 namespace hearsay::agent {
 
 void hold_signals() {
-  for (const int signal : {SIGUSR1, SIGUSR2}) std::signal(signal, SIG_IGN);  // before one that waits can come
+  // Must come before any signal is unblocked.
+  for (const int signal : {SIGUSR1, SIGUSR2}) std::signal(signal, SIG_IGN);
   sigset_t held;
   ::sigemptyset(&held);
   ::sigaddset(&held, SIGHUP);

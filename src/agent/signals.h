@@ -1,14 +1,14 @@
-// The signals of an agent from its first moment on. Whoever starts it may have blocked some, which it inherits, and
-// may ask it to reload before it has read anything.
+// Handles signals from the start of an agent. It may inherit blocked signals from its parent, and may be asked to
+// reload before it has read its configuration.
 #pragma once
 
 namespace hearsay::agent {
 
-// As main() begins: SIGHUP waits until take_signals(), and all others come. SIGUSR1 and SIGUSR2, by which tools
-// that rotate logs ask to open these anew, do nothing: the log goes to standard error.
+// Call at the beginning of main(). Holds SIGHUP back until take_signals(), and unblocks all others. Ignores SIGUSR1
+// and SIGUSR2, with which tools that rotate logs ask for a reopened file; our log goes to standard error.
 void hold_signals();
 
-// There is somebody now who answers SIGHUP.
+// Call when SIGHUP has a handler.
 void take_signals();
 
 }  // namespace hearsay::agent

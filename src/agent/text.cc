@@ -18,7 +18,7 @@ struct Unit {
   std::string_view name;
   std::int64_t nanoseconds;
 };
-// In the order in which duration_text tries them; "ms" must be matched before "m" when reading.
+// In the order in which duration_text tries them. When parsing, "ms" must be matched before "m".
 constexpr std::array<Unit, 7> kUnits{{{"d", 86'400'000'000'000},
                                       {"h", 3'600'000'000'000},
                                       {"m", 60'000'000'000},
@@ -27,7 +27,8 @@ constexpr std::array<Unit, 7> kUnits{{{"d", 86'400'000'000'000},
                                       {"us", 1'000},
                                       {"ns", 1}}};
 
-// Marks and overrides of the writing direction (a name could show as another one), line and paragraph separators.
+// Characters that change the writing direction, with which a name could look like another, and separators of lines
+// and paragraphs.
 bool turns_or_ends_a_line(unsigned code) {
   return code == 0x061c || code == 0x200e || code == 0x200f || (code >= 0x2028 && code <= 0x202e) ||
          (code >= 0x2066 && code <= 0x2069);
@@ -43,7 +44,7 @@ std::optional<Duration> parse_duration(std::string_view text) {
   constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
   std::int64_t total = 0;
   while (!text.empty()) {
-    // whole * unit + fraction / scale * unit, all in integers so that "0.1s" is exact
+    // whole * unit + fraction / scale * unit, in integers, so that "0.1s" is exact
     std::int64_t whole = 0;
     std::int64_t fraction = 0;
     std::int64_t scale = 1;
@@ -83,10 +84,10 @@ std::string duration_text(Duration duration) {
   std::int64_t left = duration.count();
   if (left == 0) return "0s";
   std::string out = left < 0 ? "-" : "";
-  // The negative range is the larger one.
+  // Counts in negative numbers, whose range is larger by one.
   if (left > 0) left = -left;
   for (const Unit& unit : kUnits) {
-    if (unit.name == "d") continue;  // hours are what people write: "72h"
+    if (unit.name == "d") continue;  // people write "72h", not days
     const std::int64_t count = -(left / unit.nanoseconds);
     if (count == 0) continue;
     out += std::to_string(count);
@@ -116,7 +117,7 @@ std::string_view closest(std::string_view text, std::span<const std::string_view
     if (c == '-') return '_';
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   };
-  // Optimal string alignment: insert, delete, replace, swap two neighbours.
+  // Optimal string alignment: counts insertions, deletions, replacements, and swaps of neighbours.
   const auto distance = [&](std::string_view a, std::string_view b) {
     std::vector<std::size_t> older(b.size() + 1);
     std::vector<std::size_t> old(b.size() + 1);

@@ -1,4 +1,4 @@
-// Small texts that configuration, API and command line share: durations, times, suggestions.
+// Texts that configuration, API and command line share: durations, times, suggestions.
 #pragma once
 
 #include <charconv>
@@ -13,13 +13,13 @@
 
 namespace hearsay::agent {
 
-// "500ms", "30s", "1m30s", "1.5h", "24h", "0s": numbers with a unit of ns, us, ms, s, m, h or d, largest first or
-// not. None: anything else, a bare number (but 0) included, and what does not fit into a Duration.
+// "500ms", "30s", "1m30s", "1.5h", "24h", "0s": numbers with the units ns, us, ms, s, m, h or d, in any order.
+// None: anything else, also a number without unit (except 0), and a duration that is too long.
 std::optional<Duration> parse_duration(std::string_view text);
-// The shortest such text, exact: "1m30s", "500ms", "0s".
+// The shortest exact text: "1m30s", "500ms", "0s".
 std::string duration_text(Duration duration);
 
-// A number and nothing else.
+// The number if the whole text is one.
 template <class T>
 std::optional<T> to_number(std::string_view text) {
   T value{};
@@ -30,18 +30,18 @@ std::optional<T> to_number(std::string_view text) {
 
 // "2026-11-21T01:47:08.123Z", UTC.
 std::string time_text(WallTime time);
-// What the machine's clock says.
+// The time of the machine's clock.
 WallTime wall_now();
 
-// The candidate that the text was most likely meant to be; empty when none is near. Case and the difference
-// between '-' and '_' cost nothing.
+// The candidate that the text was most likely meant to be; empty if none is similar. Ignores case, and the
+// difference between '-' and '_'.
 std::string_view closest(std::string_view text, std::span<const std::string_view> candidates);
 
-// Text from peers, fit for a line of a terminal or a log: control characters as \xNN, those that turn the direction
-// of writing or end a line as \uNNNN, broken UTF-8 as U+FFFD.
+// Makes text from peers safe for a terminal or a log. Control characters become \xNN, characters that change the
+// writing direction or end a line \uNNNN, and broken UTF-8 U+FFFD.
 std::string printable(std::string_view text);
 
-// As TOML has a text, with its quotes.
+// The text as a TOML string, with quotes.
 std::string toml_text(std::string_view text);
 
 }  // namespace hearsay::agent

@@ -1,4 +1,4 @@
-// Which hearsay this is, and what it speaks.
+// The version of hearsay, and the protocols that it supports.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@ namespace hearsay::agent {
 
 std::string_view version();
 
-// Spoken, lowest and highest understood version of each protocol.
+// The version that we use of a protocol, and the lowest and highest that we understand.
 struct Protocol {
   int spoken;
   int min;

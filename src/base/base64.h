@@ -10,7 +10,7 @@
 namespace hearsay::base {
 
 std::string to_base64(ByteView bytes);
-// Nothing when it is not base64: wrong letters, wrong length, or bits that no encoder leaves.
+// Nothing if the text is no base64: wrong letters, wrong length, or leftover bits that no encoder writes.
 std::optional<Bytes> from_base64(std::string_view text);
 
 }  // namespace hearsay::base

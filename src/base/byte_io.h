@@ -11,7 +11,7 @@
 
 namespace hearsay::base {
 
-// A number from its big-endian bytes. REQUIRES: sizeof(T) of them.
+// Reads a big-endian number. REQUIRES: sizeof(T) bytes.
 template <class T>
 T load_big(const std::uint8_t* from) {
   T value = 0;
@@ -22,7 +22,7 @@ T load_big(const std::uint8_t* from) {
   if constexpr (sizeof(T) == 8) return __builtin_bswap64(value);
 }
 
-// The lowest `width` bytes of a number, big-endian. REQUIRES: room for 8 bytes; what lies behind `width` is spoilt.
+// Writes the lowest `width` bytes of a number, big-endian. REQUIRES: space for 8 bytes; it overwrites them all.
 inline void store_big(std::uint64_t number, unsigned width, std::uint8_t* to) {
   const std::uint64_t shifted = number << (64 - 8 * width);
   const auto bytes = load_big<std::uint64_t>(reinterpret_cast<const std::uint8_t*>(&shifted));
@@ -49,7 +49,7 @@ class ByteWriter {
   }
   void raw(ByteView bytes) { out_->insert(out_->end(), bytes.begin(), bytes.end()); }
   void raw(std::string_view text) { raw(as_bytes(text)); }
-  // Bytes written so far, including what stood there before.
+  // Bytes written so far, including what was there before.
   std::size_t size() const { return out_->size(); }
   Bytes& out() { return *out_; }
 
@@ -57,7 +57,7 @@ class ByteWriter {
   Bytes* out_;
 };
 
-// Reads from a view; every read says whether there was enough.
+// Reads from a view. Every read returns nothing if too few bytes are left.
 class ByteReader {
  public:
   explicit ByteReader(ByteView bytes) : rest_(bytes) {}

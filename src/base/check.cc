@@ -4,8 +4,7 @@
 
 namespace hearsay::base {
 
-// The front door of every node catches this. Where nobody catches it (a fault outside a node), the language
-// ends the process with the message below already on stderr.
+// Every node catches this. Outside of a node it ends the process, with this message on stderr.
 void check_failed(const char* expression, const char* file, int line) {
   std::fprintf(stderr, "hearsay: CHECK failed: %s at %s:%d\n", expression, file, line);
   throw CheckFailed{expression, file, line};

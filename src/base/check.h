@@ -1,11 +1,11 @@
-// CHECK: this program's own faults. On in every build. No peer input can reach one.
+// CHECK: for faults of this program. Active in every build. No input of a peer can make one fail.
 #pragma once
 
 namespace hearsay::base {
 
-// What a failed CHECK throws, after one line on stderr (the one place of the core that may write there). The
-// front door of a node catches it: the node turns defunct, a notice says why, other nodes run on. Nobody else
-// catches it, so that a fault outside a node ends the process with a dump.
+// A failed CHECK throws this, after one line on stderr (the only place of the core that may write there). Node
+// catches it: the node becomes defunct, a notice says why, and other nodes go on. Nothing else catches it, so a
+// fault outside a node ends the process with a core dump.
 struct CheckFailed {
   const char* expression;
   const char* file;

@@ -15,7 +15,7 @@ TEST(Matches, stars_and_question_marks) {
   EXPECT_FALSE(matches("web", "web1"));
   EXPECT_FALSE(matches("?", ""));
   EXPECT_FALSE(matches("a*b", "ac"));
-  // A pattern that makes naive matchers take for ever.
+  // Simple matchers take forever for this pattern.
   EXPECT_FALSE(matches("*a*a*a*a*a*a*a*a*a*a*b", std::string(2000, 'a')));
 }
 

@@ -1,4 +1,4 @@
-// A 64-bit hash that is the same on every machine and compiler. For state hashes and seeds; not for secrets.
+// A 64-bit hash that is the same on every machine. For state hashes and seeds, not for secrets.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace hearsay::base {
 
-// Feeds values one after another; the order and the boundaries of what was fed count.
+// Hashes values one after another. Their order and their boundaries matter.
 class Hasher {
  public:
   void add(std::uint64_t value) {
@@ -42,7 +42,7 @@ class Hasher {
   std::uint64_t state_ = 0x243f6a8885a308d3u;
 };
 
-// A hash of many bytes for half the work, that is the same everywhere too. It tells one run from another, no more.
+// Hashes many bytes with half the work; the same everywhere, too. Only good enough to tell different data apart.
 inline std::uint64_t quick_hash(ByteView bytes) {
   std::uint64_t state = bytes.size();
   const auto feed = [&state](std::uint64_t word) {

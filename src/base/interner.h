@@ -1,7 +1,7 @@
-// Immutable byte strings, each kept once and counted: names, addresses and metas of members.
+// Immutable byte strings with reference counts, each stored once: names, addresses and metas of members.
 //
-// A thousand nodes in one process hold a million rows about a thousand members; with one interner per loop they
-// share the thousand records. A handle is 4 bytes, so a row stays small. Not thread-safe; never used for order.
+// A thousand nodes in one process hold a million rows about a thousand members. With one interner per event loop
+// they share the thousand records. A handle has 4 bytes, so rows stay small. Not thread-safe; not for ordering.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -24,15 +24,14 @@ class Interner {
   Interner(const Interner&) = delete;
   Interner& operator=(const Interner&) = delete;
 
-  // The handle of these bytes; one more user.
+  // Returns the handle of these bytes, and adds a user.
   Handle acquire(ByteView bytes);
   Handle acquire(std::string_view text) { return acquire(as_bytes(text)); }
-  // The handle of these bytes, without using it; 0 when nobody does.
+  // Returns the handle of these bytes without adding a user; 0 if they are not stored.
   Handle find(ByteView bytes) const;
   Handle find(std::string_view text) const { return find(as_bytes(text)); }
-  // One more user of a handle that is in use.
   Handle retain(Handle handle);
-  // One user less; the last one frees the record and its handle may be given out again.
+  // Removes a user. The last one frees the record, and its handle may be used again.
   void release(Handle handle);
 
   // Valid until the last user releases it.

@@ -1,4 +1,4 @@
-// Lists for people.
+// Lists in text for people.
 #pragma once
 
 #include <cstddef>
@@ -6,7 +6,7 @@
 
 namespace hearsay::base {
 
-// All of them: "n2", "n2, n5 and n9".
+// All items: "n2", "n2, n5 and n9".
 template <class Texts>
 std::string in_words(const Texts& texts) {
   std::string out;
@@ -15,7 +15,7 @@ std::string in_words(const Texts& texts) {
   return out;
 }
 
-// A few of many: "n3, n4, n5, n6, n7 and 7 more". Of a vector of strings or views.
+// The first few of many items: "n3, n4, n5, n6, n7 and 7 more". `texts` is a vector of strings or views.
 template <class Texts>
 std::string listed(const Texts& texts) {
   constexpr std::size_t kShown = 5;

@@ -1,5 +1,5 @@
-// How fast others may raise a number of ours that only grows: so much within a second, however often they say so.
-// Our peers follow within that time; a number that ran away from them would be believed by nobody.
+// Limits how fast others may raise a number of ours that only grows: by a certain amount within a second, however
+// often they try. Our peers accept the number only if it rises no faster than they can follow.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@ namespace hearsay::base {
 
 class Pace {
  public:
-  // May the number, `own` by now, become `told`?
+  // May the number, which is `own` now, become `told`? `most` is the amount per second.
   bool allows(Time now, std::uint64_t own, std::uint64_t told, std::uint64_t most) {
     if (since_ == Time{} || now - since_ >= std::chrono::seconds(1)) {
       since_ = now;

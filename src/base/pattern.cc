@@ -10,7 +10,7 @@ namespace {
 
 using Ranges = std::vector<std::pair<char32_t, char32_t>>;
 
-// The letters of \d \w \s; empty for another.
+// The ranges of \d \w \s; empty for other letters.
 Ranges ranges_of(char32_t letter) {
   if (letter == 'd') return {{'0', '9'}};
   if (letter == 'w') return {{'0', '9'}, {'A', 'Z'}, {'_', '_'}, {'a', 'z'}};
@@ -18,7 +18,7 @@ Ranges ranges_of(char32_t letter) {
   return {};
 }
 
-// Everything else; the ranges are in order and apart.
+// The complement. REQUIRES: the ranges are sorted and do not touch.
 Ranges without(const Ranges& ranges) {
   Ranges out;
   char32_t next = 0;
@@ -37,7 +37,7 @@ bool is_punctuation(char32_t rune) {
 
 }  // namespace
 
-// Recursive descent into a tree, then the program; the first thing that cannot be taken ends it.
+// Parses by recursive descent into a tree, then makes the program. The first unsupported part ends it.
 class PatternCompiler {
  public:
   explicit PatternCompiler(std::string_view expression) : rest_(expression) {}
@@ -111,7 +111,7 @@ class PatternCompiler {
     if (failed_ || !repetition(least, most)) return one;
     take("?");  // lazy
     unsigned ignored = 0;
-    // Go refuses a**; of an anchor repeated the meaning is not worth knowing.
+    // Go refuses a**, too. A repeated anchor is rarely meant, so we refuse it.
     const auto kind = nodes_[one].kind;
     if (repetition(ignored, ignored) || kind == Node::Kind::begin || kind == Node::Kind::end) return fail();
     return make({Node::Kind::repeat, 0, {one}, least, most});
@@ -168,7 +168,7 @@ class PatternCompiler {
     const char32_t rune = literal();
     return failed_ ? 0 : make_class({{rune, rune}});
   }
-  // \d or \D and the like; empty, and nothing is taken, when something else comes next.
+  // \d or \D and the like. Empty if something else comes next; then nothing is taken.
   Ranges perl_class() {
     if (rest_.size() < 2 || rest_[0] != '\\') return {};
     const char letter = rest_[1];
@@ -262,7 +262,7 @@ class PatternCompiler {
     for (const std::uint16_t end : ends) pattern_.steps_[end].x = here();
   }
   void emit_repeat(const Node& node) {
-    // The loop bound is the program's: each turn adds a step, or there is nothing to repeat.
+    // The program's size bounds the loop: each turn adds a step, or there is nothing to repeat.
     const std::size_t before = pattern_.steps_.size();
     for (unsigned i = 0; i < node.least && !failed_; ++i) {
       emit(node.parts[0]);
@@ -301,7 +301,7 @@ std::optional<Pattern> Pattern::compile(std::string_view expression) {
   return PatternCompiler(expression).compile();
 }
 
-// Adds the steps that wait for a character, and `match`, which are reached from here without one.
+// Adds the steps that can be reached from here without reading a character: those that wait for one, and `match`.
 void Pattern::follow(std::uint16_t start, bool at_begin, bool at_end, std::vector<std::uint16_t>& threads,
                      std::vector<bool>& seen) const {
   std::vector<std::uint16_t> open{start};

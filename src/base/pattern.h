@@ -1,12 +1,12 @@
-// Regular expressions that a peer may send: found in time linear in the text, whatever the expression.
+// Regular expressions that a peer may send. The time is linear in the text, whatever the expression.
 //
-// The expression becomes a small program, and all its threads walk through the text together (Thompson 1968; Cox,
-// "Regular Expression Matching: the Virtual Machine Approach"). Nothing backtracks, so nothing explodes.
+// The expression is compiled to a small program, and all its threads go through the text together (Thompson 1968;
+// Cox, "Regular Expression Matching: the Virtual Machine Approach"). There is no backtracking.
 //
-// The syntax is the part of Go's (RE2) that people write into filters: literals, '.', classes with ranges, \d \w \s
-// and their opposites, groups, alternatives, * + ? {n} {n,} {n,m} (lazy ones too: whether there is a match is the
-// same), ^ $ \A \z. What it takes means the same as in Go, on code points; what it does not know, it does not
-// compile: flags, \b, named classes, Unicode properties. Source: Go regexp/syntax, parse.go.
+// The syntax is the part of Go's (RE2) that is common in filters: literals, '.', classes with ranges, \d \w \s and
+// their opposites, groups, alternatives, * + ? {n} {n,} {n,m} (also lazy ones, which match the same texts), ^ $ \A
+// \z. What compiles means the same as in Go, on code points. Everything else does not compile: flags, \b, named
+// classes, Unicode properties. Source: Go regexp/syntax, parse.go.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +23,9 @@ class Pattern {
   static constexpr std::size_t kStepsMax = 500;  // of the program
   static constexpr unsigned kDepthMax = 20;      // of groups
 
-  // Nothing when it is malformed, over a bound, or beyond the syntax above.
+  // Nothing if the expression is malformed, exceeds a bound, or uses other syntax.
   static std::optional<Pattern> compile(std::string_view expression);
-  // Whether the expression matches anywhere in the text. Bytes that are no UTF-8 count as U+FFFD, as in Go.
+  // Does the expression match anywhere in the text? Invalid UTF-8 counts as U+FFFD, as in Go.
   bool found_in(std::string_view text) const;
 
  private:

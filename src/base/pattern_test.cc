@@ -9,7 +9,7 @@
 namespace hearsay::base {
 namespace {
 
-// What Go's regexp.MatchString says of the same.
+// What Go's regexp.MatchString says about the same.
 TEST(Pattern, finds_what_go_finds) {
   struct Row {
     const char* expression;

@@ -1,4 +1,4 @@
-// So many times in a second, and no more.
+// Allows something a certain number of times per second.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@ class PerSecond {
  public:
   explicit constexpr PerSecond(unsigned most) : most_(most) {}
 
-  // False: this second's are spent.
+  // Returns false if this second's number is used up.
   bool spend(Time now) {
     if (now - second_ >= std::chrono::seconds(1)) {
       second_ = now;
@@ -29,7 +29,7 @@ class PerSecond {
 
  private:
   unsigned most_;
-  Time second_{};  // when the present one began
+  Time second_{};  // when the present second began
   unsigned spent_ = 0;
 };
 

@@ -1,7 +1,5 @@
-// Our own small generator (xoshiro256**, Blackman and Vigna) with our own distributions, because those of the
+// A small generator (xoshiro256**, Blackman and Vigna) with distributions of our own, because those of the
 // standard library differ between libraries. Not for secrets: nonces come from a NonceSource.
-//
-// Draw once per statement: GCC and clang evaluate arguments in opposite orders.
 #pragma once
 
 #include <array>
@@ -19,11 +17,11 @@ class Rng {
  public:
   explicit Rng(std::uint64_t seed);
 
-  // A stream of its own for a named user. Forking does not advance this generator, so that adding a user does
-  // not change what the others draw.
+  // Returns an independent stream for a named user. This does not advance the generator, so a new user does not
+  // change what the others draw.
   Rng fork(std::string_view name) const;
 
-  std::uint64_t next() {  // here, because simulations draw a hundred million times a second
+  std::uint64_t next() {  // inline, because simulations draw a hundred million times a second
     const std::uint64_t result = std::rotl(state_[1] * 5, 7) * 9;
     const std::uint64_t shifted = state_[1] << 17;
     state_[2] ^= state_[0];
@@ -38,7 +36,6 @@ class Rng {
   std::uint64_t bounded(std::uint64_t bound);
   // 0 <= x < 1, 53 bits.
   double unit();
-  // True with this probability.
   bool chance(double probability) { return unit() < probability; }
   // 0 <= x < limit; 0 when limit <= 0.
   Duration within(Duration limit);

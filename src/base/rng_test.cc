@@ -10,7 +10,7 @@ namespace {
 
 TEST(Rng, the_same_seed_gives_the_same_numbers_for_ever) {
   Rng rng(1);
-  // Recorded: these may never change, or recordings of simulations lose their meaning.
+  // Recorded. These may never change, or recorded simulations become useless.
   EXPECT_EQ(rng.next(), 0xb3f2af6d0fc710c5u);
   EXPECT_EQ(rng.next(), 0x853b559647364ceau);
 }

@@ -1,15 +1,15 @@
-// Memory that one input uses and the next one uses again.
+// Memory that is reused from one input to the next.
 #pragma once
 
 #include <cstddef>
 
 namespace hearsay::base {
 
-// So many bytes a buffer keeps for the next input: what probes and gossip need. Whole tables are given back,
-// because they are rare, large in a large cluster, and many nodes may live in one process.
+// The bytes that a buffer keeps for the next input: enough for probes and gossip. The memory of whole tables is
+// released, because they are rare, large in a large cluster, and many nodes may run in one process.
 inline constexpr std::size_t kScratchBytesKept = std::size_t{16} << 10;
 
-// Empties a vector and gives its memory back when there is more of it than is worth keeping.
+// Empties a vector, and releases its memory if it is too large to keep.
 template <class Vector>
 void recycle(Vector& scratch) {
   scratch.clear();

@@ -1,4 +1,4 @@
-// Deadlines of many keys. Equal deadlines fire in the order in which they were set.
+// Deadlines for many keys. Equal deadlines expire in the order in which they were set.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,6 @@ namespace hearsay::base {
 template <class Key>
 class Timers {
  public:
-  // Sets or moves the deadline of a key.
   void set(const Key& key, Time at) {
     cancel(key);
     const std::pair<Time, std::uint64_t> when{at, ++set_};
@@ -29,13 +28,13 @@ class Timers {
     by_key_.erase(found);
     look();
   }
-  // The deadline of a key; kNever when it has none.
+  // The deadline of a key; kNever if it has none.
   Time at(const Key& key) const {
     const auto found = by_key_.find(key);
     return found == by_key_.end() ? kNever : found->second.first;
   }
   bool is_set(const Key& key) const { return by_key_.contains(key); }
-  // The next key whose deadline is not after `now`, taken out.
+  // Removes and returns the next key whose deadline is not after `now`.
   std::optional<Key> take_due(Time now) {
     if (next_ > now || due_.empty()) return std::nullopt;
     const Key key = due_.begin()->second;
@@ -55,7 +54,7 @@ class Timers {
  private:
   void look() { next_ = due_.empty() ? kNever : due_.begin()->first.first; }
 
-  Time next_ = kNever;  // of all: asked for at every input
+  Time next_ = kNever;  // the earliest; needed after every input
   std::uint64_t set_ = 0;
   std::map<std::pair<Time, std::uint64_t>, Key> due_;
   std::map<Key, std::pair<Time, std::uint64_t>> by_key_;

@@ -5,14 +5,13 @@
 
 namespace hearsay::base {
 
-inline constexpr char32_t kRuneMax = 0x10ffff;  // the last rune that there is
+inline constexpr char32_t kRuneMax = 0x10ffff;  // the highest code point
 
-// Takes one code point off the text; a byte that begins none is U+FFFD and, if asked for, `broken`.
-// REQUIRES: !text.empty()
+// Removes one code point from the text. An invalid byte gives U+FFFD and sets `broken`. REQUIRES: !text.empty()
 char32_t take_rune(std::string_view& text, bool* broken = nullptr);
 
-// Valid UTF-8 (RFC 3629) without control characters, and without those that nobody sees: of no width, or that turn
-// the direction of what follows.
+// Valid UTF-8 (RFC 3629) without control characters and without invisible ones: those of no width, and those that
+// change the direction of text.
 bool is_printable(std::string_view text);
 
 }  // namespace hearsay::base

@@ -1,4 +1,4 @@
-// `hearsay aggregate`: one figure of many members.
+// `hearsay aggregate`: prints aggregates over many members.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
@@ -14,41 +14,42 @@ namespace {
 
 namespace json = boost::json;
 
-struct AggregateWords : ClientWords {
+struct AggregateOptions : ClientOptions {
   std::string key;
   std::string figure;              // empty: all
-  std::string share;               // of `quantile`
+  std::string share;               // argument of `quantile`
   std::vector<std::string> where;  // KEY=PATTERN
   bool gossip = false;
 };
 
-void declare_aggregate(CLI::App& app, AggregateWords& words) {
-  add_client_options(app, words);
-  app.add_option("KEY", words.key, "what members publish of themselves: load")->required()->type_name("");
-  app.add_option("FIGURE", words.figure,
-                 "this one alone: sum, avg, min, max, count, median, or quantile 0.95; without it all")
-      ->check(CLI::IsMember({"sum", "avg", "min", "max", "count", "median", "quantile"}))
+void declare_aggregate(CLI::App& app, AggregateOptions& options) {
+  add_client_options(app, options);
+  app.add_option("KEY", options.key, "what members publish of themselves: load")->required()->type_name("");
+  one_of(app.add_option("FIGURE", options.figure,
+                        "this one alone: sum, avg, min, max, count, median, or quantile 0.95; without it all"),
+         {"sum", "avg", "min", "max", "count", "median", "quantile"})
       ->type_name("");
-  app.add_option("SHARE", words.share, "of quantile: what so large a share of the members does not exceed, 0 to 1")
+  app.add_option("SHARE", options.share,
+                 "of quantile: what so large a share of the members does not exceed, 0 to 1")
       ->type_name("");
-  app.add_option("--where", words.where,
+  app.add_option("--where", options.where,
                  "only members with these values in their own state; * and ? stand for any text")
       ->type_name("KEY=PATTERN[,...]")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_flag("--gossip", words.gossip,
+  app.add_flag("--gossip", options.gossip,
                "let the members find it out among themselves, instead of from what this agent knows of all; takes "
                "seconds");
 }
 
-// "0.71 ± 0.02"; of an extreme, which stands with its member, the value.
+// "0.71 ± 0.02". For minimum and maximum, which have their member beside them, only the value.
 std::string figure_text(const json::value& found, const std::string& figure) {
   const auto& value = at(found, figure);
   return describe(value.is_object() ? Figure{real_at(value, "value")}
                                     : Figure{real_at(found, figure), real_at(at(found, "error"), figure)});
 }
 
-// Who was selected and does not count: "2 more members do not count: n4 publishes none, n5 publishes a text".
+// Selected members that do not count: "2 more members do not count: n4 publishes none, n5 publishes a text".
 std::string left_out_text(const json::value& found) {
   const std::int64_t count = number_at(found, "left_out_count");
   const auto& told = at(found, "left_out");
@@ -78,33 +79,33 @@ void print_all(const json::value& found, Terminal& terminal) {
     terminal.out("The oldest value has been known for " + age_text(at(found, "oldest_ms")) + ".\n");
 }
 
-int run_aggregate(const AggregateWords& words, Terminal& terminal) {
-  if (words.share.empty() != (words.figure != "quantile")) {
+int run_aggregate(const AggregateOptions& options, Terminal& terminal) {
+  if (options.share.empty() != (options.figure != "quantile")) {
     report(terminal, "aggregate",
-           {Errc::invalid_argument, words.share.empty() ? "which quantile?" : "only quantile has a share",
+           {Errc::invalid_argument, options.share.empty() ? "which quantile?" : "only quantile has a share",
             "write for example: hearsay aggregate load quantile 0.95"});
     return kUsage;
   }
-  if (const auto conditions = pairs_of(words.where, "--where dc=eu"); !conditions) {
+  if (const auto conditions = pairs_of(options.where, "--where dc=eu"); !conditions) {
     report(terminal, "aggregate", conditions.error());
     return kUsage;
   }
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "aggregate", client.error());
-  std::string target = "/v1/aggregates/" + http::percent_encode(words.key) +
-                       "?quantile=" + http::percent_encode(words.share.empty() ? "0.95" : words.share);
-  for (const auto& condition : words.where) target += "&where=" + http::percent_encode(condition);
-  if (words.gossip) target += "&gossip=true";
-  const auto found = client->call("GET", target, {}, words.gossip ? kLong : kPatience);
+  std::string target = "/v1/aggregates/" + http::percent_encode(options.key) +
+                       "?quantile=" + http::percent_encode(options.share.empty() ? "0.95" : options.share);
+  for (const auto& condition : options.where) target += "&where=" + http::percent_encode(condition);
+  if (options.gossip) target += "&gossip=true";
+  const auto found = client->call("GET", target, {}, options.gossip ? kLong : kPatience);
   if (!found) return report(terminal, "aggregate", found.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*found) + "\n");
     return kDone;
   }
-  if (words.figure.empty()) {
+  if (options.figure.empty()) {
     print_all(*found, terminal);
   } else {
-    terminal.out(figure_text(*found, words.figure) + "\n");
+    terminal.out(figure_text(*found, options.figure) + "\n");
   }
   terminal.err(left_out_text(*found));
   return kDone;

@@ -8,19 +8,23 @@
 
 #include "agent/config.h"
 #include "base/base64.h"
-#include "disk/file.h"
 #include "http/json.h"
 #include "http/message.h"
+#include "runtime/disk/file.h"
 
 namespace hearsay::cli {
 
-Result<ApiClient> ApiClient::create(const ClientWords& words) {
-  auto endpoint = http::parse_endpoint(words.http, agent::kHttpPort);
+Result<ApiClient> ApiClient::create(const ClientOptions& options) {
+  const std::uint16_t port = http::is_https(options.http) ? agent::kHttpsPort : agent::kHttpPort;
+  auto endpoint = http::parse_endpoint(options.http, port, {options.ca_file, "", "", "--ca-file"});
   if (!endpoint) return Failure(endpoint.error());
   std::string token;
-  if (!words.token_file.empty()) {
-    auto text = disk::read_text_file(words.token_file);
+  if (!options.token_file.empty()) {
+    auto text = disk::read_text_file(options.token_file);
     if (!text) return Failure(text.error());
+    if (text->find('\0') != std::string::npos)
+      return fail(Errc::invalid_argument, options.token_file + " holds no token",
+                  "if it is in UTF-16, save it as UTF-8");
     token = text->substr(0, text->find_first_of("\r\n"));
   }
   return ApiClient(std::move(*endpoint), std::move(token));
@@ -36,8 +40,11 @@ Error ApiClient::with_cure(Error error) {
 Result<http::Response> ApiClient::fetch(const http::Call& call) const {
   auto response = client_.call(call);
   if (!response) return Failure(with_cure(response.error()));
-  if (response->status >= 400) return Failure(http::error_of(*response));
-  return response;
+  if (response->status < 400) return response;
+  Error error = http::error_of(*response);
+  if (!response->body.starts_with('{'))
+    error.cure = "is this the port of `http` or `https`? Consul's API does not take commands";
+  return Failure(std::move(error));
 }
 
 Result<boost::json::value> ApiClient::call(std::string_view method, std::string target, std::string body,
@@ -52,9 +59,9 @@ Result<boost::json::value> ApiClient::call(std::string_view method, std::string 
   return value;
 }
 
-Result<boost::json::object> pairs_of(const std::vector<std::string>& words, const std::string& example) {
+Result<boost::json::object> pairs_of(const std::vector<std::string>& options, const std::string& example) {
   boost::json::object pairs;
-  for (const auto& pair : words) {
+  for (const auto& pair : options) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
       return fail(Errc::invalid_argument, "\"" + pair + "\" is not of the form KEY=VALUE",
@@ -89,7 +96,7 @@ std::string members_target(const MemberFilter& who) {
 }
 
 int report(Terminal& terminal, std::string_view command, const Error& error) {
-  // A cause may have several lines, such as all faults of a configuration.
+  // A cause may have several lines, for example all faults of a configuration.
   std::string text = "hearsay " + std::string(command) + ": ";
   for (std::size_t begin = 0; begin <= error.cause.size();) {
     const std::size_t end = std::min(error.cause.find('\n', begin), error.cause.size());

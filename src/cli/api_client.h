@@ -1,4 +1,4 @@
-// The command line's side of the agent's HTTP interface.
+// The command line's client of the agent's HTTP interface.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -16,17 +16,17 @@ namespace hearsay::cli {
 
 class ApiClient {
  public:
-  // Errors: invalid_argument, when the address is none; io, when the token's file cannot be read.
-  static Result<ApiClient> create(const ClientWords& words);
+  // Errors: invalid_argument, if the address is invalid; io, if the token's file cannot be read.
+  static Result<ApiClient> create(const ClientOptions& options);
 
-  // The answer's JSON. Errors: what the agent said, or that none answers and how to start one.
+  // The answer as JSON. Errors: those of the agent; if none answers, with the command that starts one.
   Result<boost::json::value> call(std::string_view method, std::string target, std::string body = {},
                                   std::chrono::milliseconds timeout = std::chrono::seconds(10)) const;
-  // The answer as it is. Errors: as above.
+  // The unchanged answer. Errors: as above.
   Result<http::Response> fetch(const http::Call& call) const;
   const http::Client& client() const { return client_; }
   std::string address() const { return http::to_string(endpoint_); }
-  // The cure for "no agent answers".
+  // Adds the cure for "no agent answers".
   static Error with_cure(Error error);
 
  private:
@@ -36,39 +36,38 @@ class ApiClient {
   http::Client client_;
 };
 
-// For what takes a node its time: a join may wait for each peer's stream timeout (30 s on a WAN), a leave for its
-// rumors.
+// For slow commands. A join may wait for each peer's stream timeout (30 s on a WAN), a leave for its rumors.
 inline constexpr std::chrono::seconds kLong{120};
-// For an answer, beside what it is asked to wait for.
+// For an answer, in addition to the time that the agent is asked to wait.
 inline constexpr std::chrono::seconds kPatience{10};
 
-// Which members; * and ? stand for any text.
+// Selects members; * and ? stand for any text.
 struct MemberFilter {
   std::vector<std::string> status;
   std::string name;
   std::vector<std::string> tags;  // KEY=PATTERN
 };
-// /v1/members with this filter.
+// The target /v1/members with this filter.
 std::string members_target(const MemberFilter& who);
 
-// "hearsay join: cause", the cure on a line of its own; kFailed.
+// Prints "hearsay join: cause", and the cure on its own line. Returns kFailed.
 int report(Terminal& terminal, std::string_view command, const Error& error);
-// The same for words that do not go together; kUsage.
+// The same for options that exclude each other. Returns kUsage.
 int wrong_usage(Terminal& terminal, std::string_view command, std::string cause, std::string cure);
 
-// An object of KEY=VALUE words. Errors: invalid_argument; the cure is the example.
-Result<boost::json::object> pairs_of(const std::vector<std::string>& words, const std::string& example);
-// Puts a PAYLOAD of the command line into a request's body; "-" reads it from standard input.
+// Makes an object from KEY=VALUE arguments. Errors: invalid_argument, with the example as cure.
+Result<boost::json::object> pairs_of(const std::vector<std::string>& options, const std::string& example);
+// Adds a PAYLOAD argument to a request's body; "-" reads it from standard input.
 void put_payload(boost::json::object& body, const std::string& word);
 
-// Reading answers: empty or 0 when a field is missing or of another kind.
+// These read answers. They return an empty text or 0 if a field is missing or has another type.
 std::string text_at(const boost::json::value& object, std::string_view key);
 std::int64_t number_at(const boost::json::value& object, std::string_view key);
 double real_at(const boost::json::value& object, std::string_view key);
 const boost::json::array& list_at(const boost::json::value& object, std::string_view key);
 const boost::json::value& at(const boost::json::value& object, std::string_view key);
 
-// "3s", "12m", "5h", "9d": enough to compare rows.
+// "3s", "12m", "5h", "9d": precise enough to compare rows.
 std::string age_text(const boost::json::value& ms);
 // "role=web,dc=eu".
 std::string tags_text(const boost::json::value& tags);

@@ -1,5 +1,5 @@
-// What a command is: flags, the words that they fill, and what is done with these. Each command has a file of its
-// own; commands.cc lists them.
+// A command: its flags, the options that they fill, and the function that uses these. Each command has its own
+// file; commands.cc lists them.
 #pragma once
 
 #include <functional>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "console/terminal.h"
+#include "cli/console/terminal.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the name of the library
 class App;
@@ -26,32 +26,31 @@ using console::Terminal;
 inline constexpr int kDone = 0;
 inline constexpr int kFailed = 1;
 inline constexpr int kUsage = 2;
-inline constexpr int kUnmet = 3;  // what was asked for does not hold: a limit of a plan, or that somebody leads
+inline constexpr int kUnmet = 3;  // a condition does not hold: a limit of a plan, or that there is a leader
 
 using Run = std::function<int(Terminal&)>;
 
 struct Command {
-  // `declare` says which flags there are and where in Words their values go; `run` does the work, once they are
-  // there.
-  template <class Words>
-  Command(const char* its_name, const char* its_summary, void (*its_declare)(CLI::App&, Words&),
-          int (*run)(const Words&, Terminal&))
+  // `declare` adds the flags, and says where their values go. `run` does the work with these values.
+  template <class Options>
+  Command(const char* its_name, const char* its_summary, void (*its_declare)(CLI::App&, Options&),
+          int (*run)(const Options&, Terminal&))
       : name(its_name), summary(its_summary), declare([its_declare, run](CLI::App& app) {
-          const auto words = std::make_shared<Words>();
+          const auto words = std::make_shared<Options>();
           its_declare(app, *words);
           return [words, run](Terminal& terminal) { return run(*words, terminal); };
         }) {}
 
-  std::string name;                       // "sim cluster": a command of the group "sim"
+  std::string name;                       // "sim cluster" is a command of the group "sim"
   std::string summary;                    // its line in --help
-  std::function<Run(CLI::App&)> declare;  // returns what it does, to be called after the words were read
+  std::function<Run(CLI::App&)> declare;  // returns the function to call after the arguments were parsed
 };
 
-// Those that belong together, "hearsay sim ...".
+// A group of commands, "hearsay sim ...".
 struct Group {
   std::string name;
   std::string summary;
-  // What people look for here and must not find, and where it is instead.
+  // Names of other tools' commands that people may look for in this group, and what to use instead.
   std::vector<std::string> foreign{};
   std::string where{};
 };

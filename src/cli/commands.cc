@@ -2,8 +2,8 @@
 
 namespace hearsay::cli {
 
-// The one list, in the order of --help. X(wait): a function wait_command() in a file of its own, wait.cc
-// (ring.cc has both of its group, kv.cc most).
+// The list of all commands, in the order of --help. X(wait) stands for wait_command(), which is in wait.cc. ring.cc
+// and service.cc have all commands of their groups, kv.cc most.
 #define HEARSAY_COMMANDS(X) \
   X(agent)                  \
   X(members)                \
@@ -29,6 +29,12 @@ namespace hearsay::cli {
   X(kv_import)              \
   X(kv_sync)                \
   X(kv_sign)                \
+  X(services)               \
+  X(service_register)       \
+  X(service_deregister)     \
+  X(service_maintenance)    \
+  X(service_report)         \
+  X(service_list)           \
   X(state)                  \
   X(aggregate)              \
   X(event)                  \
@@ -65,6 +71,7 @@ std::vector<Group> all_groups() {
            {"lock", "unlock", "cas", "txn", "transaction", "lease", "semaphore", "incr", "elect"},
            "two members can write at once and neither hears of the other, so there are no locks, transactions or "
            "counters here; etcd has them (`etcdctl lock`, `etcdctl txn`)"},
+          {"service", "Register services of this agent, and report their health"},
           {"ring", "Find out who owns which key"},
           {"sim", "Try a cluster before you deploy it"}};
 }

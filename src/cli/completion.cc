@@ -1,27 +1,27 @@
-// `hearsay completion`: what makes a shell complete hearsay's words.
+// `hearsay completion`: prints the script with which a shell completes commands and options.
 #include <CLI/CLI.hpp>
 
 #include "cli/command.h"
 #include "cli/manual.h"
+#include "cli/options.h"
 
 namespace hearsay::cli {
 namespace {
 
-struct CompletionWords {
+struct CompletionOptions {
   const CLI::App* program = nullptr;
   std::string shell;
 };
 
-void declare_completion(CLI::App& app, CompletionWords& words) {
-  words.program = app.get_parent();
-  app.add_option("SHELL", words.shell, "bash, zsh or fish")
+void declare_completion(CLI::App& app, CompletionOptions& options) {
+  options.program = app.get_parent();
+  one_of(app.add_option("SHELL", options.shell, "bash, zsh or fish"), {"bash", "zsh", "fish"})
       ->required()
-      ->check(CLI::IsMember({"bash", "zsh", "fish"}))
       ->type_name("");
 }
 
-int run_completion(const CompletionWords& words, Terminal& terminal) {
-  terminal.out(completion(*words.program, words.shell));
+int run_completion(const CompletionOptions& options, Terminal& terminal) {
+  terminal.out(completion(*options.program, options.shell));
   return kDone;
 }
 

@@ -1,4 +1,4 @@
-// `hearsay event`: tells every member something, once.
+// `hearsay event`: sends an event to every member.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -14,38 +14,39 @@ namespace {
 
 namespace json = boost::json;
 
-struct EventWords : ClientWords {
+struct EventOptions : ClientOptions {
   std::string name;
   std::string payload;
   bool coalesce = false;
-  WaitingWords waiting;
+  WaitingOptions waiting;
 };
 
-void declare_event(CLI::App& app, EventWords& words) {
-  add_client_options(app, words);
-  app.add_option("NAME", words.name, "what happened: \"deploy\"")->required()->type_name("");
-  app.add_option("PAYLOAD", words.payload, "more about it: \"v7\"; - reads it from standard input")->type_name("");
-  app.add_flag("--coalesce", words.coalesce, "of several with this name that come together, the last is enough");
-  add_waiting_options(app, words.waiting, "until so many members are known to have heard it: 95%, all, or 7");
+void declare_event(CLI::App& app, EventOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.name, "what happened: \"deploy\"")->required()->type_name("");
+  app.add_option("PAYLOAD", options.payload, "more about it: \"v7\"; - reads it from standard input")
+      ->type_name("");
+  app.add_flag("--coalesce", options.coalesce, "of several with this name that come together, the last is enough");
+  add_waiting_options(app, options.waiting, "until so many members are known to have heard it: 95%, all, or 7");
 }
 
-int run_event(const EventWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_event(const EventOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "event", client.error());
-  json::object body{{"name", http::clean_text(words.name)}, {"coalesce", words.coalesce}};
-  put_payload(body, words.payload);
-  const auto patience = put_waiting(body, words.waiting);
+  json::object body{{"name", http::clean_text(options.name)}, {"coalesce", options.coalesce}};
+  put_payload(body, options.payload);
+  const auto patience = put_waiting(body, options.waiting);
   if (!patience) {
     report(terminal, "event", patience.error());
     return kUsage;
   }
   const auto answer = client->call("POST", "/v1/events", json::serialize(body), *patience);
   if (!answer) return report(terminal, "event", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
   } else {
     terminal.out("told to all members, time " + std::to_string(number_at(*answer, "time")) + "\n");
-    if (at(*answer, "crowded") == json::value(true) && !words.waiting.wait)
+    if (at(*answer, "crowded") == json::value(true) && !options.waiting.wait)
       terminal.err(
           "warning: there are more events than the cluster can tell on, and some members may miss this one; --wait "
           "all says who\n");

@@ -10,14 +10,14 @@ namespace hearsay::cli {
 namespace {
 
 constexpr std::chrono::seconds kConnectTimeout{10};
-// The agent sends a sign of life every 15 s.
+// The agent sends something at least every 15 s.
 constexpr std::chrono::seconds kSilenceMax{45};
 constexpr int kRetryMs = 2000;
 
 }  // namespace
 
-int follow(const ClientWords& words, const Stream& stream, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int follow(const ClientOptions& options, const Stream& stream, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, stream.command, client.error());
   const auto say = [&](const std::string& text) { terminal.err("hearsay " + stream.command + ": " + text + "\n"); };
   std::optional<console::Interrupts> own;
@@ -45,7 +45,7 @@ int follow(const ClientWords& words, const Stream& stream, Terminal& terminal) {
   }
 }
 
-int follow(const ClientWords& words, unsigned last, const std::function<void(const std::string&)>& show,
+int follow(const ClientOptions& options, unsigned last, const std::function<void(const std::string&)>& show,
            Terminal& terminal) {
   const auto take = [&](const http::Client::Event& event) {
     if (event.name == "notice") {
@@ -59,7 +59,8 @@ int follow(const ClientWords& words, unsigned last, const std::function<void(con
     return true;
   };
   const auto target = [last](bool again) { return "/v1/monitor?last=" + std::to_string(again ? 0 : last); };
-  return follow(words, {"monitor", target, take, "; `hearsay members` shows what has changed meanwhile"}, terminal);
+  return follow(options, {"monitor", target, take, "; `hearsay members` shows what has changed meanwhile"},
+                terminal);
 }
 
 }  // namespace hearsay::cli

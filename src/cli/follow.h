@@ -1,30 +1,30 @@
-// Follows a stream of an agent, until Ctrl-C; tries again when it is gone.
+// Follows a stream of an agent until Ctrl-C. Reconnects if the stream is lost.
 #pragma once
 
 #include <functional>
 #include <string>
 
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
 #include "cli/options.h"
-#include "console/interrupts.h"
 #include "http/client.h"
 
 namespace hearsay::cli {
 
 struct Stream {
-  std::string command;  // who speaks of it: "monitor"
-  // Where it is, at first and after it was lost.
+  std::string command;  // the command's name for messages: "monitor"
+  // The target for the first connection, and for later ones.
   std::function<std::string(bool again)> target;
-  std::function<bool(const http::Client::Event&)> take;  // false: it was enough
-  std::string again;                                     // what to say once it is connected again
-  const console::Interrupts* interrupts = nullptr;       // that end it, when somebody has them already
-  bool patient = false;                                  // it may be that no agent runs yet
+  std::function<bool(const http::Client::Event&)> take;  // false: end the stream
+  std::string again;                                     // printed after a reconnection
+  const console::Interrupts* interrupts = nullptr;       // if the caller already handles Ctrl-C
+  bool patient = false;                                  // waits for an agent that does not run yet
 };
-// The exit status.
-int follow(const ClientWords& words, const Stream& stream, Terminal& terminal);
+// Returns the exit status.
+int follow(const ClientOptions& options, const Stream& stream, Terminal& terminal);
 
-// What an agent learns, beginning with the `last` notices of the past. `show` gets each as JSON.
-int follow(const ClientWords& words, unsigned last, const std::function<void(const std::string&)>& show,
+// Follows the agent's notices, beginning with the last `last` past ones. Calls `show` with the JSON of each.
+int follow(const ClientOptions& options, unsigned last, const std::function<void(const std::string&)>& show,
            Terminal& terminal);
 
 }  // namespace hearsay::cli

@@ -1,4 +1,4 @@
-// `hearsay force-leave`: says of failed members that they left.
+// `hearsay force-leave`: declares failed members as left.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -13,35 +13,36 @@ namespace {
 
 namespace json = boost::json;
 
-struct ForceLeaveWords : ClientWords {
+struct ForceLeaveOptions : ClientOptions {
   MemberFilter who;
   bool prune = false;
   bool dry_run = false;
 };
 
-void declare_force_leave(CLI::App& app, ForceLeaveWords& words) {
-  add_client_options(app, words);
+void declare_force_leave(CLI::App& app, ForceLeaveOptions& options) {
+  add_client_options(app, options);
   app.add_option(
-         "NAME", words.who.name,
+         "NAME", options.who.name,
          "a member that failed and will not return; * and ? stand for any text, then all failed ones like this")
       ->type_name("");
-  repeatable(app.add_option("--tag", words.who.tags, "all failed ones with this tag; * and ? as above; repeatable"),
-             "KEY=PATTERN");
-  app.add_flag("--prune", words.prune, "forget them at once, everywhere");
-  app.add_flag("--dry-run", words.dry_run, "only list who it would be");
+  repeatable(
+      app.add_option("--tag", options.who.tags, "all failed ones with this tag; * and ? as above; repeatable"),
+      "KEY=PATTERN");
+  app.add_flag("--prune", options.prune, "forget them at once, everywhere");
+  app.add_flag("--dry-run", options.dry_run, "only list who it would be");
 }
 
-int run_force_leave(const ForceLeaveWords& words, Terminal& terminal) {
-  if (words.who.name.empty() && words.who.tags.empty()) {
+int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
+  if (options.who.name.empty() && options.who.tags.empty()) {
     report(terminal, "force-leave", {Errc::invalid_argument, "which member?", "write: hearsay force-leave NAME"});
     return kUsage;
   }
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "force-leave", client.error());
-  std::vector<std::string> names{words.who.name};
-  // One name is asked for as it is: the agent says why it cannot be.
-  if (words.dry_run || !words.who.tags.empty() || words.who.name.find_first_of("*?") != std::string::npos) {
-    MemberFilter failed = words.who;
+  std::vector<std::string> names{options.who.name};
+  // A single name is passed on unchanged, so that the agent can say why it refuses.
+  if (options.dry_run || !options.who.tags.empty() || options.who.name.find_first_of("*?") != std::string::npos) {
+    MemberFilter failed = options.who;
     failed.status = {"failed"};
     const auto answer = client->call("GET", members_target(failed));
     if (!answer) return report(terminal, "force-leave", answer.error());
@@ -58,8 +59,8 @@ int run_force_leave(const ForceLeaveWords& words, Terminal& terminal) {
   int status = kDone;
   json::array done;
   for (const std::string& name : names) {
-    if (!words.dry_run) {
-      const json::object body{{"name", http::clean_text(name)}, {"prune", words.prune}};
+    if (!options.dry_run) {
+      const json::object body{{"name", http::clean_text(name)}, {"prune", options.prune}};
       const auto answer = client->call("POST", "/v1/force-leave", json::serialize(body));
       if (!answer) {
         status = report(terminal, "force-leave", answer.error());
@@ -67,14 +68,14 @@ int run_force_leave(const ForceLeaveWords& words, Terminal& terminal) {
       }
     }
     done.emplace_back(http::clean_text(name));
-    if (words.json) continue;
-    const char* what = words.dry_run ? (words.prune ? " would be forgotten" : " would count as left")
-                       : words.prune ? " is forgotten here; the others are being told"
-                                     : " counts as left here; the others are being told";
+    if (options.json) continue;
+    const char* what = options.dry_run ? (options.prune ? " would be forgotten" : " would count as left")
+                       : options.prune ? " is forgotten here; the others are being told"
+                                       : " counts as left here; the others are being told";
     terminal.out(printable(name) + what + "\n");
   }
-  if (words.json && !done.empty()) {
-    terminal.out(http::pretty(json::object{{"left", !words.dry_run}, {"members", std::move(done)}}) + "\n");
+  if (options.json && !done.empty()) {
+    terminal.out(http::pretty(json::object{{"left", !options.dry_run}, {"members", std::move(done)}}) + "\n");
   }
   return status;
 }

@@ -1,4 +1,4 @@
-// `hearsay help`: the help of a command, or the manual.
+// `hearsay help`: the help of a command, the manual, or the reference.
 #include <CLI/CLI.hpp>
 
 #include "cli/api_client.h"
@@ -8,26 +8,34 @@
 namespace hearsay::cli {
 namespace {
 
-struct HelpWords {
+struct HelpOptions {
   const CLI::App* program = nullptr;
   std::vector<std::string> topic;
   bool man = false;
+  std::string page;
 };
 
-void declare_help(CLI::App& app, HelpWords& words) {
-  words.program = app.get_parent();
-  app.add_option("COMMAND", words.topic, "the command in question (default: all of them)")->type_name("");
-  app.add_flag("--man", words.man, "the whole manual, in the language of man(7)");
+void declare_help(CLI::App& app, HelpOptions& options) {
+  options.program = app.get_parent();
+  app.add_option("COMMAND", options.topic, "the command in question (default: all of them)")->type_name("");
+  app.add_flag("--man", options.man, "the whole manual, in the language of man(7)");
+  app.add_option("--reference", options.page, "all settings, or all commands, with their meaning, in Markdown")
+      ->type_name("settings|commands")
+      ->check(CLI::IsMember({"settings", "commands"}));
 }
 
-int run_help(const HelpWords& words, Terminal& terminal) {
-  const CLI::App& app = *words.program;
-  if (words.man) {
+int run_help(const HelpOptions& options, Terminal& terminal) {
+  const CLI::App& app = *options.program;
+  if (options.man) {
     terminal.out(man_page(app));
     return kDone;
   }
+  if (!options.page.empty()) {
+    terminal.out(reference_page(app, options.page));
+    return kDone;
+  }
   const CLI::App* where = &app;
-  for (const auto& word : words.topic) {
+  for (const auto& word : options.topic) {
     const auto found = where->get_subcommands([&](const CLI::App* sub) { return sub->get_name() == word; });
     if (found.empty()) {
       return report(terminal, "help",

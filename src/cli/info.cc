@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "agent/setting_texts.h"
+#include "agent/settings.h"
 #include "agent/text.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
@@ -16,15 +18,20 @@ namespace {
 
 namespace json = boost::json;
 
-struct InfoWords : ClientWords {
+struct InfoOptions : ClientOptions {
   bool all = false;  // counters
   bool settings_in_force = false;
+  std::string key;  // only this setting, or those of this table
 };
 
-void declare_info(CLI::App& app, InfoWords& words) {
-  add_client_options(app, words);
-  app.add_flag("--all", words.all, "all counters, not only what was dropped or failed");
-  app.add_flag("--settings", words.settings_in_force, "the settings in force, and where each comes from");
+void declare_info(CLI::App& app, InfoOptions& options) {
+  add_client_options(app, options);
+  app.add_flag("--all", options.all, "all counters, not only what was dropped or failed");
+  auto* settings =
+      app.add_flag("--settings", options.settings_in_force, "the settings in force, and where each comes from");
+  app.add_option("KEY", options.key, "of one setting also what it means, such as swim.probe_interval")
+      ->type_name("")
+      ->needs(settings);
 }
 
 std::string yes_no(const json::value& value) { return value.is_bool() && value.get_bool() ? "yes" : "no"; }
@@ -45,19 +52,48 @@ void print_group(Terminal& terminal, std::string_view title, const Table& table)
   terminal.out(terminal.paint(Style::bold, title) + "\n" + table.render(terminal));
 }
 
-// The settings in force: value, and where it comes from.
-int show_settings(const ApiClient& client, const InfoWords& words, Terminal& terminal) {
-  const auto answer = client.call("GET", "/v1/settings");
+// Prints what the program knows about a setting without asking an agent.
+void explain(const agent::Setting& setting, Terminal& terminal) {
+  const std::string initial = agent::default_of(setting);
+  const std::string range = agent::range_of(setting);
+  terminal.out(std::string(agent::meaning_of(setting.key)) + "\n" +
+               (initial.empty() ? "" : "Default: " + initial + "\n") +
+               (range.empty() ? "" : "Values: " + range + "\n") + "\n");
+}
+
+// Keeps only this setting, or those of this table.
+void pick(json::value& answer, std::string_view key) {
+  if (key.empty() || !at(answer, "settings").is_array()) return;
+  json::array picked;
+  for (const auto& setting : at(answer, "settings").get_array()) {
+    const std::string name = text_at(setting, "key");
+    if (name == key || name.starts_with(std::string(key) + ".")) picked.push_back(setting);
+  }
+  answer = json::object{{"settings", std::move(picked)}};
+}
+
+// Prints the settings in force, and where each value comes from.
+int show_settings(const ApiClient& client, const InfoOptions& options, Terminal& terminal) {
+  const agent::Setting* known = agent::find_setting(options.key);
+  if (known != nullptr && !options.json) explain(*known, terminal);
+  auto answer = client.call("GET", "/v1/settings");
   if (!answer) return report(terminal, "info", answer.error());
-  if (words.json) {
+  pick(*answer, options.key);
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
+  }
+  if (list_at(*answer, "settings").empty()) {
+    return report(
+        terminal, "info",
+        {Errc::not_found, "there is no setting \"" + options.key + "\"", agent::suggest_setting(options.key)});
   }
   Table table({"Key", "Value", "From", "Reload"});
   if (at(*answer, "settings").is_array()) {
     for (const auto& setting : at(*answer, "settings").get_array()) {
       const std::string where = text_at(setting, "where");
-      const std::string from = where.empty() ? text_at(setting, "source") : where;
+      const std::string source = text_at(setting, "source");
+      const std::string from = where.empty() ? source : source == "environment" ? source + ", " + where : where;
       table.add({{printable(text_at(setting, "key"))},
                  {or_dash(text_at(setting, "value"))},
                  {printable(from), from == "default" ? Style::dim : Style::plain},
@@ -68,7 +104,7 @@ int show_settings(const ApiClient& client, const InfoWords& words, Terminal& ter
   return kDone;
 }
 
-// Members that were not taken, and why.
+// Nodes that were not admitted, and why.
 void show_refused(const json::value& info, Terminal& terminal) {
   const auto& refused = at(info, "refused");
   if (!refused.is_array() || refused.get_array().empty()) return;
@@ -90,7 +126,7 @@ std::string phi_text(const json::value& phi) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-// What the detector of the heartbeat family makes of the members closest to a suspicion.
+// The heartbeat protocol's figures about the members that are closest to a suspicion.
 void show_watched(const json::value& watched, Terminal& terminal) {
   if (!watched.is_array() || watched.get_array().empty()) return;
   Table table({"  member", "phi", "last heard", "mean", "deviation", "suspect at", "failed at"});
@@ -110,20 +146,9 @@ void show_watched(const json::value& watched, Terminal& terminal) {
   print_group(terminal, "members closest to a suspicion", table);
 }
 
-int run_info(const InfoWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
-  if (!client) return report(terminal, "info", client.error());
-  if (words.settings_in_force) return show_settings(*client, words, terminal);
-  const auto answer = client->call("GET", "/v1/info");
-  if (!answer) return report(terminal, "info", answer.error());
-  if (words.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
-  const auto& self = at(*answer, "self");
-  const auto& agent = at(*answer, "agent");
-  const auto& node = at(*answer, "node");
-
+void show_agent(const json::value& info, Terminal& terminal) {
+  const auto& self = at(info, "self");
+  const auto& agent = at(info, "agent");
   Table about({});
   about.add({{"  name"}, {printable(text_at(self, "name"))}});
   about.add({{"  status"}, {text_at(self, "status"), style_of(text_at(self, "status"))}});
@@ -132,27 +157,39 @@ int run_info(const InfoWords& words, Terminal& terminal) {
   about.add({{"  gossip"}, {text_at(agent, "gossip_addr")}});
   about.add({{"  advertised"}, {text_at(agent, "advertise_addr")}});
   about.add({{"  HTTP"}, {or_dash(text_at(agent, "http_addr"))}});
+  if (const auto https = text_at(agent, "https_addr"); !https.empty()) about.add({{"  HTTPS"}, {https}});
   if (!text_at(agent, "http_socket").empty())
     about.add({{"  HTTP socket"}, {printable(text_at(agent, "http_socket"))}});
-  about.add({{"  encrypted"}, {yes_no(at(agent, "encrypted"))}});
+  std::string keys;
+  for (const auto& key : list_at(at(at(info, "node"), "keys"), "held")) {
+    if (key.is_string()) keys += (keys.empty() ? ", key " : ", ") + printable(std::string(key.get_string()));
+  }
+  about.add({{"  encrypted"}, {yes_no(at(agent, "encrypted")) + keys}});
   about.add({{"  label"}, {or_dash(text_at(agent, "label"))}});
-  about.add({{"  family"}, {text_at(node, "family")}});
+  about.add({{"  family"}, {text_at(at(info, "node"), "family")}});
   about.add({{"  profile"}, {text_at(agent, "profile")}});
   about.add({{"  data"},
              {text_at(agent, "data_dir").empty() ? "nothing is kept" : printable(text_at(agent, "data_dir"))}});
   about.add({{"  tags"}, {or_dash(tags_text(at(self, "tags")))}});
   print_group(terminal, "agent", about);
+}
 
+void show_members(const json::value& counts, Terminal& terminal) {
   Table members({});
-  if (at(*answer, "members").is_object()) {
-    for (const auto& entry : at(*answer, "members").get_object()) {
+  if (counts.is_object()) {
+    for (const auto& entry : counts.get_object()) {
       const std::string status(entry.key().data(), entry.key().size());
-      const std::int64_t count = number_at(at(*answer, "members"), status);
+      const std::int64_t count = number_at(counts, status);
       members.add({{"  " + status, count == 0 ? Style::plain : style_of(status)}, {std::to_string(count)}});
     }
   }
   print_group(terminal, "members", members);
+}
 
+void show_state(const json::value& info, Terminal& terminal) {
+  const auto& self = at(info, "self");
+  const auto& node = at(info, "node");
+  const auto& http = at(info, "http");
   const std::int64_t health = number_at(node, "local_health");
   Table state({});
   state.add({{"  local health"},
@@ -177,8 +214,8 @@ int run_info(const InfoWords& words, Terminal& terminal) {
   state.add({{"  gossip streams open"}, {std::to_string(number_at(node, "streams_open"))}});
   state.add({{"  watches"}, {std::to_string(number_at(node, "lifelines")) + " members"}});
   state.add({{"  is watched by"}, {std::to_string(number_at(node, "watchers"))}});
-  state.add({{"  HTTP connections"}, {std::to_string(number_at(at(*answer, "http"), "connections_open"))}});
-  state.add({{"  monitors"}, {std::to_string(number_at(at(*answer, "http"), "streams_open"))}});
+  state.add({{"  HTTP connections"}, {std::to_string(number_at(http, "connections_open"))}});
+  state.add({{"  monitors"}, {std::to_string(number_at(http, "streams_open"))}});
   if (const auto& handlers = at(node, "handlers");
       number_at(handlers, "ended_total") + number_at(handlers, "running") != 0) {
     const auto count = [&](std::string_view key) { return std::to_string(number_at(handlers, key)); };
@@ -190,13 +227,16 @@ int run_info(const InfoWords& words, Terminal& terminal) {
     state.add({{"  cut off", Style::bad}, {printable(text_at(cut_off, "line"))}});
   if (const auto& address = at(node, "address"); number_at(address, "unseen") != 0)
     state.add({{"  not seen", Style::bad}, {printable(text_at(address, "line"))}});
+  if (const auto& keys = at(node, "keys"); number_at(keys, "differ") != 0)
+    state.add({{"  keys", Style::bad}, {printable(text_at(keys, "trouble"))}});
   if (at(node, "defunct").is_bool() && at(node, "defunct").get_bool()) {
     state.add({{"  defunct", Style::bad}, {"yes: this node hit a fault of its own; restart the agent"}});
   }
   print_group(terminal, "state", state);
-  if (words.all) show_watched(at(at(node, "heartbeat"), "watched"), terminal);
-  show_refused(*answer, terminal);
+}
 
+// Links, names and members in trouble.
+void show_trouble(const json::value& node, Terminal& terminal) {
   const auto warn_of = [&](std::string_view title, std::string_view key, const auto& text_of) {
     if (!at(node, key).is_array() || at(node, key).get_array().empty()) return;
     Table table({});
@@ -212,20 +252,22 @@ int run_info(const InfoWords& words, Terminal& terminal) {
     return printable(text_at(conflict, "member")) + ": known at " + printable(text_at(conflict, "known")) +
            ", claimed by " + printable(text_at(conflict, "claimed"));
   });
+}
 
-  // What was lost is shown always, the rest when asked for.
+// Prints what was dropped or failed, or all counters.
+void show_counters(const json::value& info, bool all, Terminal& terminal) {
   const auto is_loss = [](std::string_view name) {
     return name.substr(0, 8) == "dropped_" || name.find("failures") != std::string_view::npos;
   };
   Table counters({});
   bool any = false;
-  for (const char* group : {"counters", "sockets"}) {  // sockets count nothing but losses
-    if (!at(*answer, group).is_object()) continue;
-    for (const auto& entry : at(*answer, group).get_object()) {
+  for (const char* group : {"counters", "sockets"}) {  // all counters of sockets count losses
+    if (!at(info, group).is_object()) continue;
+    for (const auto& entry : at(info, group).get_object()) {
       const std::string name(entry.key().data(), entry.key().size());
-      const std::int64_t count = number_at(at(*answer, group), name);
+      const std::int64_t count = number_at(at(info, group), name);
       const bool loss = is_loss(name) || std::string_view(group) == "sockets";
-      if (!words.all && (count == 0 || !loss)) continue;
+      if (!all && (count == 0 || !loss)) continue;
       any = true;
       counters.add({{"  " + printable(name)},
                     {std::to_string(count), loss && count != 0 ? Style::warn : Style::plain},
@@ -233,7 +275,27 @@ int run_info(const InfoWords& words, Terminal& terminal) {
     }
   }
   if (!any) counters.add({{"  none", Style::good}});
-  print_group(terminal, words.all ? "counters" : "dropped or failed", counters);
+  print_group(terminal, all ? "counters" : "dropped or failed", counters);
+}
+
+int run_info(const InfoOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
+  if (!client) return report(terminal, "info", client.error());
+  if (options.settings_in_force) return show_settings(*client, options, terminal);
+  const auto answer = client->call("GET", "/v1/info");
+  if (!answer) return report(terminal, "info", answer.error());
+  if (options.json) {
+    terminal.out(http::pretty(*answer) + "\n");
+    return kDone;
+  }
+  const auto& node = at(*answer, "node");
+  show_agent(*answer, terminal);
+  show_members(at(*answer, "members"), terminal);
+  show_state(*answer, terminal);
+  if (options.all) show_watched(at(at(node, "heartbeat"), "watched"), terminal);
+  show_refused(*answer, terminal);
+  show_trouble(node, terminal);
+  show_counters(*answer, options.all, terminal);
   return kDone;
 }
 

@@ -14,38 +14,38 @@ namespace {
 
 namespace json = boost::json;
 
-struct JoinWords : ClientWords {
+struct JoinOptions : ClientOptions {
   std::vector<std::string> peers;
 };
 
-void declare_join(CLI::App& app, JoinWords& words) {
-  add_client_options(app, words);
-  add_words(app, "PEER", words.peers, "HOST[:PORT] of a member of the cluster; more may follow")->required();
+void declare_join(CLI::App& app, JoinOptions& options) {
+  add_client_options(app, options);
+  add_words(app, "PEER", options.peers, "HOST[:PORT] of a member of the cluster; more may follow")->required();
 }
 
-int run_join(const JoinWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_join(const JoinOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "join", client.error());
   json::array peers;
-  for (const auto& peer : words.peers) peers.emplace_back(http::clean_text(peer));
+  for (const auto& peer : options.peers) peers.emplace_back(http::clean_text(peer));
   const auto answer =
       client->call("POST", "/v1/join", json::serialize(json::object{{"peers", std::move(peers)}}), kLong);
   if (!answer) {
     Error error = answer.error();
-    // Whichever peer it was must be readable here, however the node worded it.
-    const bool named = std::any_of(words.peers.begin(), words.peers.end(), [&](const std::string& peer) {
+    // The message must name the peer, whatever the node's text is.
+    const bool named = std::any_of(options.peers.begin(), options.peers.end(), [&](const std::string& peer) {
       return error.cause.find(peer) != std::string::npos;
     });
     if (!named && error.code != Errc::invalid_argument)
-      error.cause = "could not join " + listed(words.peers) + ": " + error.cause;
+      error.cause = "could not join " + listed(options.peers) + ": " + error.cause;
     return report(terminal, "join", error);
   }
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
   const std::int64_t joined = number_at(*answer, "joined");
-  const auto asked = static_cast<std::int64_t>(words.peers.size());
+  const auto asked = static_cast<std::int64_t>(options.peers.size());
   std::string text = "joined: " + std::to_string(joined);
   if (joined != asked) text += " of " + std::to_string(asked);
   terminal.out(text + (asked == 1 ? " peer answered\n" : " peers answered\n"));

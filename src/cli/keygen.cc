@@ -12,25 +12,25 @@
 namespace hearsay::cli {
 namespace {
 
-struct KeygenWords : OutputWords {
+struct KeygenOptions : OutputOptions {
   unsigned bytes = 32;
 };
 
-void declare_keygen(CLI::App& app, KeygenWords& words) {
-  add_output_options(app, words);
-  app.add_option("--bytes", words.bytes, "16, 24 or 32")
+void declare_keygen(CLI::App& app, KeygenOptions& options) {
+  add_output_options(app, options);
+  app.add_option("--bytes", options.bytes, "16, 24 or 32")
       ->check(CLI::IsMember({16u, 24u, 32u}))
       ->type_name("N")
       ->capture_default_str();
 }
 
-int run_keygen(const KeygenWords& words, Terminal& terminal) {
-  Bytes key(words.bytes);
+int run_keygen(const KeygenOptions& options, Terminal& terminal) {
+  Bytes key(options.bytes);
   if (::getrandom(key.data(), key.size(), 0) != static_cast<ssize_t>(key.size())) {
     return report(terminal, "keygen", {Errc::io, "the system has no random numbers", "try again"});
   }
   const std::string text = base::to_base64(key);
-  terminal.out(words.json ? http::pretty(boost::json::object{{"key", text}}) + "\n" : text + "\n");
+  terminal.out(options.json ? http::pretty(boost::json::object{{"key", text}}) + "\n" : text + "\n");
   return kDone;
 }
 

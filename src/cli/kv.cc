@@ -1,4 +1,4 @@
-// `hearsay kv`: the configuration of the whole cluster.
+// `hearsay kv`: the shared configuration.
 #include <CLI/CLI.hpp>
 
 #include <boost/json/serialize.hpp>
@@ -8,7 +8,7 @@
 #include <iostream>
 #include <iterator>
 
-#include "agent/faces/kv_views.h"
+#include "agent/api/kv_views.h"
 #include "agent/text.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
@@ -16,17 +16,17 @@
 #include "cli/kv_copy.h"
 #include "cli/options.h"
 #include "cli/waiting.h"
-#include "disk/file.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
 #include "http/message.h"
+#include "runtime/disk/file.h"
 
 namespace hearsay::cli {
 namespace {
 
 namespace json = boost::json;
 
-struct KvWords : ClientWords {
+struct KvOptions : ClientOptions {
   std::string key;
   std::string prefix;
   std::optional<std::string> value;
@@ -38,49 +38,49 @@ struct KvWords : ClientWords {
   std::optional<std::string> ttl;
   std::optional<std::string> if_version;
   std::vector<std::string> replaces;
-  WaitingWords waiting;
+  WaitingOptions waiting;
   std::string timeout = "2s";
   bool only_keys = false;
 };
 
-void add_key(CLI::App& app, KvWords& words, bool required = true) {
-  app.add_option("KEY", words.key, "such as app/limit")->required(required)->type_name("");
+void add_key(CLI::App& app, KvOptions& options, bool required = true) {
+  app.add_option("KEY", options.key, "such as app/limit")->required(required)->type_name("");
 }
-void add_prefix(CLI::App& app, KvWords& words) {
-  app.add_option("PREFIX", words.prefix, "only keys that begin like this: app/")->type_name("");
+void add_prefix(CLI::App& app, KvOptions& options) {
+  app.add_option("PREFIX", options.prefix, "only keys that begin like this: app/")->type_name("");
 }
-void add_write_options(CLI::App& app, KvWords& words) {
-  app.add_option("--if-version", words.if_version, "only if it has this version here; \"\": if it is not there")
+void add_write_options(CLI::App& app, KvOptions& options) {
+  app.add_option("--if-version", options.if_version, "only if it has this version here; \"\": if it is not there")
       ->type_name("VERSION");
   repeatable(
-      app.add_option("--replaces", words.replaces,
+      app.add_option("--replaces", options.replaces,
                      "of a key that keeps siblings: a value that goes; repeatable (default: all that are here)"),
       "VERSION");
-  add_waiting_options(app, words.waiting, "until so many members are known to have it: 95%, all, or 7");
+  add_waiting_options(app, options.waiting, "until so many members are known to have it: 95%, all, or 7");
 }
 
 std::string key_target(const std::string& key) { return "/v1/kv/" + http::percent_encode(key); }
 
 // ---- get ----
 
-void declare_kv_get(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_key(app, words);
+void declare_kv_get(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_key(app, options);
 }
 
-int run_kv_get(const KvWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_kv_get(const KvOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv get", client.error());
-  if (words.json) {
-    const auto found = client->call("GET", "/v1/kv?most=1&prefix=" + http::percent_encode(words.key));
+  if (options.json) {
+    const auto found = client->call("GET", "/v1/kv?most=1&prefix=" + http::percent_encode(options.key));
     if (!found) return report(terminal, "kv get", found.error());
     const auto& entries = list_at(*found, "entries");
-    if (!entries.empty() && text_at(entries.front(), "key") == words.key) {
+    if (!entries.empty() && text_at(entries.front(), "key") == options.key) {
       terminal.out(http::pretty(entries.front()) + "\n");
       return kDone;
     }
   }
-  const auto answer = client->fetch({"GET", key_target(words.key), {}});
+  const auto answer = client->fetch({"GET", key_target(options.key), {}});
   if (!answer) return report(terminal, "kv get", answer.error());
   print_value(terminal, answer->body);
   for (const auto& [name, value] : answer->fields) {
@@ -88,43 +88,43 @@ int run_kv_get(const KvWords& words, Terminal& terminal) {
     terminal.err(
         "note: " +
         counted(agent::to_number<std::int64_t>(value).value_or(0), "other value stands", "other values stand") +
-        " beside this one; `hearsay kv siblings " + printable(words.key) + "` shows all\n");
+        " beside this one; `hearsay kv siblings " + printable(options.key) + "` shows all\n");
   }
   return kDone;
 }
 
 // ---- put, delete ----
 
-void declare_kv_put(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_key(app, words);
-  app.add_option("VALUE", words.value, "any text; @FILE: what it holds; - or none: standard input is read")
+void declare_kv_put(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_key(app, options);
+  app.add_option("VALUE", options.value, "any text; @FILE: what it holds; - or none: standard input is read")
       ->type_name("");
-  app.add_option("--file", words.file, "what this file holds")->type_name("FILE");
-  app.add_option("--dir", words.dir, "all files in this directory, as keys below KEY, in one write")
+  app.add_option("--file", options.file, "what this file holds")->type_name("FILE");
+  app.add_option("--dir", options.dir, "all files in this directory, as keys below KEY, in one write")
       ->type_name("DIR");
-  app.add_option("--ttl", words.ttl, "it is deleted after this time unless written again")->type_name("TIME");
-  add_write_options(app, words);
+  app.add_option("--ttl", options.ttl, "it is deleted after this time unless written again")->type_name("TIME");
+  add_write_options(app, options);
 }
 
-// Makes the changes in one write. Errors: what the agent said.
-Result<json::value> send(const ApiClient& client, const KvWords& words, json::array changes) {
-  if (words.if_version) {
-    for (auto& change : changes) change.get_object()["if_version"] = http::clean_text(*words.if_version);
+// Sends the changes as one write. Errors: those of the agent.
+Result<json::value> send(const ApiClient& client, const KvOptions& options, json::array changes) {
+  if (options.if_version) {
+    for (auto& change : changes) change.get_object()["if_version"] = http::clean_text(*options.if_version);
   }
   for (auto& change : changes) {
-    if (!words.replaces.empty()) change.get_object()["replaces"] = json::value_from(words.replaces);
+    if (!options.replaces.empty()) change.get_object()["replaces"] = json::value_from(options.replaces);
   }
   json::object body{{"changes", std::move(changes)}};
-  const auto patience = put_waiting(body, words.waiting);
+  const auto patience = put_waiting(body, options.waiting);
   if (!patience) return Failure(patience.error());
   return client.call("POST", "/v1/kv", json::serialize(body), *patience);
 }
 
-// `done`: what people read besides the version.
-int print_written(const std::string& command, const KvWords& words, const json::value& answer,
+// `done`: text for people, in addition to the version.
+int print_written(const std::string& command, const KvOptions& options, const json::value& answer,
                   const std::string& done, Terminal& terminal) {
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(answer) + "\n");
   } else {
     terminal.out(done + "version " + printable(text_at(answer, "version")) + "\n");
@@ -134,19 +134,20 @@ int print_written(const std::string& command, const KvWords& words, const json::
   return report_waiting(terminal, command, answer);
 }
 
-int write(const std::string& command, const KvWords& words, json::array changes, const std::string& done,
+int write(const std::string& command, const KvOptions& options, json::array changes, const std::string& done,
           Terminal& terminal) {
   json::object ignored;
-  if (const auto patience = put_waiting(ignored, words.waiting); !patience)
+  if (const auto patience = put_waiting(ignored, options.waiting); !patience)
     return wrong_usage(terminal, command, patience.error().cause, patience.error().cure);
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, command, client.error());
-  const auto answer = send(*client, words, std::move(changes));
+  const auto answer = send(*client, options, std::move(changes));
   if (!answer) return report(terminal, command, answer.error());
-  return print_written(command, words, *answer, done, terminal);
+  return print_written(command, options, *answer, done, terminal);
 }
 
-// The files below a directory as keys below `prefix`. Links are followed; what begins with ".." is of `kv sync`.
+// Makes a key below `prefix` of each file below the directory. Follows links. Skips names that begin with "..",
+// which belong to `kv sync`.
 Result<json::array> changes_of_dir(const std::string& dir, const std::string& prefix) {
   namespace fs = std::filesystem;
   json::array changes;
@@ -175,24 +176,24 @@ Result<json::array> changes_of_dir(const std::string& dir, const std::string& pr
   return changes;
 }
 
-int put_dir(const KvWords& words, Terminal& terminal) {
-  if (words.value || !words.file.empty())
+int put_dir(const KvOptions& options, Terminal& terminal) {
+  if (options.value || !options.file.empty())
     return wrong_usage(terminal, "kv put", "there is a directory and a value", "give one of the two");
   const auto with_slash = [](const std::string& path) { return path.ends_with('/') ? path : path + "/"; };
-  auto changes = changes_of_dir(with_slash(words.dir), with_slash(words.key));
+  auto changes = changes_of_dir(with_slash(options.dir), with_slash(options.key));
   if (!changes) return report(terminal, "kv put", changes.error());
   const std::string done =
       counted(static_cast<std::int64_t>(changes->size()), "key is written", "keys are written");
-  return write("kv put", words, *std::move(changes), done + ", ", terminal);
+  return write("kv put", options, *std::move(changes), done + ", ", terminal);
 }
 
-int run_kv_put(const KvWords& words, Terminal& terminal) {
-  if (!words.dir.empty()) return put_dir(words, terminal);
-  std::string value = words.value.value_or("-");
-  std::string file = words.file;
-  if (!file.empty() && words.value)
+int run_kv_put(const KvOptions& options, Terminal& terminal) {
+  if (!options.dir.empty()) return put_dir(options, terminal);
+  std::string value = options.value.value_or("-");
+  std::string file = options.file;
+  if (!file.empty() && options.value)
     return wrong_usage(terminal, "kv put", "there is a value and a file", "give one of the two");
-  // As with Consul. Some values begin like that, too.
+  // "@FILE", as in Consul. But some values begin with "@", too.
   if (value.starts_with('@') && value.size() > 1) {
     std::error_code ignored;
     if (std::filesystem::exists(value.substr(1), ignored)) {
@@ -208,55 +209,55 @@ int run_kv_put(const KvWords& words, Terminal& terminal) {
     value = *std::move(read);
   } else if (value == "-") {
     value.assign(std::istreambuf_iterator<char>(std::cin), {});
-    if (value.empty()) {  // most often the command before it has failed
+    if (value.empty()) {  // usually the command before the pipe has failed
       return wrong_usage(terminal, "kv put", "nothing came on standard input",
-                         "an empty value is written with `hearsay kv put " + words.key + " \"\"`");
+                         "an empty value is written with `hearsay kv put " + options.key + " \"\"`");
     }
   }
-  json::object change{{"key", http::clean_text(words.key)}};
+  json::object change{{"key", http::clean_text(options.key)}};
   agent::put_value(value, change);
-  if (words.ttl) {
-    const auto ttl = agent::parse_duration(*words.ttl);
+  if (options.ttl) {
+    const auto ttl = agent::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::seconds(1)) {
-      return wrong_usage(terminal, "kv put", "\"" + *words.ttl + "\" is no time to live",
+      return wrong_usage(terminal, "kv put", "\"" + *options.ttl + "\" is no time to live",
                          "write for example --ttl 1h, at least 1s");
     }
     change["ttl_ms"] = *ttl / std::chrono::milliseconds(1);
   }
-  return write("kv put", words, {std::move(change)}, "", terminal);
+  return write("kv put", options, {std::move(change)}, "", terminal);
 }
 
-void declare_kv_delete(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_write_options(app, words);
-  add_words(app, "KEY", words.keys, "such as app/limit, and more of them: all are deleted or none");
-  app.add_option("--prefix", words.below, "all keys that begin like this: app/")->type_name("PREFIX");
-  app.add_flag("--dry-run", words.dry_run, "only say which keys would be deleted");
+void declare_kv_delete(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_write_options(app, options);
+  add_words(app, "KEY", options.keys, "such as app/limit, and more of them: all are deleted or none");
+  app.add_option("--prefix", options.below, "all keys that begin like this: app/")->type_name("PREFIX");
+  app.add_flag("--dry-run", options.dry_run, "only say which keys would be deleted");
 }
 
-// As few writes as may be.
-int delete_below(const KvWords& words, Terminal& terminal) {
-  if (words.below->empty()) {  // most often a variable that is not set
+// Uses as few writes as possible.
+int delete_below(const KvOptions& options, Terminal& terminal) {
+  if (options.below->empty()) {  // usually a shell variable that is not set
     return wrong_usage(terminal, "kv delete", "the prefix is empty, and all keys would be deleted",
                        "name those that shall go: --prefix app/");
   }
-  if (!words.keys.empty() || words.if_version || !words.replaces.empty()) {
+  if (!options.keys.empty() || options.if_version || !options.replaces.empty()) {
     return wrong_usage(terminal, "kv delete", "--prefix stands beside keys or versions", "give one of the two");
   }
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv delete", client.error());
   std::vector<std::string> keys;
-  const auto listed = each_entry(*client, *words.below, false,
+  const auto listed = each_entry(*client, *options.below, false,
                                  [&](const json::value& entry) { keys.push_back(text_at(entry, "key")); });
   if (!listed) return report(terminal, "kv delete", listed.error());
-  if (words.dry_run || keys.empty()) {
-    if (words.json) {
+  if (options.dry_run || keys.empty()) {
+    if (options.json) {
       terminal.out(http::pretty(json::object{{"keys", json::value_from(keys)}}) + "\n");
       return kDone;
     }
     for (const auto& key : keys) terminal.out(printable(key) + "\n");
     terminal.out(counted(static_cast<std::int64_t>(keys.size()), "key", "keys") +
-                 (keys.empty() ? " begin with " + printable(*words.below) : " would be deleted") + "\n");
+                 (keys.empty() ? " begin with " + printable(*options.below) : " would be deleted") + "\n");
     return kDone;
   }
   json::value last;
@@ -265,7 +266,7 @@ int delete_below(const KvWords& words, Terminal& terminal) {
     for (; next < keys.size() && changes.size() < kKvChangesMax; ++next)
       changes.push_back(json::object{{"key", keys[next]}, {"delete", true}});
     const std::size_t before = next - changes.size();
-    auto answer = send(*client, words, std::move(changes));
+    auto answer = send(*client, options, std::move(changes));
     if (!answer) {
       Error error = answer.error();
       error.cause += "; " + std::to_string(before) + " of " + std::to_string(keys.size()) + " keys are deleted";
@@ -274,64 +275,64 @@ int delete_below(const KvWords& words, Terminal& terminal) {
     last = *std::move(answer);
   }
   const std::string done = counted(static_cast<std::int64_t>(keys.size()), "key is deleted", "keys are deleted");
-  return print_written("kv delete", words, last, done + ", ", terminal);
+  return print_written("kv delete", options, last, done + ", ", terminal);
 }
 
-int run_kv_delete(const KvWords& words, Terminal& terminal) {
-  if (words.below) return delete_below(words, terminal);
-  if (words.keys.empty())
+int run_kv_delete(const KvOptions& options, Terminal& terminal) {
+  if (options.below) return delete_below(options, terminal);
+  if (options.keys.empty())
     return wrong_usage(terminal, "kv delete", "no key is named", "`hearsay kv delete KEY`, or --prefix app/");
   json::array changes;
-  for (const auto& key : words.keys) {
-    if (words.dry_run) terminal.out(printable(key) + "\n");
+  for (const auto& key : options.keys) {
+    if (options.dry_run) terminal.out(printable(key) + "\n");
     changes.push_back(json::object{{"key", http::clean_text(key)}, {"delete", true}});
   }
-  return words.dry_run ? kDone : write("kv delete", words, std::move(changes), "", terminal);
+  return options.dry_run ? kDone : write("kv delete", options, std::move(changes), "", terminal);
 }
 
 // ---- list ----
 
-void declare_kv_list(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_prefix(app, words);
-  app.add_flag("--keys", words.only_keys, "only the keys, each on a line");
+void declare_kv_list(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_prefix(app, options);
+  app.add_flag("--keys", options.only_keys, "only the keys, each on a line");
 }
 
-int run_kv_list(const KvWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_kv_list(const KvOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv list", client.error());
   json::array all;
-  const auto listed =
-      each_entry(*client, words.prefix, !words.only_keys, [&](const json::value& entry) { all.push_back(entry); });
+  const auto listed = each_entry(*client, options.prefix, !options.only_keys,
+                                 [&](const json::value& entry) { all.push_back(entry); });
   if (!listed) return report(terminal, "kv list", listed.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(json::object{{"entries", std::move(all)}}) + "\n");
     return kDone;
   }
   Table table({"Key", "Value", "Written (UTC)", "Writer"});
   for (const auto& entry : all) {
     const std::string key = printable(text_at(entry, "key"));
-    if (words.only_keys) {
+    if (options.only_keys) {
       terminal.out(key + "\n");
     } else {
       table.add({{key}, {short_value(entry)}, {second_of(entry)}, {printable(text_at(entry, "writer"))}});
     }
   }
-  if (!words.only_keys) terminal.out(table.render(terminal));
+  if (!options.only_keys) terminal.out(table.render(terminal));
   return kDone;
 }
 
 // ---- watch ----
 
-void declare_kv_watch(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_prefix(app, words);
+void declare_kv_watch(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_prefix(app, options);
 }
 
-int run_kv_watch(const KvWords& words, Terminal& terminal) {
+int run_kv_watch(const KvOptions& options, Terminal& terminal) {
   KvCopy copy(false);
   const auto show = [&](const json::value& change) {
-    if (words.json) return terminal.out(json::serialize(change) + "\n");
+    if (options.json) return terminal.out(json::serialize(change) + "\n");
     const std::string key = printable(text_at(change, "key"));
     std::string line = at(change, "deleted").is_bool() ? key + terminal.paint(Style::dim, "  deleted")
                                                        : key + " = " + short_value(change);
@@ -341,9 +342,9 @@ int run_kv_watch(const KvWords& words, Terminal& terminal) {
   };
   const auto target = [&](bool) {
     copy.begin();
-    return watch_target(words.prefix);
+    return watch_target(options.prefix);
   };
-  return follow(words,
+  return follow(options,
                 {"kv watch", target,
                  [&](const http::Client::Event& event) {
                    copy.take(event, show);
@@ -355,14 +356,14 @@ int run_kv_watch(const KvWords& words, Terminal& terminal) {
 
 // ---- status, repair ----
 
-void declare_kv_status(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  add_key(app, words, false);
-  app.add_option("--timeout", words.timeout, "wait so long for answers (default: 2s)")->type_name("TIME");
+void declare_kv_status(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  add_key(app, options, false);
+  app.add_option("--timeout", options.timeout, "wait so long for answers (default: 2s)")->type_name("TIME");
   app.footer("Exit status: 0 all members have it, 1 failed, 2 wrong usage, 3 some are not known to.");
 }
 
-// Who is not known to have it: "; missing: n4, n9".
+// Members that may not have it: "; missing: n4, n9".
 std::string missing_text(const json::value& holders) {
   std::vector<std::string> names;
   for (const auto& name : list_at(holders, "missing")) {
@@ -400,16 +401,16 @@ void print_store(Terminal& terminal, const json::value& answer) {
   terminal.out(table.render(terminal));
 }
 
-int run_kv_status(const KvWords& words, Terminal& terminal) {
-  const auto timeout = agent::parse_duration(words.timeout);
+int run_kv_status(const KvOptions& options, Terminal& terminal) {
+  const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > std::chrono::minutes(10)) {
-    return wrong_usage(terminal, "kv status", "\"" + words.timeout + "\" is no time to wait",
+    return wrong_usage(terminal, "kv status", "\"" + options.timeout + "\" is no time to wait",
                        "write for example --timeout 5s, at most 10m");
   }
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv status", client.error());
   std::string target = "/v1/kv-status?timeout=" + agent::duration_text(*timeout);
-  if (!words.key.empty()) target += "&key=" + http::percent_encode(words.key);
+  if (!options.key.empty()) target += "&key=" + http::percent_encode(options.key);
   const auto answer =
       client->call("GET", target, {}, kPatience + std::chrono::duration_cast<std::chrono::milliseconds>(*timeout));
   if (!answer) return report(terminal, "kv status", answer.error());
@@ -418,15 +419,15 @@ int run_kv_status(const KvWords& words, Terminal& terminal) {
   const std::int64_t held = number_at(holders, "held");
   const std::int64_t failed = number_at(*answer, "failed");
   const bool all = held >= members && members > 0 && failed == 0;
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
   } else if (members == 0) {
     const auto& error = at(holders, "error");
     return report(terminal, "kv status", {Errc::unreachable, text_at(error, "cause"), text_at(error, "cure")});
   } else {
     const std::string of_all = std::to_string(held) + " of " + std::to_string(members) + " members";
-    const std::string line = !words.key.empty() ? "this version is at " + of_all
-                             : members == 1     ? "this agent knows no other member to compare with"
+    const std::string line = !options.key.empty() ? "this version is at " + of_all
+                             : members == 1       ? "this agent knows no other member to compare with"
                              : held >= members
                                  ? "all " + std::to_string(members) + " members have the same configuration"
                                  : of_all + " have the same configuration as this one";
@@ -439,7 +440,13 @@ int run_kv_status(const KvWords& words, Terminal& terminal) {
     }
     if (const auto others = number_at(holders, "others"); others > 0)
       terminal.out(std::to_string(others) + " more cannot have it: they run no hearsay, or 0.1\n");
-    if (words.key.empty()) {
+    for (const json::value& refusal : list_at(*answer, "refused")) {
+      terminal.out(terminal.paint(Style::bad, printable(text_at(refusal, "member")) +
+                                                  " refuses the new version of " +
+                                                  printable(text_at(refusal, "why"))) +
+                   "\n");
+    }
+    if (options.key.empty()) {
       print_store(terminal, *answer);
     } else {
       terminal.out("written " + second_of(*answer) + " UTC by " + printable(text_at(*answer, "writer")) +
@@ -449,19 +456,19 @@ int run_kv_status(const KvWords& words, Terminal& terminal) {
   return all ? kDone : kUnmet;
 }
 
-void declare_kv_repair(CLI::App& app, KvWords& words) {
-  add_client_options(app, words);
-  app.add_option("PEER", words.key, "the member to compare with; without it, any")->type_name("");
+void declare_kv_repair(CLI::App& app, KvOptions& options) {
+  add_client_options(app, options);
+  app.add_option("PEER", options.key, "the member to compare with; without it, any")->type_name("");
 }
 
-int run_kv_repair(const KvWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_kv_repair(const KvOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv repair", client.error());
   const std::string body =
-      words.key.empty() ? "" : json::serialize(json::object{{"peer", http::clean_text(words.key)}});
+      options.key.empty() ? "" : json::serialize(json::object{{"peer", http::clean_text(options.key)}});
   const auto answer = client->call("POST", "/v1/kv-repair", body, kLong);
   if (!answer) return report(terminal, "kv repair", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/faces/kv_views.h"
+#include "agent/api/kv_views.h"
 #include "agent/text.h"
 #include "base/base64.h"
 #include "cli/api_client.h"
@@ -20,15 +20,15 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::string_view kMark = "\xef\xbb\xbf";  // what Windows writes before UTF-8
+constexpr std::string_view kMark = "\xef\xbb\xbf";  // byte order mark, which Windows writes before UTF-8
 constexpr std::string_view kBlank = " \t\r\n";
 
 Failure<Error> wrong(std::string cause) { return fail(Errc::invalid_argument, std::move(cause)); }
 
-// An entry of Consul's as one of ours; any other as it is.
+// Converts an entry of Consul to ours. Leaves others unchanged.
 Result<json::value> ours(json::value entry) {
   if (!entry.is_object()) return wrong("it is no entry, {\"key\": ..., \"value\": ...}");
-  const bool is_capital = entry.get_object().contains("Flags");  // over HTTP
+  const bool is_capital = entry.get_object().contains("Flags");  // Consul's HTTP API uses capitals
   if (!is_capital && !entry.get_object().contains("flags")) return entry;
   const json::value& value = at(entry, is_capital ? "Value" : "value");
   json::object out{{"key", text_at(entry, is_capital ? "Key" : "key")}};
@@ -38,7 +38,7 @@ Result<json::value> ours(json::value entry) {
   return json::value(std::move(out));
 }
 
-// What this entry asks for; null: its time is over.
+// The change that an entry describes; null: the entry has expired.
 Result<json::value> change_of(const json::value& entry) {
   const std::string key = text_at(entry, "key");
   if (const auto fault = fault_of_kv_key(key)) return Failure(*fault);
@@ -63,7 +63,7 @@ Result<json::value> change_of(const json::value& entry) {
 
 class Reader {
  public:
-  // `where`: "line 7".
+  // `where`: the place for error messages, such as "line 7".
   Result<void> add(Result<json::value> entry, const std::string& where) {
     if (entry) entry = ours(*std::move(entry));
     auto change = entry ? change_of(*entry) : std::move(entry);
@@ -83,7 +83,7 @@ class Reader {
                   where + ": the key \"" + key + "\" stands in " + before->second + " already",
                   "nothing was written; take one of the two out");
     }
-    if (is_new) object.erase("replaces");  // the first one replaces what is there, the others stand beside it
+    if (is_new) object.erase("replaces");  // the first value replaces the present ones, later ones become siblings
     changes.all.push_back(std::move(object));
     return {};
   }
@@ -97,10 +97,10 @@ class Reader {
   KvChanges changes;
 
  private:
-  std::map<std::string, std::string> seen_;  // where each key stands
+  std::map<std::string, std::string> seen_;  // where each key was found
 };
 
-// The entries of a text that is one document; none: it is lines.
+// The entries of a text that is one JSON document. Fails if it is lines of JSON.
 Result<json::array> entries_of(std::string_view text) {
   auto document = http::parse_json(text);
   if (!document) return Failure(document.error());

@@ -1,5 +1,4 @@
-// What `hearsay kv import` reads: lines as `hearsay kv export` writes them, and what else people have of such
-// things.
+// Reads files for `hearsay kv import`: lines from `hearsay kv export`, and the formats of similar tools.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -12,13 +11,13 @@
 namespace hearsay::cli {
 
 struct KvChanges {
-  std::vector<boost::json::object> all;  // as POST /v1/kv takes them
-  std::size_t expired = 0;               // entries whose time is over
+  std::vector<boost::json::object> all;  // in the format of POST /v1/kv
+  std::size_t expired = 0;               // skipped entries that have expired
 };
 
-// Lines of JSON, or one document: a list of entries, or what `kv list --format json` prints. Entries with "flags"
-// are Consul's (`consul kv export`, or its /v1/kv/?recurse): their values are in base64. Errors: invalid_argument,
-// naming the line or the entry; io.
+// Reads lines of JSON, or one document: a list of entries, or the output of `kv list --format json`. Entries with
+// "flags" are from Consul (`consul kv export`, or /v1/kv/?recurse), and have their values in base64. Errors: io;
+// invalid_argument, with the line or the entry.
 Result<KvChanges> read_kv_changes(std::istream& text);
 
 }  // namespace hearsay::cli

@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// The changes, or what is wrong with the text.
+// The changes, or the error.
 std::string read(const std::string& text) {
   std::istringstream in(text);
   const auto changes = read_kv_changes(in);

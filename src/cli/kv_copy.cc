@@ -75,7 +75,7 @@ void KvCopy::begin() {
 
 void KvCopy::take(const http::Client::Event& event, const std::function<void(const boost::json::value&)>& tell) {
   if (event.name == "current") {
-    // What this stream has not named went while there was none.
+    // An entry that this stream has not sent was deleted while there was no connection.
     for (auto entry = entries_.begin(); entry != entries_.end();) {
       if (entry->second.stream == stream_) {
         ++entry;

@@ -1,4 +1,4 @@
-// What is under a prefix, kept up to date by the agent's stream of changes (/v1/kv?watch=true).
+// A copy of all entries under a prefix, updated by the agent's stream of changes (/v1/kv?watch=true).
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -13,36 +13,36 @@
 
 namespace hearsay::cli {
 
-// An entry as the API has it: its value, whether it stands there as a text or in base64.
+// The value of an entry from the API, which has it as text or in base64.
 std::string value_of(const boost::json::value& entry);
-// As it is; but on a terminal only what cannot drive it.
+// Prints a value unchanged. On a terminal, escapes control characters.
 void print_value(Terminal& terminal, std::string_view value);
-// Its first words, or how long it is when it is no text.
+// The beginning of the value. If it is no text, its length.
 std::string short_value(const boost::json::value& entry);
-// When it was written, or what else this field tells: "2026-12-20 05:40:00".
+// The time in this field, down to the second: "2026-12-20 05:40:00".
 std::string second_of(const boost::json::value& entry, std::string_view field = "written");
-// Asks for all entries under a prefix, page by page.
+// Reads all entries under a prefix, page by page.
 Result<void> each_entry(const ApiClient& client, const std::string& prefix, bool values,
                         const std::function<void(const boost::json::value&)>& take);
-// Where the stream is.
+// The target of the stream.
 std::string watch_target(const std::string& prefix);
 
 class KvCopy {
  public:
-  // `keeps`: the entries themselves are kept, not only their versions.
+  // `keeps`: also keeps the entries' JSON, not only their versions.
   explicit KvCopy(bool keeps) : keeps_(keeps) {}
 
-  // A stream begins: it names again all that there is.
+  // Call when a stream begins, which sends all entries again.
   void begin();
-  // Tells of what is new in this event, a deletion included.
+  // Applies an event, and calls `tell` with each new change, deletions included.
   void take(const http::Client::Event& event, const std::function<void(const boost::json::value&)>& tell);
 
   std::uint64_t stream() const { return stream_; }
-  // All is here, as it was at one moment.
+  // The copy is complete, as of one moment.
   bool is_current() const { return current_; }
   struct Entry {
     std::string version;
-    std::string json;  // as it came
+    std::string json;  // as received
     std::uint64_t stream = 0;
   };
   const std::map<std::string, Entry>& entries() const { return entries_; }

@@ -1,4 +1,4 @@
-// `hearsay kv export` and `hearsay kv import`: the configuration as lines of JSON.
+// `hearsay kv export` and `hearsay kv import`: the shared configuration as lines of JSON.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -11,11 +11,11 @@
 #include "agent/text.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
+#include "cli/console/progress.h"
 #include "cli/follow.h"
 #include "cli/kv_changes.h"
 #include "cli/kv_copy.h"
 #include "cli/options.h"
-#include "console/progress.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
 
@@ -24,57 +24,58 @@ namespace {
 
 namespace json = boost::json;
 
-struct KvLinesWords : ClientWords {
+struct KvLinesOptions : ClientOptions {
   std::string what;  // a prefix, or a file
   std::optional<std::string> replace;
 };
 
-void declare_kv_export(CLI::App& app, KvLinesWords& words) {
-  add_client_options(app, words);
-  app.add_option("PREFIX", words.what, "only keys that begin like this: app/")->type_name("");
+void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("PREFIX", options.what, "only keys that begin like this: app/")->type_name("");
 }
 
-int run_kv_export(const KvLinesWords& words, Terminal& terminal) {
-  std::map<std::string, std::string> lines;  // of each key
+int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
+  std::map<std::string, std::string> lines;  // by key
   bool is_current = false;
   const auto target = [&](bool) {
     lines.clear();
-    return watch_target(words.what) + "&raw=true";
+    return watch_target(options.what) + "&raw=true";
   };
   const auto take = [&](const http::Client::Event& event) {
     is_current = event.name == "current";
     const auto change = event.name == "change" ? http::parse_json(event.data) : fail(Errc::refused, "");
     if (!change) return !is_current;
     const std::string key = text_at(*change, "key");
-    if (number_at(*change, "siblings") == 0) lines.erase(key);  // all that it has comes anew
+    if (number_at(*change, "siblings") == 0) lines.erase(key);  // all values of this key follow
     if (!at(*change, "deleted").is_bool()) lines[key] += event.data + "\n";
     return true;
   };
-  const int status = follow(words, {"kv export", target, take, ""}, terminal);
+  const int status = follow(options, {"kv export", target, take, ""}, terminal);
   if (status != kDone) return status;
   if (!is_current) return kFailed;  // interrupted
   for (const auto& [key, values] : lines) terminal.out(values);
   return kDone;
 }
 
-void declare_kv_import(CLI::App& app, KvLinesWords& words) {
-  add_client_options(app, words);
-  app.add_option("FILE", words.what,
+void declare_kv_import(CLI::App& app, KvLinesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("FILE", options.what,
                  "as `kv export` or `consul kv export` writes it; - or none: standard input is read")
       ->type_name("");
-  app.add_option("--replace", words.replace, "delete keys that begin like this and are not in it; \"\": all others")
+  app.add_option("--replace", options.replace,
+                 "delete keys that begin like this and are not in it; \"\": all others")
       ->type_name("PREFIX");
 }
 
 struct Imported {
   std::size_t writes = 0;
-  std::size_t outdated = 0;  // signed values that were there already, or later ones were
-  std::size_t replaced = 0;  // values that a later one of their key replaced, because it keeps only one
+  std::size_t outdated = 0;  // signed values that existed already, or were older than the present ones
+  std::size_t replaced = 0;  // values that a later one of the same key replaced, because the key keeps only one
 };
 
-// Writes all of them, as many at once as may be. Errors: what the agent said.
+// Makes all changes, in as few writes as possible. Errors: those of the agent.
 Result<Imported> write_changes(const ApiClient& client, std::vector<json::object>& changes, Terminal& terminal) {
-  constexpr std::size_t kWriteBytes = std::size_t{512} << 10;  // but one change may be larger
+  constexpr std::size_t kWriteBytes = std::size_t{512} << 10;  // a single change may be larger
   Imported done;
   console::Progress progress(terminal);
   std::size_t most = kKvChangesMax;
@@ -84,7 +85,7 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<json::object
     for (; next + count < changes.size() && count < most; ++count) {
       const json::object& change = changes[next + count];
       const std::string text = json::serialize(change);
-      // One write names a key once.
+      // A write may have each key only once.
       if (count > 0 && (change.contains("replaces") || body.size() + text.size() > kWriteBytes)) break;
       body += (count == 0 ? "" : ",") + text;
     }
@@ -95,7 +96,7 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<json::object
       ++done.writes;
       most = std::min(2 * most, kKvChangesMax);
     } else if (fault == Errc::outdated && count > 1) {
-      most = count / 2;  // only some of them are
+      most = count / 2;  // perhaps only some of them are outdated, so try fewer at a time
       continue;
     } else if (fault == Errc::outdated) {
       ++done.outdated;
@@ -113,10 +114,10 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<json::object
   return done;
 }
 
-// What is here under the prefix and not among the changes shall go. How many keys those are.
+// Adds deletions of all keys under the prefix that are not among the changes. Returns their number.
 Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix,
                                   std::vector<json::object>& changes) {
-  if (changes.empty()) {  // most often the command before it has failed
+  if (changes.empty()) {  // usually the command before the pipe has failed
     return fail(Errc::invalid_argument, "nothing is to be imported, and all that is here would be deleted",
                 "`hearsay kv delete` deletes keys by their names");
   }
@@ -131,25 +132,25 @@ Result<std::size_t> add_deletions(const ApiClient& client, const std::string& pr
   return changes.size() - before;
 }
 
-int run_kv_import(const KvLinesWords& words, Terminal& terminal) {
-  const bool from_file = !words.what.empty() && words.what != "-";
+int run_kv_import(const KvLinesOptions& options, Terminal& terminal) {
+  const bool from_file = !options.what.empty() && options.what != "-";
   std::ifstream file;
-  if (from_file) file.open(words.what);
+  if (from_file) file.open(options.what);
   if (from_file && !file) {
     return report(terminal, "kv import",
-                  {Errc::io, "cannot read " + words.what, "check the path, and who may read it"});
+                  {Errc::io, "cannot read " + options.what, "check the path, and who may read it"});
   }
   auto changes = read_kv_changes(from_file ? file : std::cin);
   if (!changes) return report(terminal, "kv import", changes.error());
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv import", client.error());
   const auto deleted =
-      words.replace ? add_deletions(*client, *words.replace, changes->all) : Result<std::size_t>(0);
+      options.replace ? add_deletions(*client, *options.replace, changes->all) : Result<std::size_t>(0);
   if (!deleted) return report(terminal, "kv import", deleted.error());
   const auto done = write_changes(*client, changes->all, terminal);
   if (!done) return report(terminal, "kv import", done.error());
   const std::size_t values = changes->all.size() - done->outdated - *deleted;
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(json::object{{"values", values},
                                            {"writes", done->writes},
                                            {"expired", changes->expired},

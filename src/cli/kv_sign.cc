@@ -1,4 +1,4 @@
-// `hearsay kv sign`: a value that only this key's owner can have written. Needs no agent.
+// `hearsay kv sign`: signs a value, so that members can check who wrote it. Needs no agent.
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <iostream>
@@ -9,12 +9,12 @@
 #include "cli/command.h"
 #include "cli/options.h"
 #include "hearsay/kv_signed.h"
-#include "net/signature.h"
+#include "runtime/net/signature.h"
 
 namespace hearsay::cli {
 namespace {
 
-struct KvSignWords {
+struct KvSignOptions {
   std::string key;
   std::optional<std::string> value;
   std::string signer;
@@ -22,38 +22,38 @@ struct KvSignWords {
   bool shows_public = false;
 };
 
-void declare_kv_sign(CLI::App& app, KvSignWords& words) {
-  app.add_option("KEY", words.key, "the key that it is for, such as app/limit")->type_name("");
-  app.add_option("VALUE", words.value, "- or none: standard input is read")->type_name("");
-  app.add_option("--key", words.signer, "your private key: openssl genpkey -algorithm ed25519 -out FILE")
+void declare_kv_sign(CLI::App& app, KvSignOptions& options) {
+  app.add_option("KEY", options.key, "the key that it is for, such as app/limit")->type_name("");
+  app.add_option("VALUE", options.value, "- or none: standard input is read")->type_name("");
+  app.add_option("--key", options.signer, "your private key: openssl genpkey -algorithm ed25519 -out FILE")
       ->required()
       ->type_name("FILE");
-  app.add_flag("--delete", words.deletes, "the key is to be deleted");
-  app.add_flag("--public", words.shows_public, "print the public key, for kv.signers in the configuration");
+  app.add_flag("--delete", options.deletes, "the key is to be deleted");
+  app.add_flag("--public", options.shows_public, "print the public key, for kv.signers in the configuration");
 }
 
-int run_kv_sign(const KvSignWords& words, Terminal& terminal) {
-  const auto signer = net::Signer::load(words.signer);
+int run_kv_sign(const KvSignOptions& options, Terminal& terminal) {
+  const auto signer = net::Signer::load(options.signer);
   if (!signer) return report(terminal, "kv sign", signer.error());
   const std::string public_key = base::to_base64(signer->public_key());
-  if (words.shows_public) {
+  if (options.shows_public) {
     terminal.out(public_key + "\n");
     return kDone;
   }
-  if (words.key.empty())
+  if (options.key.empty())
     return wrong_usage(terminal, "kv sign", "no key is named", "say for which one it is: app/limit");
-  if (words.deletes && words.value)
+  if (options.deletes && options.value)
     return wrong_usage(terminal, "kv sign", "there is a value, and --delete", "give one of the two");
   std::string value;
-  if (words.value && *words.value != "-") {
-    value = *words.value;
-  } else if (!words.deletes) {
+  if (options.value && *options.value != "-") {
+    value = *options.value;
+  } else if (!options.deletes) {
     value.assign(std::istreambuf_iterator<char>(std::cin), {});
   }
   const auto now =
       std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::system_clock::now().time_since_epoch());
-  SignedValue made{static_cast<std::uint64_t>(now.count()), public_key, {}, words.deletes, value};
-  const Bytes signature = signer->sign(as_bytes(text_to_sign(words.key, made)));
+  SignedValue made{static_cast<std::uint64_t>(now.count()), public_key, {}, options.deletes, value};
+  const Bytes signature = signer->sign(as_bytes(text_to_sign(options.key, made)));
   if (signature.empty())
     return report(terminal, "kv sign", {Errc::io, "OpenSSL cannot sign", "look whether it is well installed"});
   const std::string text = base::to_base64(signature);

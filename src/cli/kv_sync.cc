@@ -1,8 +1,8 @@
-// `hearsay kv sync`: keeps a directory of files equal to a part of the cluster's configuration, for programs that
-// know nothing of hearsay.
+// `hearsay kv sync`: keeps a directory of files equal to a part of the shared configuration, for programs that do
+// not know hearsay.
 //
-// One thread follows the agent, this one writes: so a slow disk or command holds up no news, and many changes at
-// once become one new version.
+// One thread follows the agent, this one writes files. So a slow disk or command does not delay the stream, and
+// many simultaneous changes become one new version.
 #include <poll.h>
 #include <sys/eventfd.h>
 
@@ -10,6 +10,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/thread_pool.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <mutex>
 #include <thread>
@@ -23,23 +24,25 @@
 #include "cli/kv_copy.h"
 #include "cli/linked_dir.h"
 #include "cli/options.h"
+#include "hearsay/state.h"
 #include "http/json.h"
 
 namespace hearsay::cli {
 namespace {
 
 namespace asio = boost::asio;
+namespace json = boost::json;
 using std::chrono::steady_clock;
 
 constexpr int kSettleMs = 100;
 constexpr int kLookAgainMs = 500;
-constexpr std::chrono::seconds kCompleteMax{30};  // while others write without end, nobody is ever equal
-// What failed is tried again after this, then after twice as long each time.
+constexpr std::chrono::seconds kCompleteMax{30};  // under constant writes, members are never equal
+// The first retry after a failure comes after this time. Each later one waits twice as long.
 constexpr std::chrono::seconds kAgainFirst{10};
 constexpr std::chrono::minutes kAgainMax{5};
-constexpr std::chrono::seconds kDiskAgainMax{30};  // to look for room costs next to nothing
+constexpr std::chrono::seconds kDiskAgainMax{30};  // checking for free space costs next to nothing
 
-struct KvSyncWords : ClientWords {
+struct KvSyncOptions : ClientOptions {
   std::string dir;
   std::string prefix;
   std::string check;
@@ -48,35 +51,35 @@ struct KvSyncWords : ClientWords {
   bool once = false;
 };
 
-void declare_kv_sync(CLI::App& app, KvSyncWords& words) {
-  add_client_options(app, words);
-  app.add_option("DIR", words.dir, "the directory; files of others in it stay as they are")
+void declare_kv_sync(CLI::App& app, KvSyncOptions& options) {
+  add_client_options(app, options);
+  app.add_option("DIR", options.dir, "the directory; files of others in it stay as they are")
       ->required()
       ->type_name("");
-  app.add_option("--prefix", words.prefix, "only keys below this, which becomes no part of the names: app/")
+  app.add_option("--prefix", options.prefix, "only keys below this, which becomes no part of the names: app/")
       ->type_name("PREFIX");
-  app.add_option("--check", words.check,
+  app.add_option("--check", options.check,
                  "runs before a change: $HEARSAY_DIR is the new version, which is refused unless it ends with 0")
       ->type_name("COMMAND");
-  app.add_option("--then", words.then, "runs after a change, for example `systemctl reload nginx`")
+  app.add_option("--then", options.then, "runs after a change, for example `systemctl reload nginx`")
       ->type_name("COMMAND");
-  app.add_option("--command-timeout", words.timeout,
+  app.add_option("--command-timeout", options.timeout,
                  "how long either command may take; what is new waits for it (default 1m)")
       ->type_name("TIME");
-  app.add_flag("--once", words.once, "end when the directory is up to date");
+  app.add_flag("--once", options.once, "end when the directory is up to date");
 }
 
-// What the agent says, from a thread of its own.
+// Follows the agent in its own thread.
 class News {
  public:
-  News(const KvSyncWords& words, const console::Interrupts& interrupts, Terminal& terminal)
+  News(const KvSyncOptions& options, const console::Interrupts& interrupts, Terminal& terminal)
       : interrupts_(interrupts), event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-    const auto target = [this, prefix = words.prefix](bool) {
+    const auto target = [this, prefix = options.prefix](bool) {
       const std::lock_guard lock(mutex_);
       copy_.begin();
       return watch_target(prefix);
     };
-    const auto take = [this, once = words.once](const http::Client::Event& event) {
+    const auto take = [this, once = options.once](const http::Client::Event& event) {
       bool current = false;
       {
         const std::lock_guard lock(mutex_);
@@ -86,8 +89,8 @@ class News {
       if (current) tell();
       return !(current && once);
     };
-    thread_ = std::thread([this, words, target, take, &terminal] {
-      const int status = follow(words, {"kv sync", target, take, "", &interrupts_, !words.once}, terminal);
+    thread_ = std::thread([this, options, target, take, &terminal] {
+      const int status = follow(options, {"kv sync", target, take, "", &interrupts_, !options.once}, terminal);
       {
         const std::lock_guard lock(mutex_);
         ended_ = status;
@@ -100,7 +103,7 @@ class News {
   News& operator=(const News&) = delete;
 
   enum class Woken { interrupted, news, time };
-  // Until there is something new, or it is so late.
+  // Waits for news, but not longer than until `end`.
   Woken wait(std::optional<steady_clock::time_point> end) const {
     pollfd fds[2] = {{event_.get(), POLLIN, 0}, {interrupts_.fd(), POLLIN, 0}};
     const bool reaps = agent::inherits_orphans();
@@ -120,17 +123,17 @@ class News {
     ::eventfd_read(event_.get(), &count);
     return fds[1].revents == 0 ? Woken::news : Woken::interrupted;
   }
-  // How the thread ended, if it has.
+  // The exit status of the thread, if it has ended.
   std::optional<int> ended() const {
     const std::lock_guard lock(mutex_);
     return ended_;
   }
-  // Another number: the agent was lost, and is there again.
+  // Changes when the connection to the agent was lost and made again.
   std::uint64_t stream() const {
     const std::lock_guard lock(mutex_);
     return copy_.stream();
   }
-  // The entries by their keys; none: they are on their way.
+  // The entries by key; none: they are not complete yet.
   std::optional<Files> entries() const {
     const std::lock_guard lock(mutex_);
     if (!copy_.is_current()) return std::nullopt;
@@ -152,21 +155,21 @@ class News {
 
 class Sync {
  public:
-  Sync(const KvSyncWords& words, Duration timeout, LinkedDir dir, const console::Interrupts& interrupts,
+  Sync(const KvSyncOptions& options, Duration timeout, LinkedDir dir, const console::Interrupts& interrupts,
        Terminal& terminal)
-      : words_(words), timeout_(timeout), dir_(std::move(dir)), interrupts_(interrupts), terminal_(terminal) {}
+      : options_(options), timeout_(timeout), dir_(std::move(dir)), interrupts_(interrupts), terminal_(terminal) {}
 
-  // False: not all is as it should be, and people were told.
+  // False: something failed, and was reported.
   bool apply(const Files& entries) {
     wanted_ = files_of(entries);
     return apply(false);
   }
-  // What failed is tried again then; none: nothing has.
+  // When to retry failed work; none: nothing has failed.
   std::optional<steady_clock::time_point> again() const { return again_; }
   void try_again() { apply(true); }
 
  private:
-  // Why something did not succeed, and what it printed.
+  // The reason of a failure, and the output of the command.
   struct Failed {
     std::string why;
     std::string output;
@@ -181,8 +184,11 @@ class Sync {
   bool write(const Files& files);
   bool run_then();
   bool tell_faults(FileFaults faults);
+  // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
+  // it does not any more.
+  void publish_refusal(const std::optional<std::string>& why);
   std::optional<Failed> run(const std::string& command, const std::string& dir) const;
-  // Tells of it, and that "it runs again" in so long.
+  // Reports a failure, with `again` and the time until the retry.
   bool fail_for_now(Failed failure, const std::string& again, Duration pause_max = kAgainMax);
   bool fail_for_now(const Error& error) {
     return fail_for_now({error.cause + "; " + error.cure, ""}, dir_.path() + " stays as it is; it is written again",
@@ -193,44 +199,46 @@ class Sync {
     again_ = steady_clock::now() + pause_;
   }
   void done_well() {
+    publish_refusal(std::nullopt);  // the present version may be the old one again
     again_.reset();
     failed_.reset();
   }
 
-  const KvSyncWords& words_;
+  const KvSyncOptions& options_;
   const Duration timeout_;
   LinkedDir dir_;
   const console::Interrupts& interrupts_;
   Terminal& terminal_;
   Files wanted_;
   FileFaults told_;
+  bool is_refusal_known_ = true;  // an earlier run may have published one
   std::optional<steady_clock::time_point> again_;
   Duration pause_{};
-  std::optional<Failed> failed_;  // the last one
+  std::optional<Failed> failed_;  // the last failure
 };
 
 Files Sync::files_of(const Files& entries) const {
   Files files;
   for (const auto& [key, entry] : entries) {
     const auto parsed = http::parse_json(entry);
-    if (parsed) files[key.substr(words_.prefix.size())] = value_of(*parsed);
+    if (parsed) files[key.substr(options_.prefix.size())] = value_of(*parsed);
   }
   return files;
 }
 
-// Each once, until it is another one.
+// Reports each fault once, until it changes.
 bool Sync::tell_faults(FileFaults faults) {
   for (const auto& [path, fault] : faults) {
     const auto told = told_.find(path);
-    if (told == told_.end() || told->second != fault) say(words_.prefix + path + " is left out: " + fault);
+    if (told == told_.end() || told->second != fault) say(options_.prefix + path + " is left out: " + fault);
   }
   told_ = std::move(faults);
   return told_.empty();
 }
 
 std::optional<Sync::Failed> Sync::run(const std::string& command, const std::string& dir) const {
-  agent::Environment environment{{"HEARSAY_DIR", dir}, {"HEARSAY_HTTP_ADDR", words_.http}};
-  // The shell ends after what it runs, which may clean up when it is told to end.
+  agent::Environment environment{{"HEARSAY_DIR", dir}, {"HEARSAY_HTTP_ADDR", options_.http}};
+  // The shell waits for the command, which may clean up after SIGTERM.
   agent::Job job{
       {"/bin/sh", "-c", "exec 2>&1; trap 'exit 143' TERM\n" + command}, std::move(environment), "", timeout_};
   agent::Ended ended;
@@ -257,7 +265,7 @@ std::optional<Sync::Failed> Sync::run(const std::string& command, const std::str
 
 bool Sync::fail_for_now(Failed failure, const std::string& again, Duration pause_max) {
   std::string text = failure.why;
-  const bool is_last = words_.once || interrupts_.wait(0);
+  const bool is_last = options_.once || interrupts_.wait(0);
   const bool is_known = !is_last && failure == failed_;
   if (is_known) text += " once more";
   if (!is_last) look_again(pause_max);
@@ -272,30 +280,58 @@ bool Sync::fail_for_now(Failed failure, const std::string& again, Duration pause
 }
 
 bool Sync::run_then() {
-  if (auto failure = words_.then.empty() ? std::nullopt : run(words_.then, dir_.path()))
+  if (auto failure = options_.then.empty() ? std::nullopt : run(options_.then, dir_.path()))
     return fail_for_now(*std::move(failure), "it runs again");
-  if (!words_.then.empty()) dir_.set_told();
+  if (!options_.then.empty()) dir_.set_told();
   done_well();
   return true;
+}
+
+void Sync::publish_refusal(const std::optional<std::string>& why) {
+  if (!why && !std::exchange(is_refusal_known_, false)) return;
+  const auto client = ApiClient::create(options_);
+  if (!client) return;
+  const std::string key(state_keys::kKvRefused);
+  const std::string own = (options_.prefix.empty() ? "all keys" : options_.prefix) + ": ";
+  json::object change;
+  if (why) {
+    is_refusal_known_ = true;
+    change["set"] = json::object{{key, http::clean_text(own + why->substr(0, 200))}};
+  } else {
+    // It may be that of another directory on this machine.
+    const auto published = client->call("GET", "/v1/state?key=" + key);
+    const auto self = client->call("GET", "/v1/info");
+    if (!published || !self) return;
+    const std::string name = text_at(at(*self, "self"), "name");
+    const auto is_own = [&](const json::value& state) {
+      return text_at(state, "member") == name && text_at(at(at(state, "keys"), key), "value").starts_with(own);
+    };
+    if (std::ranges::none_of(list_at(*published, "states"), is_own)) return;
+    change["delete"] = json::array{json::string(key)};
+  }
+  // Without the right to change something here, only the own output tells.
+  static_cast<void>(client->call("PATCH", "/v1/state", json::serialize(change)));
 }
 
 bool Sync::write(const Files& files) {
   const auto version = dir_.write(files);
   if (!version) return fail_for_now(version.error());
-  if (auto failure = words_.check.empty() ? std::nullopt : run(words_.check, *version)) {
+  if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version)) {
     dir_.drop(*version);
+    publish_refusal(failure->why);
     return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
   }
   if (const auto done = dir_.switch_to(*version); !done) return fail_for_now(done.error());
   terminal_.out(printable(dir_.path()) +
                 " is up to date: " + counted(static_cast<std::int64_t>(files.size()), "file", "files") + "\n");
-  again_.reset();  // a new version does not wait for what failed with the one before
+  publish_refusal(std::nullopt);
+  again_.reset();  // a new version does not wait for the retry of the previous one
   return run_then();
 }
 
 bool Sync::apply(bool is_due) {
   if (dir_.is_lost()) {
-    auto made = LinkedDir::open(words_.dir);
+    auto made = LinkedDir::open(options_.dir);
     if (!made) return fail_for_now(made.error());
     dir_ = *std::move(made);
   }
@@ -309,36 +345,37 @@ bool Sync::apply(bool is_due) {
     look_again(kAgainMax);
     return false;
   }
-  // An agent whose disk was lost knows nothing yet; no program shall lose its configuration by that.
+  // An agent that has lost its disk has no entries at first. Programs must not lose their configuration because of
+  // that.
   if (files.empty()) {
     done_well();
-    return say("there is no key below \"" + words_.prefix + "\", so " + dir_.path() +
+    return say("there is no key below \"" + options_.prefix + "\", so " + dir_.path() +
                " stays as it is; if it shall be empty, end this and delete it");
   }
   if (!dir_.holds(files)) {
     if (!is_due) again_.reset();
     if (!write(files)) return false;
-  } else if (!words_.then.empty() && !dir_.is_told()) {
+  } else if (!options_.then.empty() && !dir_.is_told()) {
     if ((again_ && !is_due) || !run_then()) return false;
   }
   if (!is_blocked) {
     done_well();
   } else if (is_due || !again_) {
-    look_again(kAgainMax);  // somebody may have moved it away
+    look_again(kAgainMax);  // another program's file may have been moved away
   }
   return is_whole;
 }
 
-// An agent that has begun anew may know a part only, and no program shall lose its configuration by that: so
-// another member has to have the same, if there is one. An agent that still looks for its cluster knows nobody, and
-// is waited for as long as it takes. False: interrupted.
-bool wait_until_complete(const KvSyncWords& words, const console::Interrupts& interrupts, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+// After a restart without data, an agent may have only some entries, and programs must not lose their configuration
+// because of that. So another member must have the same entries, if there is one. An agent that has not yet found
+// its cluster knows no members, so we wait for it without limit. False: interrupted.
+bool wait_until_complete(const KvSyncOptions& options, const console::Interrupts& interrupts, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   const auto end = std::chrono::steady_clock::now() + kCompleteMax;
   bool seeks = true;
   for (bool told = false; client && (seeks || std::chrono::steady_clock::now() < end);) {
     const auto status = client->call("GET", "/v1/kv-status?timeout=1s");
-    if (!status) return true;  // the stream will say so
+    if (!status) return true;  // the stream will report the error
     const auto& holders = at(*status, "holders");
     const std::int64_t members = number_at(holders, "members");
     seeks = members < 2 && !client->call("GET", "/v1/ready");
@@ -350,23 +387,23 @@ bool wait_until_complete(const KvSyncWords& words, const console::Interrupts& in
   return true;
 }
 
-int run_kv_sync(const KvSyncWords& given, Terminal& terminal) {
-  KvSyncWords words = given;
-  if (!words.prefix.empty() && words.prefix.back() != '/') words.prefix += '/';
-  const auto timeout = agent::parse_duration(words.timeout);
+int run_kv_sync(const KvSyncOptions& given, Terminal& terminal) {
+  KvSyncOptions options = given;
+  if (!options.prefix.empty() && options.prefix.back() != '/') options.prefix += '/';
+  const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
-    return wrong_usage(terminal, "kv sync", "\"" + words.timeout + "\" is no time that a command may take",
+    return wrong_usage(terminal, "kv sync", "\"" + options.timeout + "\" is no time that a command may take",
                        "write for example --command-timeout 30s");
   }
-  auto dir = LinkedDir::open(words.dir);
+  auto dir = LinkedDir::open(options.dir);
   if (!dir) return report(terminal, "kv sync", dir.error());
   if (dir->is_open_to_all()) {
     terminal.err("hearsay kv sync: note: everybody who shares the mount " + printable(dir->path()) +
                  " may write to it, and change what programs read there\n");
   }
   const console::Interrupts interrupts;
-  const News news(words, interrupts, terminal);
-  Sync sync(words, *timeout, *std::move(dir), interrupts, terminal);
+  const News news(options, interrupts, terminal);
+  Sync sync(options, *timeout, *std::move(dir), interrupts, terminal);
   std::uint64_t stream = 0;
   for (;;) {
     const News::Woken woken = news.wait(sync.again());
@@ -376,16 +413,16 @@ int run_kv_sync(const KvSyncWords& given, Terminal& terminal) {
       continue;
     }
     const auto ended = news.ended();
-    if (ended && (!words.once || *ended != kDone)) return *ended;
+    if (ended && (!options.once || *ended != kDone)) return *ended;
     const std::uint64_t now = news.stream();
-    if (std::exchange(stream, now) != now && !wait_until_complete(words, interrupts, terminal)) break;
-    if (interrupts.wait(words.once ? 0 : kSettleMs)) break;
+    if (std::exchange(stream, now) != now && !wait_until_complete(options, interrupts, terminal)) break;
+    if (interrupts.wait(options.once ? 0 : kSettleMs)) break;
     const auto entries = news.entries();
     if (!entries) continue;
     const bool well = sync.apply(*entries);
-    if (words.once) return well ? kDone : kFailed;
+    if (options.once) return well ? kDone : kFailed;
   }
-  return words.once ? kFailed : kDone;
+  return options.once ? kFailed : kDone;
 }
 
 }  // namespace

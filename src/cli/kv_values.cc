@@ -1,4 +1,4 @@
-// `hearsay kv history`, `hearsay kv siblings`: what a key was, and what it is at the same time.
+// `hearsay kv history`, `hearsay kv siblings`: former values of keys, and concurrent ones.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 #include <functional>
@@ -19,14 +19,14 @@ namespace {
 
 namespace json = boost::json;
 
-struct KvValuesWords : ClientWords {
+struct KvValuesOptions : ClientOptions {
   std::string key;
   std::string version;
   std::string prefix;
   std::string since;
 };
 
-// Where it says when this was written, or ended.
+// The field with the time when this value was written, or when it expired.
 const char* time_field(const json::value& past) { return at(past, "ended").is_string() ? "ended" : "written"; }
 
 Cell past_value(const json::value& past) {
@@ -36,12 +36,12 @@ Cell past_value(const json::value& past) {
   return {short_value(past)};
 }
 
-// The value of this version alone, as it was written.
-int print_version(const std::string& command, const KvValuesWords& words, const json::array& values,
+// Prints only the value of this version, unchanged.
+int print_version(const std::string& command, const KvValuesOptions& options, const json::array& values,
                   Terminal& terminal) {
   bool deleted = false;
   for (const auto& one : values) {
-    if (text_at(one, "version") != words.version || at(one, "ended").is_string()) continue;
+    if (text_at(one, "version") != options.version || at(one, "ended").is_string()) continue;
     if (!at(one, "deleted").is_bool()) {
       print_value(terminal, value_of(one));
       return kDone;
@@ -51,22 +51,22 @@ int print_version(const std::string& command, const KvValuesWords& words, const 
   if (deleted) {
     return report(
         terminal, command,
-        {Errc::not_found, "that version deleted " + words.key, "name another one, or use `hearsay kv delete`"});
+        {Errc::not_found, "that version deleted " + options.key, "name another one, or use `hearsay kv delete`"});
   }
   return report(terminal, command,
-                {Errc::not_found, "no version " + words.version + " of " + words.key + " is known here",
-                 "`hearsay " + command + " " + words.key + "` lists them; other members may know more (--http)"});
+                {Errc::not_found, "no version " + options.version + " of " + options.key + " is known here",
+                 "`hearsay " + command + " " + options.key + "` lists them; other members may know more (--http)"});
 }
 
-int print_values(const std::string& command, const KvValuesWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int print_values(const std::string& command, const KvValuesOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, command, client.error());
   const std::string path = command == "kv history" ? "/v1/kv-history/" : "/v1/kv-siblings/";
-  const auto answer = client->call("GET", path + http::percent_encode(words.key));
+  const auto answer = client->call("GET", path + http::percent_encode(options.key));
   if (!answer) return report(terminal, command, answer.error());
   const json::array& values = list_at(*answer, "values");
-  if (!words.version.empty()) return print_version(command, words, values, terminal);
-  if (words.json) {
+  if (!options.version.empty()) return print_version(command, options, values, terminal);
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
@@ -80,15 +80,15 @@ int print_values(const std::string& command, const KvValuesWords& words, Termina
   return kDone;
 }
 
-// What has changed of late, whichever keys it were: the latest change first.
-int print_changes(const KvValuesWords& words, Terminal& terminal) {
-  const std::string ago = words.since.empty() ? "24h" : words.since;
+// Prints recent changes of all keys, the latest first.
+int print_changes(const KvValuesOptions& options, Terminal& terminal) {
+  const std::string ago = options.since.empty() ? "24h" : options.since;
   if (!agent::parse_duration(ago))
     return wrong_usage(terminal, "kv history", "\"" + ago + "\" is no time", "write for example --since 12h");
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv history", client.error());
   const std::string target = "/v1/kv-history?since=" + http::percent_encode(ago) +
-                             "&prefix=" + http::percent_encode(words.prefix) + "&after=";
+                             "&prefix=" + http::percent_encode(options.prefix) + "&after=";
   std::string since;
   json::array keys;
   for (std::optional<std::string> after = ""; after;) {
@@ -98,7 +98,7 @@ int print_changes(const KvValuesWords& words, Terminal& terminal) {
     for (const auto& key : list_at(*answer, "keys")) keys.push_back(key);
     after = at(*answer, "after").is_string() ? std::optional(text_at(*answer, "after")) : std::nullopt;
   }
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(json::object{{"since", since}, {"keys", std::move(keys)}}) + "\n");
     return kDone;
   }
@@ -125,38 +125,38 @@ int print_changes(const KvValuesWords& words, Terminal& terminal) {
   return kDone;
 }
 
-void declare_kv_history(CLI::App& app, KvValuesWords& words) {
-  add_client_options(app, words);
-  app.add_option("KEY", words.key, "such as app/limit; without it, all keys that changed of late")->type_name("");
-  app.add_option("--version", words.version, "of a key: print the value that it had then, and nothing else")
+void declare_kv_history(CLI::App& app, KvValuesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("KEY", options.key, "such as app/limit; without it, all keys that changed of late")->type_name("");
+  app.add_option("--version", options.version, "of a key: print the value that it had then, and nothing else")
       ->type_name("VERSION");
-  app.add_option("--since", words.since, "of all keys: how far back (default: 24h)")->type_name("TIME");
-  app.add_option("--prefix", words.prefix, "of all keys: only those that begin like this: app/")
+  app.add_option("--since", options.since, "of all keys: how far back (default: 24h)")->type_name("TIME");
+  app.add_option("--prefix", options.prefix, "of all keys: only those that begin like this: app/")
       ->type_name("PREFIX");
   app.footer(
       "Put back what it was: hearsay kv history KEY --version VERSION | hearsay kv put KEY\n"
       "An agent remembers what it has seen; others may know more.");
 }
-int run_kv_history(const KvValuesWords& words, Terminal& terminal) {
-  if (!words.key.empty() && !(words.since + words.prefix).empty()) {
+int run_kv_history(const KvValuesOptions& options, Terminal& terminal) {
+  if (!options.key.empty() && !(options.since + options.prefix).empty()) {
     return wrong_usage(terminal, "kv history", "--since and --prefix are for all keys, and there is one",
                        "leave them out, or the key");
   }
-  if (words.key.empty() && !words.version.empty())
+  if (options.key.empty() && !options.version.empty())
     return wrong_usage(terminal, "kv history", "there is a version and no key", "name the key that had it");
-  return words.key.empty() ? print_changes(words, terminal) : print_values("kv history", words, terminal);
+  return options.key.empty() ? print_changes(options, terminal) : print_values("kv history", options, terminal);
 }
 
-// All keys that have several values.
-int list_siblings(const KvValuesWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+// Prints all keys with several values.
+int list_siblings(const KvValuesOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv siblings", client.error());
   json::array found;
   const auto done = each_entry(*client, "", false, [&](const json::value& entry) {
     if (number_at(entry, "siblings") > 0) found.push_back(entry);
   });
   if (!done) return report(terminal, "kv siblings", done.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(json::object{{"entries", std::move(found)}}) + "\n");
     return kDone;
   }
@@ -168,13 +168,14 @@ int list_siblings(const KvValuesWords& words, Terminal& terminal) {
   return kDone;
 }
 
-void declare_kv_siblings(CLI::App& app, KvValuesWords& words) {
-  add_client_options(app, words);
-  app.add_option("KEY", words.key, "such as notes/today; without it, all keys with several values")->type_name("");
-  app.add_option("--version", words.version, "print this value, and nothing else")->type_name("VERSION");
+void declare_kv_siblings(CLI::App& app, KvValuesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("KEY", options.key, "such as notes/today; without it, all keys with several values")
+      ->type_name("");
+  app.add_option("--version", options.version, "print this value, and nothing else")->type_name("VERSION");
 }
-int run_kv_siblings(const KvValuesWords& words, Terminal& terminal) {
-  return words.key.empty() ? list_siblings(words, terminal) : print_values("kv siblings", words, terminal);
+int run_kv_siblings(const KvValuesOptions& options, Terminal& terminal) {
+  return options.key.empty() ? list_siblings(options, terminal) : print_values("kv siblings", options, terminal);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// `hearsay leader`: who leads, and where.
+// `hearsay leader`: prints the leader and its address.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -17,7 +17,7 @@ namespace {
 namespace json = boost::json;
 using std::chrono::steady_clock;
 
-struct LeaderWords : ClientWords {
+struct LeaderOptions : ClientOptions {
   std::string name;
   bool wait = false;
   std::string other_than;
@@ -28,37 +28,38 @@ struct LeaderWords : ClientWords {
   std::string lasts;
 };
 
-void declare_leader(CLI::App& app, LeaderWords& words) {
-  add_client_options(app, words);
-  app.add_option("NAME", words.name, "what is led: \"scheduler\"; without it, all are listed")->type_name("");
-  app.add_flag("--wait", words.wait, "until there is a leader");
-  app.add_option("--other-than", words.other_than, "until another one than this leads")->type_name("ADDRESS");
-  app.add_option("--timeout", words.timeout, "give up waiting after this time (default: 30s)")->type_name("TIME");
-  auto* take = app.add_option("--take", words.take,
+void declare_leader(CLI::App& app, LeaderOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.name, "what is led: \"scheduler\"; without it, all are listed")->type_name("");
+  app.add_flag("--wait", options.wait, "until there is a leader");
+  app.add_option("--other-than", options.other_than, "until another one than this leads; \"\": until one does")
+      ->type_name("ADDRESS");
+  app.add_option("--timeout", options.timeout, "give up waiting after this time (default: 30s)")->type_name("TIME");
+  auto* take = app.add_option("--take", options.take,
                               "for scripts that elect by themselves: tell all members that this one leads")
                    ->type_name("ADDRESS");
-  app.add_option("--lasts", words.lasts, "it ends after this time unless taken again")
+  app.add_option("--lasts", options.lasts, "it ends after this time unless taken again")
       ->type_name("TIME")
       ->needs(take);
-  auto* resign = app.add_flag("--resign", words.resign, "what was taken is over")->excludes(take);
-  auto* epoch = app.add_option("--epoch", words.epoch, "of --take and --resign; it must rise with each election");
+  auto* resign = app.add_flag("--resign", options.resign, "what was taken is over")->excludes(take);
+  auto* epoch = app.add_option("--epoch", options.epoch, "of --take and --resign; it must rise with each election");
   count_from(epoch, 1, "N");
   take->needs(epoch);
   resign->needs(epoch);
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage, 3 nobody leads now.");
 }
 
-std::string target_of(const LeaderWords& words) { return "/v1/leader/" + http::percent_encode(words.name); }
+std::string target_of(const LeaderOptions& options) { return "/v1/leader/" + http::percent_encode(options.name); }
 
 bool leads(const json::value& leader) {
   const auto& flag = at(leader, "leads");
   return flag.is_bool() && flag.get_bool();
 }
 
-int list(const ApiClient& client, const LeaderWords& words, Terminal& terminal) {
+int list(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   const auto answer = client.call("GET", "/v1/leader");
   if (!answer) return report(terminal, "leader", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
@@ -75,32 +76,32 @@ int list(const ApiClient& client, const LeaderWords& words, Terminal& terminal) 
   return kDone;
 }
 
-int say(const ApiClient& client, const LeaderWords& words, Terminal& terminal) {
-  json::object body{{"epoch", words.epoch}, {"address", http::clean_text(words.take)}};
-  if (!words.lasts.empty()) {
-    const auto lasts = agent::parse_duration(words.lasts);
+int say(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  json::object body{{"epoch", options.epoch}, {"address", http::clean_text(options.take)}};
+  if (!options.lasts.empty()) {
+    const auto lasts = agent::parse_duration(options.lasts);
     if (!lasts || *lasts < std::chrono::milliseconds(1)) {
-      report(
-          terminal, "leader",
-          {Errc::invalid_argument, "\"" + words.lasts + "\" is no time to lead", "write for example --lasts 10s"});
+      report(terminal, "leader",
+             {Errc::invalid_argument, "\"" + options.lasts + "\" is no time to lead",
+              "write for example --lasts 10s"});
       return kUsage;
     }
     body["lasts_ms"] = *lasts / std::chrono::milliseconds(1);
   }
-  const auto answer = words.resign
-                          ? client.call("DELETE", target_of(words) + "?epoch=" + std::to_string(words.epoch))
-                          : client.call("PUT", target_of(words), json::serialize(body));
+  const auto answer = options.resign
+                          ? client.call("DELETE", target_of(options) + "?epoch=" + std::to_string(options.epoch))
+                          : client.call("PUT", target_of(options), json::serialize(body));
   if (!answer) return report(terminal, "leader", answer.error());
-  if (words.json) terminal.out(http::pretty(*answer) + "\n");
+  if (options.json) terminal.out(http::pretty(*answer) + "\n");
   return kDone;
 }
 
-// Nobody leads now, or still the one that is not wanted.
-int none(Terminal& terminal, const LeaderWords& words, const Result<json::value>& last) {
-  Error error = last ? Error{Errc::not_found, "nobody leads " + words.name + " now", "--wait waits for a leader"}
+// There is no leader now, or still the unwanted one.
+int none(Terminal& terminal, const LeaderOptions& options, const Result<json::value>& last) {
+  Error error = last ? Error{Errc::not_found, "nobody leads " + options.name + " now", "--wait waits for a leader"}
                      : last.error();
   if (last && leads(*last)) {
-    error = {Errc::timed_out, "still " + text_at(*last, "address") + " leads " + words.name,
+    error = {Errc::timed_out, "still " + text_at(*last, "address") + " leads " + options.name,
              "--timeout waits for longer"};
   } else if (last) {
     error.cause += "; the last one was " + text_at(*last, "address") + ", epoch " +
@@ -111,31 +112,31 @@ int none(Terminal& terminal, const LeaderWords& words, const Result<json::value>
   return known ? kUnmet : status;
 }
 
-int run_leader(const LeaderWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_leader(const LeaderOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "leader", client.error());
-  if (words.name.empty()) {
-    if (!words.wait && words.other_than.empty() && words.epoch == 0) return list(*client, words, terminal);
+  if (options.name.empty()) {
+    if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(*client, options, terminal);
     report(terminal, "leader",
            {Errc::invalid_argument, "it is not said what is led", "write hearsay leader NAME ..."});
     return kUsage;
   }
-  if (!words.take.empty() || words.resign) return say(*client, words, terminal);
-  const auto timeout = agent::parse_duration(words.timeout);
+  if (!options.take.empty() || options.resign) return say(*client, options, terminal);
+  const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout > std::chrono::hours(24 * 365)) {
     report(terminal, "leader",
-           {Errc::invalid_argument, "\"" + words.timeout + "\" is no time to wait",
+           {Errc::invalid_argument, "\"" + options.timeout + "\" is no time to wait",
             "write for example --timeout 30s"});
     return kUsage;
   }
   const auto end = steady_clock::now() + *timeout;
   for (;;) {
-    const auto answer = client->call("GET", target_of(words));
-    const bool found = answer && leads(*answer) && text_at(*answer, "address") != words.other_than;
-    if (found || !(words.wait || !words.other_than.empty()) || steady_clock::now() >= end) {
-      if (answer && words.json) terminal.out(http::pretty(*answer) + "\n");
-      if (!found) return none(terminal, words, answer);
-      if (!words.json) terminal.out(printable(text_at(*answer, "address")) + "\n");
+    const auto answer = client->call("GET", target_of(options));
+    const bool found = answer && leads(*answer) && text_at(*answer, "address") != options.other_than;
+    if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
+      if (answer && options.json) terminal.out(http::pretty(*answer) + "\n");
+      if (!found) return none(terminal, options, answer);
+      if (!options.json) terminal.out(printable(text_at(*answer, "address")) + "\n");
       return kDone;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "agent/text.h"
-#include "disk/file.h"
-#include "disk/writers.h"
+#include "runtime/disk/file.h"
+#include "runtime/disk/writers.h"
 
 namespace hearsay::cli {
 namespace {
@@ -57,19 +57,19 @@ std::string fault_of_path(std::string_view path) {
   }
 }
 
-// Of the present version of a file or directory; none: there is none.
+// The mode and owner of the present version of a file or directory; none: there is none.
 std::optional<struct stat> rights_of(const fs::path& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0) return std::nullopt;
   return status;
 }
 
-// Gives what only its owner can read the rights of before. 0, or what went wrong.
+// Gives a new file the mode and group of the previous version. Returns 0 or errno.
 int put_rights(int fd, const struct stat& before, mode_t least = 0) {
   mode_t mode = (before.st_mode & 0777) | least;
   struct stat now {};
   if (::fstat(fd, &now) != 0) return errno;
-  // Another group shall not get what that one had. Only root may give a file away.
+  // If the group cannot be kept, the new group gets no access. Only root may change a file's owner.
   const bool same_group = now.st_gid == before.st_gid || ::fchown(fd, now.st_uid, before.st_gid) == 0;
   if (!same_group) mode &= ~mode_t{S_IRWXG};
   const auto same = static_cast<gid_t>(-1);
@@ -77,12 +77,12 @@ int put_rights(int fd, const struct stat& before, mode_t least = 0) {
   return ::fchmod(fd, mode) == 0 ? 0 : errno;
 }
 
-// A new version on its way to the disk.
+// Writes a new version to the disk.
 class NewVersion {
  public:
   NewVersion(fs::path place, fs::path present) : place_(std::move(place)), present_(std::move(present)) {}
 
-  // Each returns 0, or what went wrong.
+  // Each returns 0 or errno.
   int make_directory(const fs::path& path) {
     const auto before = rights_of(present_ / path);
     const bool keeps = before && S_ISDIR(before->st_mode);
@@ -102,7 +102,7 @@ class NewVersion {
     if (file < 0) return errno;
     int why = disk::write_all(file, bytes) ? 0 : errno;
     if (why == 0 && before) why = put_rights(file, *before);
-    return ::close(file) == 0 || why != 0 ? why : errno;  // a quota may show only now
+    return ::close(file) == 0 || why != 0 ? why : errno;  // a disk quota may fail only here
   }
 
  private:
@@ -119,7 +119,7 @@ std::string content_of(const fs::path& path) {
 
 FileFaults take_out_faulty(Files& files) {
   FileFaults faults;
-  // Consul's page and clients write an empty key "sites/" for a folder: it is there with its first file.
+  // Consul's web page and clients write an empty key "sites/" for a folder. We make the folder with its first file.
   std::erase_if(files, [](const auto& file) {
     return file.second.empty() && (file.first.empty() || file.first.ends_with('/'));
   });
@@ -144,13 +144,13 @@ Result<LinkedDir> LinkedDir::open(const std::string& path) {
   const net::Fd directory(::open(whole.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const auto writers = directory.valid() ? disk::writers_of(directory.get()) : std::nullopt;
   if (!writers) return io_fault("open " + path, errno);
-  // They could put files of their own where commands look for ours.
+  // They could replace files that commands read.
   if (writers->who == disk::Writers::Who::others) {
     return fail(
         Errc::refused, "other users may write to " + path,
         "make it yours (`chown`, `chmod go-w`), run this as the user who has it, or choose another directory");
   }
-  // Others can read the directory, and who reads it could lock it.
+  // Locks a file that only we can open. Others may read the directory, and could lock that.
   net::Fd lock(::openat(directory.get(), kLock, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!lock.valid()) return io_fault("write to " + path, errno);
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -190,7 +190,7 @@ bool LinkedDir::holds(const Files& files) const {
     ++count;
   }
   if (error || count != files.size()) return false;
-  // It may have ended between the switch and the links.
+  // The last run may have ended between the switch and the links.
   return std::ranges::all_of(files, [&](const auto& file) {
     const std::string name = first_part(file.first);
     return link_at(fs::path(path_) / name) == std::string(kData) + "/" + name;
@@ -217,7 +217,7 @@ Result<std::string> LinkedDir::write(const Files& files) const {
     drop(version);
     return io_fault("write " + what, why);
   }
-  // After a loss of power there shall be no links to empty files.
+  // After a power failure, there must be no links to empty files.
   ::syncfs(lock_.get());
   return version;
 }

@@ -1,10 +1,11 @@
-// A directory of files that readers see as it was or as it is, never between: `hearsay kv sync` keeps one.
+// A directory of files that is updated atomically: readers see either the old or the new version. For `hearsay kv
+// sync`.
 //
 //   DIR/nginx.conf -> ..data/nginx.conf       what readers open
-//   DIR/..data -> ..hearsay-1766208941123     one link, which is replaced: that is the switch
-//   DIR/..hearsay-1766208941123/nginx.conf    a version; the one before stays for whoever reads it still
+//   DIR/..data -> ..hearsay-1766208941123     one link, which is replaced: this is the switch
+//   DIR/..hearsay-1766208941123/nginx.conf    a version; the previous one stays for programs that still read it
 //
-// Kubernetes lays its ConfigMap volumes out like this. What others put into the directory is left alone.
+// Kubernetes uses the same layout for ConfigMap volumes. Other files in the directory are left alone.
 #pragma once
 
 #include <map>
@@ -12,49 +13,49 @@
 #include <string_view>
 
 #include "hearsay/result.h"
-#include "net/socket.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::cli {
 
-// Paths below the directory, and what the files hold.
+// Paths below the directory, and the contents of the files.
 using Files = std::map<std::string, std::string>;
-// Why something cannot be a file: by its path.
+// Why some paths cannot be files, by path.
 using FileFaults = std::map<std::string, std::string>;
 
-// Takes out of `files` what cannot be one: paths that lead out of the directory, or through another file.
+// Removes paths from `files` that cannot be files, because they lead out of the directory, or through another file.
 FileFaults take_out_faulty(Files& files);
 
 class LinkedDir {
  public:
-  // Makes it, if it is not there. Errors: io; refused (others may write there whom nobody chose: disk/writers.h);
-  // wrong_state, when another process keeps it, or something else does.
+  // Creates the directory if it is missing. Errors: io; refused (strangers may write there: disk/writers.h);
+  // wrong_state, if another process or another tool manages it.
   static Result<LinkedDir> open(const std::string& path);
 
-  // Takes out what stands in the way of files that are not ours.
+  // Removes paths from `files` that would replace files of others.
   FileFaults take_out_blocked(Files& files) const;
-  // Readers see these already.
+  // Whether readers already see exactly these files.
   bool holds(const Files& files) const;
-  // Writes a new version beside the present one; its path. What is there already keeps its rights, and its group
-  // where this user may give it. Errors: io; nothing is left behind.
+  // Writes a new version beside the present one, and returns its path. Existing files keep their mode, and their
+  // group if this user may set it. Errors: io; nothing is left behind.
   Result<std::string> write(const Files& files) const;
   void drop(const std::string& version) const;
-  // From now on readers see this version. Errors: io.
+  // Makes readers see this version. Errors: io.
   Result<void> switch_to(const std::string& version) const;
 
-  // Whether somebody was told of the present version.
+  // Whether set_told() was called for the present version: the command after an update has run.
   bool is_told() const;
   void set_told() const;
   const std::string& path() const { return path_; }
-  // Whether everybody who shares its mount may write there, too.
+  // Whether everybody who shares the directory's mount may write to it.
   bool is_open_to_all() const { return is_open_to_all_; }
-  // Somebody has removed the directory, or put another one in its place: this one writes to nowhere.
+  // True if somebody has removed or replaced the directory, so that writes would be lost.
   bool is_lost() const;
 
  private:
   LinkedDir(std::string path, net::Fd lock, bool is_open_to_all)
       : path_(std::move(path)), lock_(std::move(lock)), is_open_to_all_(is_open_to_all) {}
   Result<void> put_link(const std::string& target, std::string_view name) const;
-  // A link for each name of the present version, and for no other.
+  // Makes a link for each name of the present version, and removes all others of ours.
   Result<void> link_names() const;
 
   std::string path_;  // absolute

@@ -1,4 +1,4 @@
-// A directory that is switched at once.
+// A directory that is updated atomically.
 #include "cli/linked_dir.h"
 
 #include <gmock/gmock.h>
@@ -25,7 +25,7 @@ class LinkedDirTest : public testing::Test {
     std::ifstream file(path_ + "/" + name);
     return {std::istreambuf_iterator<char>(file), {}};
   }
-  // What `ls` shows.
+  // The names that `ls` shows.
   std::set<std::string> names() const {
     std::set<std::string> out;
     for (const auto& entry : fs::directory_iterator(path_)) {

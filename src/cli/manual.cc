@@ -8,14 +8,7 @@
 namespace hearsay::cli {
 namespace {
 
-using Apps = std::vector<const CLI::App*>;
-
-Apps commands_of(const CLI::App& app) {
-  const auto all = app.get_subcommands([](const CLI::App*) { return true; });
-  return {all.begin(), all.end()};
-}
-
-// "sim cluster": without the program's name.
+// For example "sim cluster", without the program's name.
 std::string path_of(const CLI::App& app) {
   const CLI::App* parent = app.get_parent();
   if (parent == nullptr) return {};
@@ -23,7 +16,7 @@ std::string path_of(const CLI::App& app) {
   return before + (before.empty() ? "" : " ") + app.get_name();
 }
 
-// Text that troff prints as it is.
+// Escapes the text, so that troff prints it unchanged.
 std::string roff(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -38,23 +31,10 @@ std::string roff(std::string_view text) {
   return out;
 }
 
-// "-h, --help", or a positional's name.
-std::string names_of(const CLI::Option& option) {
-  std::string out;
-  for (const auto& name : option.get_snames()) out += (out.empty() ? "-" : ", -") + name;
-  for (const auto& name : option.get_lnames()) out += (out.empty() ? "--" : ", --") + name;
-  return out.empty() ? option.get_name(true) : out;
-}
-
 void write_command(const CLI::App& app, std::string& out) {
-  const Apps inner = commands_of(app);
+  const auto inner = commands_of(app);
   if (inner.empty()) {
-    std::string head = "hearsay " + path_of(app);
-    for (const auto* option : app.get_options()) {
-      if (option->get_positional())
-        head += " " + option->get_name(true) + (option->get_expected_max() > 1 ? "..." : "");
-    }
-    out += ".SS \"" + roff(head) + "\"\n" + roff(app.get_description()) + ".\n";
+    out += ".SS \"" + roff(usage_of(app)) + "\"\n" + roff(app.get_description()) + ".\n";
     for (const auto* option : app.get_options()) {
       const std::string type = option->get_type_name();
       out += ".TP\n\\fB" + roff(names_of(*option)) + "\\fR";
@@ -71,7 +51,7 @@ std::string shell_text(std::string_view text) {  // for a shell, in single quote
   return out + "'";
 }
 
-// What may follow a command: its commands and options.
+// The words that may follow a command: its subcommands and options.
 std::string words_of(const CLI::App& app) {
   std::string out;
   for (const auto* command : commands_of(app)) out += (out.empty() ? "" : " ") + command->get_name();
@@ -134,6 +114,30 @@ std::string full_name(const CLI::App* app) {
   return app->get_parent() == nullptr ? "hearsay" : full_name(app->get_parent()) + " " + app->get_name();
 }
 
+std::vector<const CLI::App*> commands_of(const CLI::App& app) {
+  const auto all = app.get_subcommands([](const CLI::App*) { return true; });
+  return {all.begin(), all.end()};
+}
+
+std::string names_of(const CLI::Option& option) {
+  std::string out;
+  for (const auto& name : option.get_snames()) out += (out.empty() ? "-" : ", -") + name;
+  for (const auto& name : option.get_lnames()) out += (out.empty() ? "--" : ", --") + name;
+  return out.empty() ? option.get_name(true) : out;
+}
+
+std::string usage_of(const CLI::App& app) {
+  std::string out = full_name(&app);
+  const auto words = app.get_options([](const CLI::Option* option) { return option->get_positional(); });
+  for (const auto* word : words) {
+    // Further words belong to the last positional (add_words).
+    const bool more = word->get_expected_max() > 1 || (word == words.back() && app.get_allow_extras());
+    const std::string name = word->get_name(true) + (more ? "..." : "");
+    out += word->get_required() ? " " + name : " [" + name + "]";
+  }
+  return out;
+}
+
 std::string help_of(const CLI::App& app) {
   const CLI::App* parent = app.get_parent();
   return app.help(parent == nullptr ? "" : full_name(parent));
@@ -151,7 +155,11 @@ std::string man_page(const CLI::App& app) {
       "for a restart\n.TP\nSIGHUP\nreads the configuration again\n";
   out +=
       ".SH ENVIRONMENT\n.TP\nHEARSAY_HTTP_ADDR\nthe agent to ask, when \\fB\\-\\-http\\fR does not say so\n.TP\n"
+      "HEARSAY_HTTP_CA_FILE\nthe same for \\fB\\-\\-ca\\-file\\fR\n.TP\n"
       "HEARSAY_HTTP_TOKEN_FILE\nthe same for \\fB\\-\\-token\\-file\\fR\n.TP\n"
+      "HEARSAY_CONFIG\nthe same for \\fB\\-\\-config\\fR of the agent\n.TP\nHEARSAY_JOIN, "
+      "HEARSAY_SWIM_PROBE_INTERVAL ...\n"
+      "settings of the agent: each key of its configuration, in capitals, with _ for the dot\n.TP\n"
       "NO_COLOR\nno colours, if it is set\n";
   out += ".SH EXIT STATUS\n0 done, 1 failed, 2 wrong usage.\n";
   return out;

@@ -1,4 +1,4 @@
-// `hearsay members`: the members as an agent sees them.
+// `hearsay members`: prints the members as an agent sees them.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/value.hpp>
@@ -16,32 +16,35 @@ namespace {
 
 namespace json = boost::json;
 
-struct MembersWords : ClientWords {
+struct MembersOptions : ClientOptions {
   MemberFilter who;
-  std::vector<std::string> columns;  // keys of the members' own states
+  std::vector<std::string> columns;  // keys of the members' published values
   std::vector<std::string> where;    // KEY=PATTERN
   bool detailed = false;
 };
 
-void declare_members(CLI::App& app, MembersWords& words) {
-  add_client_options(app, words);
-  app.add_option("--status", words.who.status, "only these: alive, suspect, leaving, left, failed")
+void declare_members(CLI::App& app, MembersOptions& options) {
+  add_client_options(app, options);
+  app.add_option("--status", options.who.status, "only these: alive, suspect, leaving, left, failed")
       ->type_name("STATUS")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--name", words.who.name, "only names like this; * and ? stand for any text")
+  app.add_option("--name", options.who.name, "only names like this; * and ? stand for any text")
       ->type_name("PATTERN");
-  repeatable(app.add_option("--tag", words.who.tags, "only with this tag; * and ? stand for any text; repeatable"),
-             "KEY=PATTERN");
-  app.add_option("--state", words.columns, "show these keys of the members' own states as columns")
+  repeatable(
+      app.add_option(
+          "--tag", options.who.tags,
+          "only with this tag; * and ? stand for any text, and ^web[0-9]$ is a regular expression; repeatable"),
+      "KEY=PATTERN");
+  app.add_option("--state", options.columns, "show these keys of the members' own states as columns")
       ->type_name("KEY[,KEY]")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--where", words.where, "only with these values in their own state; * and ? stand for any text")
+  app.add_option("--where", options.where, "only with these values in their own state; * and ? stand for any text")
       ->type_name("KEY=PATTERN[,...]")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_flag("--detailed", words.detailed, "incarnation, last contact and protocol versions as well");
+  app.add_flag("--detailed", options.detailed, "incarnation, last contact and protocol versions as well");
 }
 
 std::string versions_text(const json::value& member, std::string_view key) {
@@ -50,20 +53,20 @@ std::string versions_text(const json::value& member, std::string_view key) {
          std::to_string(number_at(v, "max")) + ")";
 }
 
-// A member's state may hold a list of a hundred kilobytes, and a table has one width for all lines.
+// A published value may be a hundred kilobytes long, and would widen every line of the table.
 std::string short_value(const std::string& value) {
   constexpr std::size_t kMost = 60;
   if (value.size() <= kMost) return or_dash(value);
   std::size_t end = kMost;
-  while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xc0) == 0x80) --end;  // whole characters
+  while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xc0) == 0x80) --end;  // does not cut a character
   return printable(value.substr(0, end)) + "... (" + std::to_string(value.size()) + " bytes)";
 }
 
-// Puts what members say of themselves under "state", and leaves out those that do not say what is asked for.
-std::optional<Error> add_states(const ApiClient& client, const MembersWords& words, json::array& members) {
+// Adds the published values as "state", and removes members without the required ones.
+std::optional<Error> add_states(const ApiClient& client, const MembersOptions& options, json::array& members) {
   std::vector<std::pair<std::string, std::string>> wanted;
-  std::vector<std::string> keys = words.columns;
-  for (const auto& pair : words.where) {
+  std::vector<std::string> keys = options.columns;
+  for (const auto& pair : options.where) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
       return Error{Errc::invalid_argument, "\"" + pair + "\" is not of the form KEY=PATTERN",
@@ -99,26 +102,26 @@ std::optional<Error> add_states(const ApiClient& client, const MembersWords& wor
   return std::nullopt;
 }
 
-int run_members(const MembersWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_members(const MembersOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "members", client.error());
-  auto answer = client->call("GET", members_target(words.who));
+  auto answer = client->call("GET", members_target(options.who));
   if (!answer) return report(terminal, "members", answer.error());
   json::array members = at(*answer, "members").is_array() ? at(*answer, "members").get_array() : json::array();
   std::stable_sort(members.begin(), members.end(), [](const json::value& a, const json::value& b) {
     return text_at(a, "name") < text_at(b, "name");
   });
-  if (const auto fault = add_states(*client, words, members)) {
+  if (const auto fault = add_states(*client, options, members)) {
     report(terminal, "members", *fault);
     return fault->code == Errc::invalid_argument ? kUsage : kFailed;
   }
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(json::object{{"members", std::move(members)}}) + "\n");
     return kDone;
   }
   std::vector<std::string> head{"Name", "Address", "Status", "Since"};
-  if (words.detailed) head.insert(head.end(), {"Incarnation", "Last contact", "memberlist", "Serf"});
-  head.insert(head.end(), words.columns.begin(), words.columns.end());
+  if (options.detailed) head.insert(head.end(), {"Incarnation", "Last contact", "memberlist", "Serf"});
+  head.insert(head.end(), options.columns.begin(), options.columns.end());
   head.emplace_back("Tags");
   Table table(head);
   for (const auto& member : members) {
@@ -130,13 +133,13 @@ int run_members(const MembersWords& words, Terminal& terminal) {
                           {printable(text_at(member, "addr"))},
                           {status + note, style_of(status)},
                           {age_text(at(member, "status_age_ms"))}};
-    if (words.detailed) {
+    if (options.detailed) {
       row.push_back({std::to_string(number_at(member, "incarnation"))});
       row.push_back({self ? "self" : age_text(at(member, "last_contact_age_ms"))});
       row.push_back({versions_text(member, "protocol")});
       row.push_back({versions_text(member, "delegate")});
     }
-    for (const auto& key : words.columns) row.push_back({short_value(text_at(at(member, "state"), key))});
+    for (const auto& key : options.columns) row.push_back({short_value(text_at(at(member, "state"), key))});
     row.push_back({tags_text(at(member, "tags"))});
     table.add(std::move(row));
   }

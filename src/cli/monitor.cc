@@ -1,4 +1,4 @@
-// `hearsay monitor`: follows what the agent learns, until Ctrl-C.
+// `hearsay monitor`: prints the agent's notices until Ctrl-C.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
@@ -11,13 +11,13 @@
 namespace hearsay::cli {
 namespace {
 
-struct MonitorWords : ClientWords {
+struct MonitorOptions : ClientOptions {
   unsigned last = 10;
 };
 
-void declare_monitor(CLI::App& app, MonitorWords& words) {
-  add_client_options(app, words);
-  app.add_option("--last", words.last, "how many past changes to begin with (default: 10)")->type_name("N");
+void declare_monitor(CLI::App& app, MonitorOptions& options) {
+  add_client_options(app, options);
+  app.add_option("--last", options.last, "how many past changes to begin with (default: 10)")->type_name("N");
 }
 
 Style style_of_kind(std::string_view kind) {
@@ -29,16 +29,16 @@ Style style_of_kind(std::string_view kind) {
   return kind == "command" || kind == "evidence" ? Style::dim : Style::plain;
 }
 
-int run_monitor(const MonitorWords& words, Terminal& terminal) {
+int run_monitor(const MonitorOptions& options, Terminal& terminal) {
   const auto show = [&](const std::string& text) {
-    if (words.json) return terminal.out(text + "\n");
+    if (options.json) return terminal.out(text + "\n");
     const auto notice = http::parse_json(text);
     if (!notice) return;
     const std::string line = printable(text_at(*notice, "line"));
     terminal.out(printable(text_at(*notice, "at")) + "  " +
                  terminal.paint(style_of_kind(text_at(*notice, "kind")), line) + "\n");
   };
-  return follow(words, words.last, show, terminal);
+  return follow(options, options.last, show, terminal);
 }
 
 }  // namespace

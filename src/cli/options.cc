@@ -7,61 +7,84 @@
 #include <utility>
 #include <vector>
 
+#include "agent/text.h"
+#include "agent/words.h"
+#include "base/listed.h"
+
 namespace hearsay::cli {
 
-void add_formats(CLI::App& app, OutputWords& words, bool csv) {
-  app.add_option_function<std::string>(
-         "--format",
-         [&words](const std::string& format) {
-           words.json = format == "json";
-           words.csv = format == "csv";
-         },
-         csv ? "text for people, json for programs, csv: a line of names, then figures"
-             : "text for people, json for programs")
-      ->check(CLI::Validator(
-          [csv](const std::string& format) {
-            if (format == "text" || format == "json" || (csv && format == "csv")) return std::string();
-            return "\"" + format + "\" is not text" + (csv ? ", json or csv" : " or json");
-          },
-          ""))
+void add_formats(CLI::App& app, OutputOptions& options, bool csv) {
+  const auto take = [&options](const std::string& format) {
+    options.json = format == "json";
+    options.csv = format == "csv";
+  };
+  std::vector<std::string_view> formats{"text", "json"};
+  if (csv) formats.emplace_back("csv");
+  one_of(app.add_option_function<std::string>(
+             "--format", take,
+             csv ? "text for people, json for programs, csv: a line of names, then figures"
+                 : "text for people, json for programs"),
+         std::move(formats))
       ->type_name(csv ? "text|json|csv" : "text|json");
   const std::string no_color = "no colours, as with NO_COLOR";
-  app.add_flag("--no-color", no_color);  // what it does is the same for all: cli/run
+  app.add_flag("--no-color", no_color);  // cli/run handles it for all commands
 }
 
-void add_output_options(CLI::App& app, OutputWords& words) { add_formats(app, words, false); }
+void add_output_options(CLI::App& app, OutputOptions& options) { add_formats(app, options, false); }
 
-void add_client_options(CLI::App& app, ClientWords& words) {
-  // Not CLI11's envname, which would change what --help says.
+void add_client_options(CLI::App& app, ClientOptions& options) {
+  // CLI11's envname would change the text of --help.
   if (const char* address = std::getenv("HEARSAY_HTTP_ADDR"); address != nullptr && *address != '\0') {
-    words.http = address;
+    options.http = address;
   }
-  app.add_option("--http", words.http,
-                 "the agent, HOST:PORT or unix:PATH (default: HEARSAY_HTTP_ADDR, or 127.0.0.1:7980)")
+  app.add_option(
+         "--http", options.http,
+         "the agent, HOST:PORT, https://HOST:PORT or unix:PATH (default: HEARSAY_HTTP_ADDR, or 127.0.0.1:7980)")
       ->type_name("ADDR");
-  if (const char* file = std::getenv("HEARSAY_HTTP_TOKEN_FILE"); file != nullptr) words.token_file = file;
-  app.add_option("--token-file", words.token_file,
-                 "what the agent asks others for than its own user (default: HEARSAY_HTTP_TOKEN_FILE)")
+  if (const char* file = std::getenv("HEARSAY_HTTP_TOKEN_FILE"); file != nullptr) options.token_file = file;
+  app.add_option("--token-file", options.token_file,
+                 "a file with the token that other users than the agent's need; \"\": none (default: "
+                 "HEARSAY_HTTP_TOKEN_FILE)")
       ->type_name("FILE");
-  add_output_options(app, words);
+  if (const char* file = std::getenv("HEARSAY_HTTP_CA_FILE"); file != nullptr) options.ca_file = file;
+  app.add_option("--ca-file", options.ca_file,
+                 "for https://: the authority that signed the agent's certificate (default: HEARSAY_HTTP_CA_FILE, "
+                 "or those of the system)")
+      ->type_name("FILE");
+  add_output_options(app, options);
 }
 
-CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>& words, const char* help) {
+CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>& options, const char* help) {
   app.allow_extras();
-  app.callback([&app, &words] {
+  app.callback([&app, &options] {
     const auto rest = app.remaining();
     const bool flags = std::ranges::any_of(rest, [](const std::string& word) { return word.starts_with("-"); });
     if (flags) throw CLI::ExtrasError(app.get_name(), rest);
-    words.insert(words.end(), rest.begin(), rest.end());
+    options.insert(options.end(), rest.begin(), rest.end());
   });
   return app
       .add_option_function<std::string>(
-          name, [&words](const std::string& word) { words.push_back(word); }, help)
+          name, [&options](const std::string& word) { options.push_back(word); }, help)
       ->type_name("");
 }
 
 void repeatable(CLI::Option* option, const char* type) {
   option->type_name(type)->type_size(1)->allow_extra_args(false);
+}
+
+CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
+  return option->transform(CLI::Validator(
+      [words = std::move(words)](std::string& text) {
+        const std::string_view meant = agent::find_word(text, words);
+        if (!meant.empty()) {
+          text = meant;
+          return std::string();
+        }
+        const std::string_view near = agent::closest(text, words);
+        return "\"" + text + "\" is none of " + base::in_words(words) +
+               (near.empty() ? "" : "; did you mean " + std::string(near) + "?");
+      },
+      ""));
 }
 
 void count_from(CLI::Option* option, std::uint64_t least, const char* type) {

@@ -1,9 +1,10 @@
-// Flags that several commands have, and ways to declare one.
+// Options that several commands have, and helpers to declare them.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "agent/config.h"
@@ -15,34 +16,37 @@ class Option;
 
 namespace hearsay::cli {
 
-// How a command answers.
-struct OutputWords {
+// The format of a command's output.
+struct OutputOptions {
   bool json = false;
-  bool csv = false;  // where the command offers it
+  bool csv = false;  // only if the command offers it
 };
-// --format and --no-color; `csv`: the format csv, too.
-void add_formats(CLI::App& app, OutputWords& words, bool csv);
-void add_output_options(CLI::App& app, OutputWords& words);
+// Adds --format and --no-color. `csv`: with the format csv.
+void add_formats(CLI::App& app, OutputOptions& options, bool csv);
+void add_output_options(CLI::App& app, OutputOptions& options);
 
-// Of a command that asks an agent.
-struct ClientWords : OutputWords {
+// Options of commands that ask an agent.
+struct ClientOptions : OutputOptions {
   std::string http = "127.0.0.1:7980";
   std::string token_file;  // empty: none
+  std::string ca_file;     // empty: the authorities of this system
 };
-// --http, --token-file, --format and --no-color.
-void add_client_options(CLI::App& app, ClientWords& words);
+// Adds --http, --token-file, --ca-file, --format and --no-color.
+void add_client_options(CLI::App& app, ClientOptions& options);
 
-// A word, and as many more as come, whole. CLI11 itself takes words such as [::1] or [1,2] apart when they may be
-// some of many. One for each command, as its last word. It sets the callback of `app`.
-CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>& words, const char* help);
-// It may come again and again, each time with one value.
+// Adds an argument that can be repeated, and keeps each one whole. CLI11 itself would split arguments such as [::1]
+// or [1,2]. Only once per command, as its last argument. Sets the callback of `app`.
+CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>& options, const char* help);
+// Allows an option several times, each time with one value.
 void repeatable(CLI::Option* option, const char* type);
-// A whole number from `least` on. CLI11 itself takes -1 for the largest one.
+// Accepts only these words, in upper or lower case.
+CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words);
+// Accepts whole numbers from `least` on. CLI11 itself would take -1 for the largest number.
 void count_from(CLI::Option* option, std::uint64_t least, const char* type);
-// A repeatable flag, each value of which is taken as it stands.
+// Adds a repeatable option, whose values are passed on unchanged.
 CLI::Option* add_each(CLI::App& app, const std::string& flag, const char* type, const char* help,
                       std::function<void(const std::string&)> take);
-// KEY=VALUE of --set.
+// Parses KEY=VALUE of --set.
 agent::Given pair_of(const std::string& pair);
 
 }  // namespace hearsay::cli

@@ -7,7 +7,7 @@
 
 namespace hearsay::cli {
 
-void add_plan_options(CLI::App& app, lab::PlanSource& plan) {
+void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   app.add_option("FILE", plan.file,
                  "a plan in TOML: cluster, network, faults, limits, what to sweep; flags override it")
       ->type_name("");
@@ -36,7 +36,7 @@ void add_plan_options(CLI::App& app, lab::PlanSource& plan) {
     const auto take = [&plan, flag, what](const std::string& value) {
       plan.values.push_back({"fault", flag, what + (" " + value)});
     };
-    // In the order of the words, since each fault draws from the random stream of its number.
+    // Applied in the order of the command line, because a fault's number chooses its random stream.
     add_each(app, flag, type, help, take)->trigger_on_parse();
   };
   add_fault("--crash", "crash", "NODE@TIME",

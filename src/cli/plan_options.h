@@ -1,7 +1,7 @@
 // The flags that describe a simulated cluster.
 #pragma once
 
-#include "lab/plan_file.h"
+#include "experiments/plan_file.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the name of the library
 class App;
@@ -9,7 +9,7 @@ class App;
 
 namespace hearsay::cli {
 
-// FILE, --config and the flags that set a key of a plan (lab/plan_file).
-void add_plan_options(CLI::App& app, lab::PlanSource& plan);
+// Adds FILE, --config, and the flags that set a key of a plan (experiments/plan_file).
+void add_plan_options(CLI::App& app, experiments::PlanSource& plan);
 
 }  // namespace hearsay::cli

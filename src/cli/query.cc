@@ -1,12 +1,12 @@
-// `hearsay query`: asks members something, and prints what each says as it comes.
+// `hearsay query`: asks members, and prints each answer when it comes.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 #include "cli/api_client.h"
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
 #include "cli/options.h"
-#include "console/interrupts.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
 
@@ -15,7 +15,7 @@ namespace {
 
 namespace json = boost::json;
 
-struct QueryWords : ClientWords {
+struct QueryOptions : ClientOptions {
   std::string name;
   std::string payload;
   std::vector<std::string> nodes;
@@ -24,23 +24,23 @@ struct QueryWords : ClientWords {
   unsigned relays = 0;
 };
 
-void declare_query(CLI::App& app, QueryWords& words) {
-  add_client_options(app, words);
-  app.add_option("NAME", words.name, "what is asked: \"load\"")->required()->type_name("");
-  app.add_option("PAYLOAD", words.payload, "more about it; - reads it from standard input")->type_name("");
-  repeatable(app.add_option("--node", words.nodes, "only this member; repeatable"), "NAME");
-  repeatable(app.add_option("--tag", words.tags, "only members whose tag matches: role=^web$; repeatable"),
+void declare_query(CLI::App& app, QueryOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.name, "what is asked: \"load\"")->required()->type_name("");
+  app.add_option("PAYLOAD", options.payload, "more about it; - reads it from standard input")->type_name("");
+  repeatable(app.add_option("--node", options.nodes, "only this member; repeatable"), "NAME");
+  repeatable(app.add_option("--tag", options.tags, "only members whose tag matches: role=^web$; repeatable"),
              "KEY=REGEX");
-  app.add_option("--timeout", words.timeout, "wait so long for answers, at most 10m; without it 3s and more")
+  app.add_option("--timeout", options.timeout, "wait so long for answers, at most 10m; without it 3s and more")
       ->type_name("TIME");
-  app.add_option("--relays", words.relays, "answers come through so many other members as well, 0 to 5")
+  app.add_option("--relays", options.relays, "answers come through so many other members as well, 0 to 5")
       ->type_name("N");
 }
 
-// What a member said: on its own lines if there are several.
+// A member's answer. If it has several lines, it begins on its own line.
 std::string said(const json::value& reply) {
   std::string payload = text_at(reply, "payload");
-  if (payload.ends_with('\n')) payload.pop_back();  // most programs end with one
+  if (payload.ends_with('\n')) payload.pop_back();  // most programs print one
   std::string text = printable(text_at(reply, "from")) + ":";
   if (payload.find('\n') == std::string::npos) return text + " " + printable(payload) + "\n";
   text += "\n";
@@ -52,33 +52,34 @@ std::string said(const json::value& reply) {
   return text;
 }
 
-int run_query(const QueryWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_query(const QueryOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "query", client.error());
   const auto wrong_usage = [&](const Error& error) {
     report(terminal, "query", error);
     return kUsage;
   };
-  const auto tags = pairs_of(words.tags, "--tag role=^web$");
+  const auto tags = pairs_of(options.tags, "--tag role=^web$");
   if (!tags) return wrong_usage(tags.error());
-  json::object body{{"name", http::clean_text(words.name)}, {"relays", words.relays}, {"stream", !words.json}};
-  put_payload(body, words.payload);
+  json::object body{
+      {"name", http::clean_text(options.name)}, {"relays", options.relays}, {"stream", !options.json}};
+  put_payload(body, options.payload);
   json::array nodes;
-  for (const auto& name : words.nodes) nodes.emplace_back(http::clean_text(name));
+  for (const auto& name : options.nodes) nodes.emplace_back(http::clean_text(name));
   if (!nodes.empty()) body["nodes"] = std::move(nodes);
   if (!tags->empty()) body["tags"] = *tags;
   auto patience = std::chrono::duration_cast<std::chrono::milliseconds>(kQueryTimeoutMax);
-  if (words.timeout) {
-    const auto timeout = agent::parse_duration(*words.timeout);
+  if (options.timeout) {
+    const auto timeout = agent::parse_duration(*options.timeout);
     if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
-      return wrong_usage({Errc::invalid_argument, "\"" + *words.timeout + "\" is no time to wait",
+      return wrong_usage({Errc::invalid_argument, "\"" + *options.timeout + "\" is no time to wait",
                           "write for example --timeout 5s"});
     }
     patience = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
     body["timeout_ms"] = patience.count();
   }
   const http::Call call{"POST", "/v1/queries", json::serialize(body), patience + kPatience};
-  if (words.json) {
+  if (options.json) {
     const auto answer = client->call(call.method, call.target, call.body, call.timeout);
     if (!answer) return report(terminal, "query", answer.error());
     terminal.out(http::pretty(*answer) + "\n");

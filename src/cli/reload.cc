@@ -9,12 +9,12 @@
 namespace hearsay::cli {
 namespace {
 
-int run_reload(const ClientWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_reload(const ClientOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "reload", client.error());
   const auto answer = client->call("POST", "/v1/reload");
   if (!answer) return report(terminal, "reload", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }

@@ -1,4 +1,4 @@
-// `hearsay repair-generation`: what an agent does whose generation no peer believes.
+// `hearsay repair-generation`: resets the generation of an agent whose peers refuse it as too high.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -7,26 +7,26 @@
 #include "cli/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
-#include "disk/data_dir.h"
 #include "http/json.h"
+#include "runtime/disk/data_dir.h"
 
 namespace hearsay::cli {
 namespace {
 
-struct RepairWords : OutputWords {
+struct RepairOptions : OutputOptions {
   std::string dir;
 };
 
-void declare_repair_generation(CLI::App& app, RepairWords& words) {
-  add_output_options(app, words);
-  app.add_option("DIR", words.dir, "the data directory of an agent that has been stopped")
+void declare_repair_generation(CLI::App& app, RepairOptions& options) {
+  add_output_options(app, options);
+  app.add_option("DIR", options.dir, "the data directory of an agent that has been stopped")
       ->required()
       ->type_name("");
 }
 
-int run_repair_generation(const RepairWords& words, Terminal& terminal) {
+int run_repair_generation(const RepairOptions& options, Terminal& terminal) {
   constexpr const char* kCommand = "repair-generation";
-  const std::string& path = words.dir;
+  const std::string& path = options.dir;
   if (::access(path.c_str(), F_OK) != 0) {
     return report(terminal, kCommand,
                   {Errc::not_found, "there is no directory " + path, "name the agent's --data-dir"});
@@ -44,9 +44,9 @@ int run_repair_generation(const RepairWords& words, Terminal& terminal) {
   state.incarnation = Incarnation{1};
   state.generation = 0;
   if (const auto done = (*dir)->save(state); !done) return report(terminal, kCommand, done.error());
-  terminal.out(words.json ? http::pretty(boost::json::object{{"name", state.name}, {"forgotten", before}}) + "\n"
-                          : state.name + " forgot its generation " + std::to_string(before) +
-                                ". Start its agent: it learns from its peers where to go on.\n");
+  terminal.out(options.json ? http::pretty(boost::json::object{{"name", state.name}, {"forgotten", before}}) + "\n"
+                            : state.name + " forgot its generation " + std::to_string(before) +
+                                  ". Start its agent: it learns from its peers where to go on.\n");
   return kDone;
 }
 

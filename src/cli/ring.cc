@@ -1,4 +1,4 @@
-// `hearsay ring owners` and `hearsay ring status`: who owns a key, and who has how much of all.
+// `hearsay ring owners` and `hearsay ring status`: the owners of a key, and each member's share.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 #include <cmath>
@@ -13,7 +13,7 @@
 namespace hearsay::cli {
 namespace {
 
-struct RingWords : ClientWords {
+struct RingOptions : ClientOptions {
   std::string key;
   std::uint64_t replicas = 1;
   std::uint64_t slots = 0;
@@ -23,40 +23,42 @@ struct RingWords : ClientWords {
   std::string rack_tag = "rack";
 };
 
-void declare_ring(CLI::App& app, RingWords& words) {
-  add_client_options(app, words);
-  count_from(app.add_option("--replicas", words.replicas, "how many members have each key (default: 1)"), 1, "N");
-  count_from(app.add_option("--slots", words.slots, "keys move in so many parts, a power of two (default: none)"),
+void declare_ring(CLI::App& app, RingOptions& options) {
+  add_client_options(app, options);
+  count_from(app.add_option("--replicas", options.replicas, "how many members have each key (default: 1)"), 1, "N");
+  count_from(app.add_option("--slots", options.slots, "keys move in so many parts, a power of two (default: none)"),
              0, "N");
-  count_from(app.add_option("--tokens", words.tokens, "places of a member of weight 1 (default: 256)"), 1, "N");
+  count_from(app.add_option("--tokens", options.tokens, "places of a member of weight 1 (default: 256)"), 1, "N");
   repeatable(
-      app.add_option("--tag", words.tags, "only members with this tag; * and ? stand for any text; repeatable"),
+      app.add_option("--tag", options.tags, "only members with this tag; * and ? stand for any text; repeatable"),
       "KEY=PATTERN");
-  app.add_option("--zone-tag", words.zone_tag, "the tag that names a member's zone (default: zone)")
+  app.add_option("--zone-tag", options.zone_tag, "the tag that names a member's zone; \"\": none (default: zone)")
       ->type_name("TAG");
-  app.add_option("--rack-tag", words.rack_tag, "... and its rack in it (default: rack)")->type_name("TAG");
+  app.add_option("--rack-tag", options.rack_tag, "... and its rack in it; \"\": none (default: rack)")
+      ->type_name("TAG");
 }
 
-void declare_ring_owners(CLI::App& app, RingWords& words) {
-  app.add_option("KEY", words.key, "any text")->required()->type_name("");
-  declare_ring(app, words);
+void declare_ring_owners(CLI::App& app, RingOptions& options) {
+  app.add_option("KEY", options.key, "any text")->required()->type_name("");
+  declare_ring(app, options);
 }
 
-std::string ring_target(const std::string& path, const RingWords& words) {
-  std::string target = "/v1/ring/" + path + "?replicas=" + std::to_string(words.replicas) +
-                       "&slots=" + std::to_string(words.slots) + "&tokens=" + std::to_string(words.tokens) +
-                       "&zone_tag=" + http::percent_encode(words.zone_tag) +
-                       "&rack_tag=" + http::percent_encode(words.rack_tag);
-  for (const std::string& tag : words.tags) target += "&tag=" + http::percent_encode(tag);
+std::string ring_target(const std::string& path, const RingOptions& options) {
+  std::string target = "/v1/ring/" + path + "?replicas=" + std::to_string(options.replicas) +
+                       "&slots=" + std::to_string(options.slots) + "&tokens=" + std::to_string(options.tokens) +
+                       "&zone_tag=" + http::percent_encode(options.zone_tag) +
+                       "&rack_tag=" + http::percent_encode(options.rack_tag);
+  for (const std::string& tag : options.tags) target += "&tag=" + http::percent_encode(tag);
   return target;
 }
 
-int run_ring_owners(const RingWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_ring_owners(const RingOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "ring owners", client.error());
-  const auto answer = client->call("GET", ring_target("owners", words) + "&key=" + http::percent_encode(words.key));
+  const auto answer =
+      client->call("GET", ring_target("owners", options) + "&key=" + http::percent_encode(options.key));
   if (!answer) return report(terminal, "ring owners", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
@@ -79,12 +81,12 @@ std::string percent_text(double part, const char* format = "%.1f %%") {
   return text;
 }
 
-int run_ring_status(const RingWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_ring_status(const RingOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "ring status", client.error());
-  const auto answer = client->call("GET", ring_target("status", words));
+  const auto answer = client->call("GET", ring_target("status", options));
   if (!answer) return report(terminal, "ring status", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }

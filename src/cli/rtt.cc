@@ -1,4 +1,4 @@
-// `hearsay rtt`: how far members are from each other.
+// `hearsay rtt`: estimated round trips between members.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
@@ -11,16 +11,16 @@
 namespace hearsay::cli {
 namespace {
 
-struct RttWords : ClientWords {
+struct RttOptions : ClientOptions {
   std::string a;
   std::string b;
 };
 
-void declare_rtt(CLI::App& app, RttWords& words) {
-  add_client_options(app, words);
-  app.add_option("A", words.a, "the way from the asked agent to this member and back; without it, to all of them")
+void declare_rtt(CLI::App& app, RttOptions& options) {
+  add_client_options(app, options);
+  app.add_option("A", options.a, "the way from the asked agent to this member and back; without it, to all of them")
       ->type_name("");
-  app.add_option("B", words.b, "the way from A to this one and back")->type_name("");
+  app.add_option("B", options.b, "the way from A to this one and back")->type_name("");
 }
 
 // "0.310 ms"
@@ -29,16 +29,16 @@ std::string rtt_text(const boost::json::value& estimate) {
   return std::to_string(us / 1000) + "." + std::to_string(1000 + us % 1000).substr(1) + " ms";
 }
 
-int run_rtt(const RttWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_rtt(const RttOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "rtt", client.error());
   std::string target = "/v1/rtt";
-  if (!words.a.empty()) target += (words.b.empty() ? "?to=" : "?from=") + http::percent_encode(words.a);
-  if (!words.b.empty()) target += "&to=" + http::percent_encode(words.b);
+  if (!options.a.empty()) target += (options.b.empty() ? "?to=" : "?from=") + http::percent_encode(options.a);
+  if (!options.b.empty()) target += "&to=" + http::percent_encode(options.b);
   const auto answer = client->call("GET", target);
   if (!answer) return report(terminal, "rtt", answer.error());
   const auto& members = at(*answer, "members");
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
   } else if (members.is_array()) {
     Table table({"Name", "Round trip"});

@@ -1,19 +1,20 @@
-// Dispatch, --help and suggestions, from the list of commands.
+// Dispatch, --help and suggestions, made from the list of commands.
 #include "cli/run.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
 
-#include "agent/text.h"
 #include "agent/version.h"
+#include "cli/command_line.h"
 #include "cli/manual.h"
-#include "lab/ranks.h"
+#include "cli/suggestions.h"
+#include "experiments/ranks.h"
 
 namespace hearsay::cli {
 namespace {
 
-// Where the command belongs, which is made when it is not there.
+// The parser's group for a command. Creates it if necessary.
 CLI::App& group_of(CLI::App& app, const std::string& name) {
   for (const Group& group : all_groups()) {
     if (name != group.name) continue;
@@ -24,40 +25,14 @@ CLI::App& group_of(CLI::App& app, const std::string& name) {
   return app;
 }
 
-// The command that was named, group or command of a group; the program itself when none was.
+// The innermost command or group that was given; otherwise the program itself.
 const CLI::App* innermost(const CLI::App& app) {
   const CLI::App* where = &app;
   while (!where->get_subcommands().empty()) where = where->get_subcommands().front();
   return where;
 }
 
-// What to say of words that are neither command nor option, with the nearest that is.
-std::string complaint_about(const CLI::App& app, const std::vector<std::string>& words) {
-  if (words.empty()) return {};
-  const auto is_option = [](const std::string& word) { return word[0] == '-'; };
-  // Where a command is missing, the options behind the word that is none were meant for it.
-  const bool command = !is_option(words.front()) && !app.get_subcommands({}).empty();
-  const auto option = command ? words.end() : std::find_if(words.begin(), words.end(), is_option);
-  const std::string& word = option != words.end() ? *option : words.front();
-  for (const Group& group : all_groups()) {
-    if (command && app.get_name() == group.name && std::ranges::find(group.foreign, word) != group.foreign.end())
-      return group.where;
-  }
-  std::vector<std::string> known;
-  for (const auto* sub : app.get_subcommands({})) known.push_back(sub->get_name());
-  for (const auto* flag : app.get_options()) {
-    for (const auto& name : flag->get_lnames()) known.push_back("--" + name);
-  }
-  const std::vector<std::string_view> candidates(known.begin(), known.end());
-  const auto near = agent::closest(word.substr(0, word.find('=')), candidates);
-  std::string text = option != words.end() ? "there is no option " + word
-                     : command             ? "there is no command \"" + word + "\""
-                                           : "\"" + word + "\" is one word too many";
-  if (!near.empty()) text += "; did you mean " + std::string(near) + "?";
-  return text;
-}
-
-// A word as a shell reads it.
+// Quotes an argument for a shell.
 std::string shell_quoted(std::string_view word) {
   const auto plain = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
@@ -72,8 +47,8 @@ std::string shell_quoted(std::string_view word) {
 }  // namespace
 
 int run(int count, const char* const* words, Terminal& terminal) {
-  // Started together by mpirun, one speaks for all; and it speaks into a pipe that looks like a terminal.
-  if (const lab::RankPlace place = lab::rank_place();
+  // If mpirun starts several processes, only one prints. It prints to a pipe that looks like a terminal.
+  if (const experiments::RankPlace place = experiments::rank_place();
       place.size > 1 && count > 2 && std::string_view(words[2]) == "sweep") {
     terminal.colour = false;
     if (place.rank > 0) terminal.out = terminal.err = [](std::string_view) {};
@@ -81,7 +56,7 @@ int run(int count, const char* const* words, Terminal& terminal) {
   CLI::App app("The gossip layer for a cluster: who is there, who has crashed, who is leaving.", "hearsay");
   app.set_help_flag("-h,--help", "Print this help and end");
   app.set_version_flag("--version", "hearsay " + std::string(agent::version()), "Print the version and end");
-  app.require_subcommand(0, 1);  // or "hearsay help join" would run join
+  app.require_subcommand(0, 1);  // otherwise "hearsay help join" would run join
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage. `hearsay COMMAND --help` tells more.");
   std::map<const CLI::App*, Run> commands;
   for (const Command& command : all_commands()) {
@@ -90,11 +65,19 @@ int run(int count, const char* const* words, Terminal& terminal) {
     CLI::App* sub = parent.add_subcommand(command.name.substr(space + 1), command.summary);
     commands[sub] = command.declare(*sub);
   }
+  const auto refuse = [&](const CLI::App* where, const std::string& what) {
+    terminal.err(full_name(where) + ": " + printable(what) + "\n  `" + full_name(where) +
+                 " --help` lists what there is.\n");
+    return kUsage;
+  };
+  CommandLine line = read_command_line(app, count, words);
+  if (!line.fault.empty()) return refuse(line.command, line.fault);
   const CLI::App* chosen = nullptr;
   try {
-    app.parse(count, words);
+    std::ranges::reverse(line.words);  // the parser expects them in reverse
+    app.parse(std::move(line.words));
     chosen = innermost(app);
-    if (!commands.contains(chosen)) {  // none, or only a group
+    if (!commands.contains(chosen)) {  // no command, or only a group
       terminal.err(help_of(*chosen));
       return kUsage;
     }
@@ -104,12 +87,14 @@ int run(int count, const char* const* words, Terminal& terminal) {
     return kDone;
   } catch (const CLI::ParseError& error) {
     const CLI::App* where = innermost(app);
-    std::string what = complaint_about(*where, app.remaining(true));
-    if (dynamic_cast<const CLI::ExtrasError*>(&error) == nullptr || what.empty()) what = error.what();
-    terminal.err(full_name(where) + ": " + printable(what) + "\n  `" + full_name(where) +
-                 " --help` lists what there is.\n");
-    return kUsage;
+    const auto rest = app.remaining(true);
+    // An unknown option explains why something else is missing, as in `serf keys -install KEY`.
+    const bool unknown = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr ||
+                         std::ranges::any_of(rest, [](const std::string& word) { return word.starts_with('-'); });
+    const std::string what = unknown ? complaint_about(*where, rest) : "";
+    return refuse(where, what.empty() ? error.what() : what);
   }
+  if (const std::string fault = empty_word_of(*chosen); !fault.empty()) return refuse(chosen, fault);
   const CLI::Option* no_color = chosen->get_option_no_throw("--no-color");
   if (no_color != nullptr && no_color->count() > 0 && no_color->as<bool>()) terminal.colour = false;
   terminal.typed = "hearsay";

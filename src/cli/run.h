@@ -1,11 +1,11 @@
-// The command line: finds the command that the words mean, and runs it.
+// The command line: finds the command, and runs it.
 #pragma once
 
 #include "cli/command.h"
 
 namespace hearsay::cli {
 
-// The exit status of the process.
+// Returns the exit status of the process.
 int run(int count, const char* const* words, Terminal& terminal);
 
 }  // namespace hearsay::cli

@@ -11,9 +11,9 @@
 
 #include "agent/text.h"
 #include "base/base64.h"
-#include "disk/data_dir.h"
 #include "http/json.h"
 #include "http/server.h"
+#include "runtime/disk/data_dir.h"
 #include "support/said.h"
 
 namespace hearsay::cli {
@@ -139,6 +139,17 @@ TEST_F(CliTest, info_shows_settings_and_who_was_not_admitted) {
             "Key                  Value            From      Reload\n"
             "bind                 \"10.0.0.1:7946\"  a.toml:2  no\n"
             "swim.probe_interval  \"1s\"             default   yes\n");
+  EXPECT_EQ(ask({"info", "--settings", "swim.probe_interval"}).out,
+            "Time between two probes by this node. Shorter: more traffic. Longer: a crash is noticed later.\n"
+            "Default: 1s (wan 5s)\n"
+            "Values: 10ms to 1h\n"
+            "\n"
+            "Key                  Value  From     Reload\n"
+            "swim.probe_interval  \"1s\"   default  yes\n");
+  EXPECT_THAT(ask({"info", "--settings", "swim"}).out, AllOf(HasSubstr("swim.probe"), Not(HasSubstr("bind"))));
+  EXPECT_THAT(ask({"info", "--settings", "swim.probe_intervall"}).err,
+              HasSubstr("did you mean swim.probe_interval?"));
+  EXPECT_EQ(say({"info", "swim"}).status, 2) << "a key goes with --settings";
   will_answer(200, R"({"refused":[{"name":"x\u001b","addr":"10.0.0.9:7946","reason":"not here","count":3,
     "last_age_ms":5000}],"self":{},"agent":{},"node":{},"members":{},"counters":{},"sockets":{},"http":{}})");
   EXPECT_THAT(ask({"info"}).out, HasSubstr("not admitted lately\n  x\\x1b  10.0.0.9:7946  5s ago  3x  not here\n"));
@@ -148,8 +159,8 @@ TEST(Cli, the_manual_and_the_completions_know_every_command_and_option) {
   const auto manual = say({"help", "--man"});
   EXPECT_EQ(manual.status, 0);
   for (const char* part :
-       {".TH HEARSAY 1", ".SS \"hearsay force\\-leave NAME\"", "\\-\\-prune", ".SS \"hearsay sim cluster FILE\"",
-        "\\-\\-keyring\\-file\\fR \\fIFILE", "SIGHUP", "HEARSAY_HTTP_ADDR"}) {
+       {".TH HEARSAY 1", ".SS \"hearsay force\\-leave [NAME]\"", "\\-\\-prune",
+        ".SS \"hearsay sim cluster [FILE]\"", "\\-\\-keyring\\-file\\fR \\fIFILE", "SIGHUP", "HEARSAY_HTTP_ADDR"}) {
     EXPECT_THAT(manual.out, HasSubstr(part));
   }
   for (const char* shell : {"bash", "zsh", "fish"}) {
@@ -453,9 +464,10 @@ TEST(Cli, the_configuration_is_checked_without_starting) {
 }
 
 constexpr const char* kKeyReport = R"({"action":"list","asked":3,"done":2,"failed":0,"silent":1,
- "members":[{"name":"a","result":"done","message":"","keys":["k1="]},{"name":"b","result":"done","message":"","keys":["k1="]},
-            {"name":"c","result":"silent","message":"no answer came","keys":[]}],
- "keys":[{"key":"k1=","held_by":2,"encrypts_for":2}],
+ "members":[{"name":"a","result":"done","message":""},{"name":"b","result":"done","message":""},
+            {"name":"c","result":"silent","message":"no answer came"}],
+ "keys":[{"key":"AAECAwQFBgcICQoLDA0ODw==","held_by":1,"encrypts_for":0,"holders":["b"],"lacking":["a"]},
+         {"key":"EBESExQVFhcYGRobHB0eHw==","held_by":2,"encrypts_for":2,"holders":["a","b"],"lacking":[]}],
  "error":{"code":"timed_out","cause":"1 of 3 members did not answer: c","cure":"see whether they are reachable"}})";
 
 TEST_F(CliTest, what_was_signed_before_is_no_fault_of_an_import) {
@@ -479,7 +491,11 @@ TEST_F(CliTest, keys_are_a_table_and_a_silent_member_is_a_failure) {
   const auto said = ask({"keys", "list"});
   EXPECT_EQ(said.status, kFailed);
   EXPECT_THAT(asked_, StartsWith("GET /v1/keys"));
-  EXPECT_EQ(said.out, "KEY  HELD BY  ENCRYPTS FOR\nk1=  2 of 3   2 of 3\n  c  silent  no answer came\n");
+  EXPECT_EQ(said.out,
+            "KEY       HELD BY    ENCRYPTS FOR  LACKED BY  IN BASE64\n"
+            "fc2e2c73  2 of 3     2 of 3        -          EBESExQVFhcYGRobHB0eHw==\n"
+            "be45cb26  1 of 3: b  0 of 3        a          AAECAwQFBgcICQoLDA0ODw==\n"
+            "  c  silent  no answer came\n");
   EXPECT_THAT(said.err, AllOf(HasSubstr("did not answer: c"), HasSubstr("reachable")));
   EXPECT_EQ(ask({"keys", "list", "--format", "json"}).status, kFailed);
 }
@@ -493,10 +509,16 @@ TEST_F(CliTest, a_key_change_tells_how_many_did_it) {
 }
 
 TEST_F(CliTest, keys_needs_an_action_and_a_key_where_one_belongs) {
-  for (const auto& words : std::vector<std::vector<std::string>>{
-           {"keys"}, {"keys", "forget", "k"}, {"keys", "use"}, {"keys", "list", "k"}}) {
+  for (const auto& words : std::vector<std::vector<std::string>>{{"keys"},
+                                                                 {"keys", "forget", "k"},
+                                                                 {"keys", "use"},
+                                                                 {"keys", "list", "k"},
+                                                                 {"keys", "use", "k", "--key-file", "f"}}) {
     EXPECT_EQ(ask(words).status, kUsage) << words.back();
   }
+  const auto said = ask({"keys", "install", "my secret"});
+  EXPECT_EQ(said.status, kFailed);
+  EXPECT_THAT(said.err, AllOf(HasSubstr("hearsay keygen"), Not(HasSubstr("my secret"))));
 }
 
 TEST(SimCluster, a_crash_is_reported_as_a_table_and_as_json) {

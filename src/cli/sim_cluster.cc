@@ -1,4 +1,4 @@
-// `hearsay sim cluster`: the words become a plan; what came of it is shown by lab/cluster_report.
+// `hearsay sim cluster`: makes a plan from the options. experiments/cluster_report prints the result.
 #include <sys/resource.h>
 
 #include <CLI/CLI.hpp>
@@ -7,39 +7,39 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
+#include "cli/console/output_file.h"
+#include "cli/console/progress.h"
 #include "cli/options.h"
 #include "cli/plan_options.h"
-#include "console/interrupts.h"
-#include "console/output_file.h"
-#include "console/progress.h"
+#include "experiments/cluster_report.h"
+#include "experiments/plan_file.h"
 #include "http/json.h"
-#include "lab/cluster_report.h"
-#include "lab/plan_file.h"
 #include "sim/cluster.h"
 
 namespace hearsay::cli {
 namespace {
 
-struct ClusterWords : OutputWords {
-  lab::PlanSource plan;
-  std::string report_file;  // a page; empty: none
+struct ClusterOptions : OutputOptions {
+  experiments::PlanSource plan;
+  std::string report_file;  // HTML; empty: none
   std::string csv_file;     // traffic over time; empty: none
 };
 
-void declare_sim_cluster(CLI::App& app, ClusterWords& words) {
-  add_formats(app, words, true);
-  add_plan_options(app, words.plan);
+void declare_sim_cluster(CLI::App& app, ClusterOptions& options) {
+  add_formats(app, options, true);
+  add_plan_options(app, options.plan);
   app.add_option_function<std::vector<std::string>>(
          "--figures",
-         [&words](const auto& names) {
-           words.plan.values.push_back({"measure.figures", "--figures", names});
+         [&options](const auto& names) {
+           options.plan.values.push_back({"measure.figures", "--figures", names});
          },
          "show only these, by their names in --format json; repeatable")
       ->type_name("NAME,...")
       ->delimiter(',');
-  app.add_option("--report", words.report_file, "write a page with plots: one HTML file that needs nothing else")
+  app.add_option("--report", options.report_file, "write a page with plots: one HTML file that needs nothing else")
       ->type_name("FILE.html");
-  app.add_option("--csv", words.csv_file, "write what a node sends over time, by type of message")
+  app.add_option("--csv", options.csv_file, "write what a node sends over time, by type of message")
       ->type_name("FILE.csv");
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage, 3 a limit of the plan's [expect] does not hold.");
 }
@@ -49,27 +49,27 @@ int complain(const Error& error, Terminal& terminal) {
   return kFailed;
 }
 
-int run_sim_cluster(const ClusterWords& words, Terminal& terminal) {
-  const auto loaded = lab::load_plan(words.plan);
+int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
+  const auto loaded = experiments::load_plan(options.plan);
   const sim::ClusterPlan& plan = loaded.plan;
   if (!loaded.faults.empty()) {
     for (const auto& fault : loaded.faults)
       terminal.err("hearsay sim cluster: " + printable(describe(fault)) + "\n");
     return kUsage;
   }
-  // What cannot be written must be known before the work begins.
+  // Creates the files first, so that errors come before the work.
   std::vector<console::OutputFile> files;
   const auto apart = console::check_apart(
-      {{"the plan", words.plan.file.value_or("")}, {"--config", words.plan.agent_file.value_or("")}},
-      {{"--report", words.report_file}, {"--csv", words.csv_file}});
+      {{"the plan", options.plan.file.value_or("")}, {"--config", options.plan.agent_file.value_or("")}},
+      {{"--report", options.report_file}, {"--csv", options.csv_file}});
   if (!apart) return complain(apart.error(), terminal), kUsage;
-  for (const auto& path : {words.report_file, words.csv_file}) {
+  for (const auto& path : {options.report_file, options.csv_file}) {
     if (path.empty()) continue;
     auto file = console::OutputFile::create(path);
     if (!file) return complain(file.error(), terminal);
     files.push_back(std::move(*file));
   }
-  lab::ClusterRun run;
+  experiments::ClusterRun run;
   run.plan = plan;
   run.command = terminal.typed;
   run.figures = loaded.figures;
@@ -86,23 +86,24 @@ int run_sim_cluster(const ClusterWords& words, Terminal& terminal) {
     });
   }
   run.cost.wall_s = wall();
-  if (!run.report.interrupted) run.verdicts = lab::judge(loaded.expectations, run.report);
+  if (!run.report.interrupted) run.verdicts = experiments::judge(loaded.expectations, run.report);
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
   run.cost.memory_mib = static_cast<double>(usage.ru_maxrss) / 1024;
-  // Files first: whoever reads the terminal's text may stop reading it.
+  // Writes the files first, because the reader of the terminal's output may go away.
   for (auto& file : files) {
-    const bool page = file.path() == words.report_file;
-    if (const auto done = file.commit(page ? lab::cluster_html(run) : lab::traffic_csv(run.report)); !done) {
+    const bool page = file.path() == options.report_file;
+    if (const auto done = file.commit(page ? experiments::cluster_html(run) : experiments::traffic_csv(run.report));
+        !done) {
       return complain(done.error(), terminal);
     }
   }
-  if (words.csv) {
-    terminal.out(lab::cluster_csv(run));
-  } else if (words.json) {
-    terminal.out(http::pretty(lab::cluster_json(run)) + "\n");
+  if (options.csv) {
+    terminal.out(experiments::cluster_csv(run));
+  } else if (options.json) {
+    terminal.out(http::pretty(experiments::cluster_json(run)) + "\n");
   } else {
-    lab::print_cluster(run, terminal);
+    experiments::print_cluster(run, terminal);
   }
   if (run.report.interrupted) return kFailed;
   if (!run.report.violations.empty()) {
@@ -110,10 +111,10 @@ int run_sim_cluster(const ClusterWords& words, Terminal& terminal) {
                      "please report it with the command, which repeats it"},
                     terminal);
   }
-  for (const lab::Verdict& verdict : run.verdicts) {
+  for (const experiments::Verdict& verdict : run.verdicts) {
     if (!verdict.met) terminal.err("hearsay sim cluster: " + printable(describe(verdict)) + "\n");
   }
-  return lab::all_met(run.verdicts) ? kDone : kUnmet;
+  return experiments::all_met(run.verdicts) ? kDone : kUnmet;
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// `hearsay sim cluster` with [measure] and [expect], from words to exit statuses.
+// `hearsay sim cluster` with [measure] and [expect], from options to exit statuses.
 #include <gmock/gmock.h>
 
 #include <boost/json/value.hpp>

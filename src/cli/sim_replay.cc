@@ -1,5 +1,5 @@
-// `hearsay sim replay`: the trace of a plan or of a seed of the swarm, between two moments, for some of the nodes.
-// The same words give the same text.
+// `hearsay sim replay`: prints the trace of a plan, or of a seed of the swarm, between two times and for some
+// nodes. The same options give the same text.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -7,11 +7,11 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
 #include "cli/options.h"
 #include "cli/plan_options.h"
-#include "console/interrupts.h"
+#include "experiments/plan_file.h"
 #include "http/json.h"
-#include "lab/plan_file.h"
 #include "sim/cluster.h"
 #include "sim/swarm.h"
 #include "wire/describe.h"
@@ -19,28 +19,29 @@
 namespace hearsay::cli {
 namespace {
 
-struct ReplayWords : OutputWords {
-  lab::PlanSource plan;
+struct ReplayOptions : OutputOptions {
+  experiments::PlanSource plan;
   std::optional<std::uint64_t> swarm_seed;
   std::string from = "0s";
-  std::string to;  // empty: the end
+  std::string to;  // empty: until the end
   std::vector<std::size_t> nodes;
   std::string match;
   bool datagrams = false;
   bool joining = false;
 };
 
-void declare_sim_replay(CLI::App& app, ReplayWords& words) {
-  add_output_options(app, words);
-  app.add_option("--swarm-seed", words.swarm_seed, "the plan of this seed of the swarm, instead of one in words")
+void declare_sim_replay(CLI::App& app, ReplayOptions& options) {
+  add_output_options(app, options);
+  app.add_option("--swarm-seed", options.swarm_seed, "the plan of this seed of the swarm, instead of one in words")
       ->type_name("SEED");
-  app.add_option("--from", words.from, "since when, on the plan's clock (default: 0s)")->type_name("TIME");
-  app.add_option("--to", words.to, "until when (default: the end)")->type_name("TIME");
-  repeatable(app.add_option("--node", words.nodes, "only what concerns this node, by its number; repeatable"), "N");
-  app.add_option("--match", words.match, "only lines that contain this text")->type_name("TEXT");
-  app.add_flag("--datagrams", words.datagrams, "every datagram as well, in words");
-  app.add_flag("--joining", words.joining, "what happened before the plan's clock started, too");
-  add_plan_options(app, words.plan);
+  app.add_option("--from", options.from, "since when, on the plan's clock (default: 0s)")->type_name("TIME");
+  app.add_option("--to", options.to, "until when (default: the end)")->type_name("TIME");
+  repeatable(app.add_option("--node", options.nodes, "only what concerns this node, by its number; repeatable"),
+             "N");
+  app.add_option("--match", options.match, "only lines that contain this text")->type_name("TEXT");
+  app.add_flag("--datagrams", options.datagrams, "every datagram as well, in words");
+  app.add_flag("--joining", options.joining, "what happened before the plan's clock started, too");
+  add_plan_options(app, options.plan);
 }
 
 std::string stamp(Duration at) {
@@ -54,8 +55,8 @@ std::string stamp(Duration at) {
 
 class Replay {
  public:
-  Replay(const ReplayWords& words, Terminal& terminal, Duration from, Duration to)
-      : words_(words), json_(words.json), terminal_(terminal), from_(from), to_(to) {}
+  Replay(const ReplayOptions& options, Terminal& terminal, Duration from, Duration to)
+      : options_(options), json_(options.json), terminal_(terminal), from_(from), to_(to) {}
 
   sim::Watch watch() {
     sim::Watch watch;
@@ -63,7 +64,7 @@ class Replay {
       if (shows(at, joining) && concerns(place, place))
         line(at, joining, "n" + std::to_string(place) + " " + describe(notice));
     };
-    if (words_.datagrams) {
+    if (options_.datagrams) {
       watch.datagram = [this](Duration at, bool joining, sim::Place from, sim::Place to, ByteView bytes,
                               bool lost) {
         if (!shows(at, joining) || !concerns(from, to)) return;
@@ -80,13 +81,13 @@ class Replay {
   bool is_over(Duration at) const { return at > to_; }
 
  private:
-  bool shows(Duration at, bool joining) const { return joining ? words_.joining : at >= from_ && at <= to_; }
+  bool shows(Duration at, bool joining) const { return joining ? options_.joining : at >= from_ && at <= to_; }
   bool concerns(sim::Place one, sim::Place other) const {
-    const auto& only = words_.nodes;
+    const auto& only = options_.nodes;
     return only.empty() || std::ranges::count(only, one) > 0 || std::ranges::count(only, other) > 0;
   }
   void line(Duration at, bool joining, const std::string& what) {
-    if (!words_.match.empty() && what.find(words_.match) == std::string::npos) return;
+    if (!options_.match.empty() && what.find(options_.match) == std::string::npos) return;
     if (json_) {
       terminal_.out(boost::json::serialize(boost::json::object{{"at_s", std::chrono::duration<double>(at).count()},
                                                                {"joining", joining},
@@ -94,12 +95,13 @@ class Replay {
                     "\n");
       return;
     }
-    if (!joining && was_joining_ && words_.joining) terminal_.out("--- all have joined; the plan's clock starts\n");
+    if (!joining && was_joining_ && options_.joining)
+      terminal_.out("--- all have joined; the plan's clock starts\n");
     was_joining_ = joining;
     terminal_.out(stamp(at) + " " + printable(what) + "\n");
   }
 
-  const ReplayWords& words_;
+  const ReplayOptions& options_;
   bool json_;
   Terminal& terminal_;
   Duration from_;
@@ -107,16 +109,16 @@ class Replay {
   bool was_joining_ = true;
 };
 
-int run_sim_replay(const ReplayWords& words, Terminal& terminal) {
+int run_sim_replay(const ReplayOptions& options, Terminal& terminal) {
   const auto complain = [&](const std::string& what) {
     terminal.err("hearsay sim replay: " + printable(what) + "\n");
     return kUsage;
   };
   sim::ClusterPlan plan;
-  if (words.swarm_seed) {
+  if (options.swarm_seed) {
     Family family = Family::swim;
-    bool more = words.plan.file.has_value();
-    for (const auto& given : words.plan.values) {
+    bool more = options.plan.file.has_value();
+    for (const auto& given : options.plan.values) {
       const auto* word = std::get_if<std::string>(&given.value);
       more = more || given.key != "family" || word == nullptr || (*word != "swim" && *word != "heartbeat");
       if (!more && *word == "heartbeat") family = Family::heartbeat;
@@ -126,23 +128,23 @@ int run_sim_replay(const ReplayWords& words, Terminal& terminal) {
           "--swarm-seed: the seed chooses the whole plan, but for its --family; leave out everything else that "
           "describes one");
     }
-    plan = sim::swarm_plan(*words.swarm_seed, family);
+    plan = sim::swarm_plan(*options.swarm_seed, family);
   } else {
-    auto loaded = lab::load_plan(words.plan);
+    auto loaded = experiments::load_plan(options.plan);
     for (const auto& fault : loaded.faults) complain(describe(fault));
     if (!loaded.faults.empty()) return kUsage;
     plan = std::move(loaded.plan);
   }
-  const auto from = agent::parse_duration(words.from);
-  const auto to = words.to.empty() ? std::optional<Duration>(plan.duration) : agent::parse_duration(words.to);
-  if (!from) return complain("--from \"" + words.from + "\": a time has a unit, such as 20s");
-  if (!to || *to < *from) return complain("--to \"" + words.to + "\": it is no time after --from, such as 20s");
-  for (const auto node : words.nodes) {
+  const auto from = agent::parse_duration(options.from);
+  const auto to = options.to.empty() ? std::optional<Duration>(plan.duration) : agent::parse_duration(options.to);
+  if (!from) return complain("--from \"" + options.from + "\": a time has a unit, such as 20s");
+  if (!to || *to < *from) return complain("--to \"" + options.to + "\": it is no time after --from, such as 20s");
+  for (const auto node : options.nodes) {
     if (node < sim::nodes_in_all(plan)) continue;
     return complain("--node " + std::to_string(node) + ": with " + std::to_string(sim::nodes_in_all(plan)) +
                     " nodes the last one is " + std::to_string(sim::nodes_in_all(plan) - 1));
   }
-  Replay replay(words, terminal, *from, *to);
+  Replay replay(options, terminal, *from, *to);
   const console::Interrupts interrupts;
   bool interrupted = false;
   const auto report = run_cluster(

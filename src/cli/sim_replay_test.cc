@@ -1,4 +1,4 @@
-// `hearsay sim replay` from words to lines.
+// `hearsay sim replay`, from options to lines.
 #include <gmock/gmock.h>
 
 #include <algorithm>

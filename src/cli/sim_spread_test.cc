@@ -1,4 +1,4 @@
-// `hearsay sim spread` from words to tables and JSON.
+// `hearsay sim spread`, from options to tables and JSON.
 #include <gmock/gmock.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-// `hearsay sim swarm`: many seeded clusters with random faults; whoever breaks an invariant is shown, with the
+// `hearsay sim swarm`: runs many seeded clusters with random faults. If one breaks an invariant, prints it, and the
 // command that repeats it.
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -10,11 +10,11 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
 #include "cli/options.h"
-#include "console/interrupts.h"
+#include "experiments/plan_words.h"
+#include "experiments/workers.h"
 #include "http/json.h"
-#include "lab/plan_words.h"
-#include "lab/workers.h"
 #include "sim/swarm.h"
 
 namespace hearsay::cli {
@@ -22,12 +22,12 @@ namespace {
 
 namespace json = boost::json;
 
-struct SwarmWords : OutputWords {
+struct SwarmOptions : OutputOptions {
   Family family = Family::swim;
   std::uint64_t first = 1;
   std::uint64_t seeds = 100;
-  std::string budget;  // empty: as many seeds as were asked for
-  unsigned jobs = 0;   // 0: one for each core
+  std::string budget;  // empty: run all seeds
+  unsigned jobs = 0;   // 0: one per core
   bool shrink = false;
   bool kv = false;
 
@@ -36,24 +36,25 @@ struct SwarmWords : OutputWords {
   }
 };
 
-void declare_sim_swarm(CLI::App& app, SwarmWords& words) {
-  add_output_options(app, words);
+void declare_sim_swarm(CLI::App& app, SwarmOptions& options) {
+  add_output_options(app, options);
   app.add_option_function<std::string>(
          "--family",
-         [&words](const std::string& word) {
-           words.family = word == "heartbeat" ? Family::heartbeat : Family::swim;
+         [&options](const std::string& word) {
+           options.family = word == "heartbeat" ? Family::heartbeat : Family::swim;
          },
          "the protocol family (default: swim)")
       ->check(CLI::IsMember({"swim", "heartbeat"}))
       ->type_name("swim|heartbeat");
-  count_from(app.add_option("--first", words.first, "the first seed (default: 1)"), 0, "SEED");
-  count_from(app.add_option("--seeds", words.seeds, "how many clusters to try (default: 100)"), 1, "N");
-  app.add_option("--for", words.budget, "as many as this time allows instead, for example 10m")->type_name("TIME");
-  app.add_option("--jobs", words.jobs, "how many at once (default: one for each core)")->type_name("N");
+  count_from(app.add_option("--first", options.first, "the first seed (default: 1)"), 0, "SEED");
+  count_from(app.add_option("--seeds", options.seeds, "how many clusters to try (default: 100)"), 1, "N");
+  app.add_option("--for", options.budget, "as many as this time allows instead, for example 10m")
+      ->type_name("TIME");
+  app.add_option("--jobs", options.jobs, "how many at once (default: one for each core)")->type_name("N");
   app.add_flag(
-      "--kv", words.kv,
+      "--kv", options.kv,
       "all write the shared configuration too, and some are away for longer than deletions are remembered");
-  app.add_flag("--shrink", words.shrink,
+  app.add_flag("--shrink", options.shrink,
                "take faults and nodes away from the first three that fail, while they do");
 }
 
@@ -62,12 +63,12 @@ struct FailedSeed {
   std::vector<std::string> wrong;
 };
 
-int run_sim_swarm(const SwarmWords& words, Terminal& terminal) {
+int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
   std::optional<Duration> budget;
-  if (!words.budget.empty()) {
-    budget = agent::parse_duration(words.budget);
+  if (!options.budget.empty()) {
+    budget = agent::parse_duration(options.budget);
     if (!budget) {
-      terminal.err("hearsay sim swarm: --for \"" + printable(words.budget) +
+      terminal.err("hearsay sim swarm: --for \"" + printable(options.budget) +
                    "\": a time has a unit, such as 60s or 10m\n");
       return kUsage;
     }
@@ -75,32 +76,34 @@ int run_sim_swarm(const SwarmWords& words, Terminal& terminal) {
   using Clock = std::chrono::steady_clock;
   const auto began = Clock::now();
   const auto elapsed = [&] { return Clock::now() - began; };
-  const std::uint64_t count = budget ? UINT64_MAX - words.first : words.seeds;
+  const std::uint64_t count = budget ? UINT64_MAX - options.first : options.seeds;
 
   std::atomic<std::uint64_t> done{0};
   std::atomic<std::uint64_t> apart{0};
   std::mutex mutex;
   std::vector<FailedSeed> failures;
   const auto work = [&](std::size_t number) {
-    auto [wrong, is_apart] = sim::judge(words.plan(words.first + number));
+    auto [wrong, is_apart] = sim::judge(options.plan(options.first + number));
     ++done;
     if (is_apart) ++apart;
     if (wrong.empty()) return;
     const std::lock_guard lock(mutex);
-    failures.push_back({words.first + number, std::move(wrong)});
+    failures.push_back({options.first + number, std::move(wrong)});
   };
   bool interrupted = false;
   {
-    const console::Interrupts interrupts;  // before the threads, so that they leave the signals alone as well
+    const console::Interrupts interrupts;  // before the threads, so that they inherit the blocked signals
     const bool terminal_there = ::isatty(STDERR_FILENO) != 0;
-    lab::run_workers(count, words.jobs > 0 ? words.jobs : lab::threads_here(), work, [&](double) {
-      interrupted = interrupts.wait(0);
-      if (terminal_there) {
-        const std::lock_guard lock(mutex);
-        terminal.err("\r" + std::to_string(done) + " seeds, " + std::to_string(failures.size()) + " failed\x1b[K");
-      }
-      return !interrupted && !(budget && elapsed() >= *budget);
-    });
+    experiments::run_workers(count, options.jobs > 0 ? options.jobs : experiments::threads_here(), work,
+                             [&](double) {
+                               interrupted = interrupts.wait(0);
+                               if (terminal_there) {
+                                 const std::lock_guard lock(mutex);
+                                 terminal.err("\r" + std::to_string(done) + " seeds, " +
+                                              std::to_string(failures.size()) + " failed\x1b[K");
+                               }
+                               return !interrupted && !(budget && elapsed() >= *budget);
+                             });
     if (terminal_there) terminal.err("\r\x1b[K");
   }
   std::ranges::sort(failures, {}, &FailedSeed::seed);
@@ -110,12 +113,12 @@ int run_sim_swarm(const SwarmWords& words, Terminal& terminal) {
   json::array list;
   for (std::size_t i = 0; i < failures.size(); ++i) {
     const FailedSeed& failure = failures[i];
-    const bool shrunk = words.shrink && i < kShrunk;
-    auto plan = words.plan(failure.seed);
+    const bool shrunk = options.shrink && i < kShrunk;
+    auto plan = options.plan(failure.seed);
     if (shrunk) plan = sim::shrink(std::move(plan), kTries);
-    const std::string plan_text = lab::plan_words(plan);
+    const std::string plan_text = experiments::plan_words(plan);
     const std::string repeat = "hearsay sim cluster " + plan_text;
-    if (words.json) {
+    if (options.json) {
       json::array wrong;
       for (const auto& what : failure.wrong) wrong.emplace_back(what);
       list.push_back(json::object{{"seed", failure.seed}, {"wrong", std::move(wrong)}, {"repeat", repeat}});
@@ -125,12 +128,12 @@ int run_sim_swarm(const SwarmWords& words, Terminal& terminal) {
     for (const auto& what : failure.wrong) terminal.out("  " + printable(what) + "\n");
     terminal.out("  repeat: " + repeat + "\n");
     const std::string seed = "--swarm-seed " + std::to_string(failure.seed) +
-                             (words.family == Family::swim ? "" : " --family heartbeat");
-    terminal.out("  trace:  hearsay sim replay " + (shrunk || words.kv ? plan_text : seed) + "\n");
+                             (options.family == Family::swim ? "" : " --family heartbeat");
+    terminal.out("  trace:  hearsay sim replay " + (shrunk || options.kv ? plan_text : seed) + "\n");
   }
   const std::uint64_t passed = done - failures.size();
-  if (words.json) {
-    terminal.out(http::pretty(json::object{{"first", words.first},
+  if (options.json) {
+    terminal.out(http::pretty(json::object{{"first", options.first},
                                            {"seeds", done.load()},
                                            {"passed", passed},
                                            {"apart", apart.load()},
@@ -140,7 +143,7 @@ int run_sim_swarm(const SwarmWords& words, Terminal& terminal) {
                  "\n");
   } else {
     if (interrupted) terminal.out(terminal.paint(Style::warn, "interrupted: this is partial") + "\n");
-    terminal.out(std::to_string(done) + " clusters from seed " + std::to_string(words.first) + ": " +
+    terminal.out(std::to_string(done) + " clusters from seed " + std::to_string(options.first) + ": " +
                  std::to_string(passed) + " held every invariant and agreed in the end, " +
                  std::to_string(failures.size()) + " did not\n");
     if (apart > 0) {

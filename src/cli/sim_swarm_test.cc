@@ -1,10 +1,10 @@
-// What the swarm prints to repeat a plan means that very plan.
+// The command that the swarm prints repeats exactly the same plan.
 #include <gmock/gmock.h>
 
 #include <boost/json/parse.hpp>
 
-#include "lab/cluster_report.h"
-#include "lab/plan_words.h"
+#include "experiments/cluster_report.h"
+#include "experiments/plan_words.h"
 #include "sim/swarm.h"
 #include "support/said.h"
 
@@ -12,15 +12,16 @@ namespace hearsay::cli {
 namespace {
 
 void expect_same_run(const sim::ClusterPlan& plan, const std::string& what) {
-  std::string words = lab::plan_words(plan);
-  std::erase(words, '"');  // as a shell does
+  std::string words = experiments::plan_words(plan);
+  std::erase(words, '"');  // as a shell would
   const auto said = tests::say_line("sim cluster " + words + " --format json");
   ASSERT_THAT(said.err, testing::IsEmpty()) << what;
   const auto report = sim::run_cluster(plan, [](double) { return true; });
-  EXPECT_EQ(boost::json::parse(said.out).at("trace_hash").as_string(), lab::hash_text(report.trace_hash)) << what;
+  EXPECT_EQ(boost::json::parse(said.out).at("trace_hash").as_string(), experiments::hash_text(report.trace_hash))
+      << what;
 }
 
-TEST(PlanWords, repeat_the_plans_of_the_swarm) {
+TEST(PlanOptions, repeat_the_plans_of_the_swarm) {
   for (const Family family : {Family::swim, Family::heartbeat}) {
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {
       expect_same_run(sim::swarm_plan(seed, family),
@@ -30,18 +31,18 @@ TEST(PlanWords, repeat_the_plans_of_the_swarm) {
   }
 }
 
-TEST(PlanWords, know_who_has_joined_and_how_long_to_wait) {
+TEST(PlanOptions, know_who_has_joined_and_how_long_to_wait) {
   sim::ClusterPlan plan;
   plan.joined = true;
   plan.duration = plan.patience = std::chrono::seconds(5);
   plan.settle_max = std::chrono::minutes(3);
-  EXPECT_THAT(lab::plan_words(plan),
+  EXPECT_THAT(experiments::plan_words(plan),
               testing::AllOf(testing::HasSubstr(" --joined"), testing::HasSubstr(" --set cluster.settle_max=3m"),
                              testing::HasSubstr(" --set cluster.patience=5s")));
   expect_same_run(plan, "joined");
 }
 
-TEST(PlanWords, keep_the_order_of_the_faults) {
+TEST(PlanOptions, keep_the_order_of_the_faults) {
   using What = sim::Fault::What;
   using std::chrono::seconds;
   sim::ClusterPlan plan;

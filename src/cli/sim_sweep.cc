@@ -1,4 +1,4 @@
-// `hearsay sim sweep`: many runs, and what they say together.
+// `hearsay sim sweep`: runs many simulations, and summarises their results.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -7,56 +7,57 @@
 #include <cmath>
 
 #include "cli/command.h"
+#include "cli/console/interrupts.h"
+#include "cli/console/output_file.h"
+#include "cli/console/progress.h"
 #include "cli/options.h"
 #include "cli/plan_options.h"
-#include "console/interrupts.h"
-#include "console/output_file.h"
-#include "console/progress.h"
-#include "lab/experiments.h"
-#include "lab/memory.h"
-#include "lab/numbers.h"
-#include "lab/plan_file.h"
-#include "lab/sweep_page.h"
-#include "lab/sweep_results.h"
-#include "lab/sweep_run.h"
-#include "lab/sweep_summary.h"
-#include "lab/sweep_table.h"
-#include "lab/workers.h"
+#include "experiments/experiments.h"
+#include "experiments/memory.h"
+#include "experiments/numbers.h"
+#include "experiments/plan_file.h"
+#include "experiments/sweep_page.h"
+#include "experiments/sweep_results.h"
+#include "experiments/sweep_run.h"
+#include "experiments/sweep_summary.h"
+#include "experiments/sweep_table.h"
+#include "experiments/workers.h"
 
 namespace hearsay::cli {
 namespace {
 
-struct SweepCommandWords : OutputWords {
-  lab::SweepWords sweep;
-  lab::PlanSource plan;                // what is the same at all points
-  std::optional<std::string> out;      // the runs, CSV
+struct SweepCommandOptions : OutputOptions {
+  experiments::SweepOptions sweep;
+  experiments::PlanSource plan;        // the settings that all points share
+  std::optional<std::string> out;      // CSV of the runs
   std::optional<std::string> summary;  // CSV
   std::optional<std::string> report;   // HTML
-  unsigned jobs = 0;                   // 0: one for each core
+  unsigned jobs = 0;                   // 0: one per core
 };
 
-void declare_sim_sweep(CLI::App& app, SweepCommandWords& words) {
-  add_output_options(app, words);
+void declare_sim_sweep(CLI::App& app, SweepCommandOptions& options) {
+  add_output_options(app, options);
   const auto add_list = [&](const char* flag, std::vector<std::string>& values, const char* type,
                             const char* help) { repeatable(app.add_option(flag, values, help), type); };
-  app.add_option("--of", words.sweep.of,
+  app.add_option("--of", options.sweep.of,
                  "what is repeated: cluster, or spread, the epidemic model (default: cluster)")
       ->type_name("cluster|spread");
-  add_list("--vary", words.sweep.vary, "KEY=VALUE,...",
+  add_list("--vary", options.sweep.vary, "KEY=VALUE,...",
            "a knob and its values, for example network.loss=0,0.05; several make a grid; repeatable");
-  add_list("--point", words.sweep.points, "KEY=VALUE,...", "instead of a grid: one point of a list; repeatable");
-  app.add_option("--seeds", words.sweep.seeds, "runs of each point, from --seed on (default: 10)")->type_name("N");
+  add_list("--point", options.sweep.points, "KEY=VALUE,...", "instead of a grid: one point of a list; repeatable");
+  app.add_option("--seeds", options.sweep.seeds, "runs of each point, from --seed on (default: 10)")
+      ->type_name("N");
   add_list(
-      "--figures", words.sweep.figures, "NAME,...",
+      "--figures", options.sweep.figures, "NAME,...",
       "what to record: names of `sim cluster --format json`, or settled, agreed, detected, unharmed, violations; "
       "all; repeatable");
-  app.add_option("--out", words.out, "a line of CSV for each run; the same words go on with what is there")
+  app.add_option("--out", options.out, "a line of CSV for each run; the same words go on with what is there")
       ->type_name("FILE.csv");
-  app.add_option("--summary", words.summary, "means and intervals of each point as CSV")->type_name("FILE.csv");
-  app.add_option("--report", words.report, "a page with a panel for each figure")->type_name("FILE.html");
-  app.add_option("--jobs", words.jobs, "how many at once (default: one for each core, as far as memory goes)")
+  app.add_option("--summary", options.summary, "means and intervals of each point as CSV")->type_name("FILE.csv");
+  app.add_option("--report", options.report, "a page with a panel for each figure")->type_name("FILE.html");
+  app.add_option("--jobs", options.jobs, "how many at once (default: one for each core, as far as memory goes)")
       ->type_name("N");
-  add_plan_options(app, words.plan);
+  add_plan_options(app, options.plan);
   app.footer(
       "Exit status: 0 done, 1 failed or partial, 2 wrong usage, 3 a limit of the plan's [expect] does not hold in "
       "some "
@@ -66,79 +67,79 @@ void declare_sim_sweep(CLI::App& app, SweepCommandWords& words) {
 constexpr unsigned kJobsMax = 1024;
 
 struct Prepared {
-  lab::Sweep sweep;
+  experiments::Sweep sweep;
   unsigned jobs = 1;
   std::vector<agent::Fault> faults;
 };
 
-// How many runs at once: those that were asked for, or one for each core as far as memory goes.
-void choose_jobs(const SweepCommandWords& words, Prepared& prepared) {
-  const lab::RankPlace place = lab::rank_place();
+// Sets the number of parallel runs: the requested one, or one per core if there is enough memory.
+void choose_jobs(const SweepCommandOptions& options, Prepared& prepared) {
+  const experiments::RankPlace place = experiments::rank_place();
   const auto cores = static_cast<unsigned>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
   const unsigned share = std::max(1u, cores / static_cast<unsigned>(place.here));
-  prepared.jobs = words.jobs > 0 ? words.jobs : std::min(lab::threads_here(), share);
-  if (words.jobs > kJobsMax) {
-    prepared.faults.push_back({"--jobs", "", std::to_string(words.jobs) + " are too many", "give 1 to 1024"});
+  prepared.jobs = options.jobs > 0 ? options.jobs : std::min(experiments::threads_here(), share);
+  if (options.jobs > kJobsMax) {
+    prepared.faults.push_back({"--jobs", "", std::to_string(options.jobs) + " are too many", "give 1 to 1024"});
     return;
   }
   const double each = prepared.sweep.experiment->run_bytes();
-  const auto available = lab::available_memory();
+  const auto available = experiments::available_memory();
   if (!available) return;
   const double free = *available / place.here;
   const double fitting = std::floor(free / each);
   if (fitting < 1) {
-    prepared.faults.push_back(
-        {"--nodes", "",
-         "a single run needs about " + lab::gib_text(each) + " of memory, and " + lab::gib_text(free) + " are free",
-         "try fewer nodes"});
-  } else if (words.jobs > fitting) {
+    prepared.faults.push_back({"--nodes", "",
+                               "a single run needs about " + experiments::gib_text(each) + " of memory, and " +
+                                   experiments::gib_text(free) + " are free",
+                               "try fewer nodes"});
+  } else if (options.jobs > fitting) {
     prepared.faults.push_back({"--jobs", "",
-                               std::to_string(words.jobs) + " runs at once need about " +
-                                   lab::gib_text(each * words.jobs) + " of memory, and " + lab::gib_text(free) +
-                                   " are free",
-                               "give --jobs " + lab::fixed_text(fitting, 0) + ", or fewer nodes"});
+                               std::to_string(options.jobs) + " runs at once need about " +
+                                   experiments::gib_text(each * options.jobs) + " of memory, and " +
+                                   experiments::gib_text(free) + " are free",
+                               "give --jobs " + experiments::fixed_text(fitting, 0) + ", or fewer nodes"});
   } else if (fitting < prepared.jobs) {
     prepared.jobs = static_cast<unsigned>(fitting);
   }
 }
 
-Prepared prepare(const SweepCommandWords& words) {
-  lab::SweepWords sweep_words = words.sweep;
-  sweep_words.config_file = words.plan.agent_file;
+Prepared prepare(const SweepCommandOptions& options) {
+  experiments::SweepOptions sweep_words = options.sweep;
+  sweep_words.config_file = options.plan.agent_file;
   Prepared prepared;
-  if (words.plan.file) {
-    auto file = lab::read_plan_file(*words.plan.file);
+  if (options.plan.file) {
+    auto file = experiments::read_plan_file(*options.plan.file);
     sweep_words.values = std::move(file.values);
     prepared.faults = std::move(file.faults);
     if (!prepared.faults.empty()) return prepared;
-    prepared.faults = lab::take_sweep_table(sweep_words.values, words.plan.values, sweep_words);
+    prepared.faults = experiments::take_sweep_table(sweep_words.values, options.plan.values, sweep_words);
   }
-  sweep_words.values.insert(sweep_words.values.end(), words.plan.values.begin(), words.plan.values.end());
-  auto loaded = lab::make_sweep(sweep_words);
+  sweep_words.values.insert(sweep_words.values.end(), options.plan.values.begin(), options.plan.values.end());
+  auto loaded = experiments::make_sweep(sweep_words);
   prepared.sweep = std::move(loaded.sweep);
   std::ranges::move(loaded.faults, std::back_inserter(prepared.faults));
   const auto apart = console::check_apart(
-      {{"the plan", words.plan.file.value_or("")}, {"--config", words.plan.agent_file.value_or("")}},
-      {{"--out", words.out.value_or("")},
-       {"--summary", words.summary.value_or("")},
-       {"--report", words.report.value_or("")}});
+      {{"the plan", options.plan.file.value_or("")}, {"--config", options.plan.agent_file.value_or("")}},
+      {{"--out", options.out.value_or("")},
+       {"--summary", options.summary.value_or("")},
+       {"--report", options.report.value_or("")}});
   if (!apart)
     prepared.faults.push_back({"--out, --summary, --report", "", apart.error().cause, apart.error().cure});
-  if (prepared.faults.empty()) choose_jobs(words, prepared);
+  if (prepared.faults.empty()) choose_jobs(options, prepared);
   return prepared;
 }
 
-std::string runs_text(std::size_t count) { return lab::grouped(count) + (count == 1 ? " run" : " runs"); }
+std::string runs_text(std::size_t count) { return experiments::grouped(count) + (count == 1 ? " run" : " runs"); }
 
-void print_summary(const lab::Sweep& sweep, const lab::SweepSummary& summary, Terminal& terminal) {
-  terminal.out(lab::summary_table(sweep, summary, terminal));
+void print_summary(const experiments::Sweep& sweep, const experiments::SweepSummary& summary, Terminal& terminal) {
+  terminal.out(experiments::summary_table(sweep, summary, terminal));
   terminal.out("Means over seeds ± half of their 95 % interval (Student's t); shares with theirs (Wilson).\n");
 }
 
-// The runs whose figure of this name is such.
+// The runs in which the figure of this name meets the condition.
 template <class Such>
-std::vector<std::size_t> runs_where(const lab::Sweep& sweep, const lab::Rows& rows, std::string_view name,
-                                    Such such) {
+std::vector<std::size_t> runs_where(const experiments::Sweep& sweep, const experiments::Rows& rows,
+                                    std::string_view name, Such such) {
   std::vector<std::size_t> found;
   const auto figure = std::ranges::find(sweep.figures, name);
   if (figure == sweep.figures.end()) return found;
@@ -149,11 +150,12 @@ std::vector<std::size_t> runs_where(const lab::Sweep& sweep, const lab::Rows& ro
   return found;
 }
 
-// What rank 0, or the only process, does.
+// The work of rank 0, or of the only process.
 class SweepCommand {
  public:
-  SweepCommand(const SweepCommandWords& words, Prepared prepared, const lab::Ranks* ranks, Terminal& terminal)
-      : words_(words),
+  SweepCommand(const SweepCommandOptions& options, Prepared prepared, const experiments::Ranks* ranks,
+               Terminal& terminal)
+      : options_(options),
         prepared_(std::move(prepared)),
         sweep_(prepared_.sweep),
         ranks_(ranks),
@@ -163,7 +165,7 @@ class SweepCommand {
     bool fault = !prepared_.faults.empty();
     for (const auto& one : prepared_.faults) complain(describe(one), "");
     int status = fault ? kUsage : kDone;
-    // What cannot be written must be known before the work begins.
+    // Creates the files first, so that errors come before the work.
     const auto create = [&](const std::optional<std::string>& path, std::optional<console::OutputFile>& file) {
       if (!path || fault) return;
       auto created = console::OutputFile::create(*path);
@@ -175,10 +177,10 @@ class SweepCommand {
       fault = true;
       status = kFailed;
     };
-    create(words_.summary, summary_file_);
-    create(words_.report, page_file_);
-    if (!fault && words_.out) {
-      auto opened = file_.open(*words_.out, sweep_);
+    create(options_.summary, summary_file_);
+    create(options_.report, page_file_);
+    if (!fault && options_.out) {
+      auto opened = file_.open(*options_.out, sweep_);
       if (opened) {
         rows_ = std::move(*opened);
       } else {
@@ -188,7 +190,7 @@ class SweepCommand {
       }
     }
     if (ranks_ != nullptr) {
-      if (const auto wrong = lab::agree(*ranks_, sweep_, fault)) {
+      if (const auto wrong = experiments::agree(*ranks_, sweep_, fault)) {
         if (!fault) complain(wrong->cause, wrong->cure);
         return fault ? status : kUsage;
       }
@@ -209,29 +211,29 @@ class SweepCommand {
     }
     const std::size_t found = rows_.size();
     const auto began = std::chrono::steady_clock::now();
-    const lab::SweepEnd end = do_runs(todo);
+    const experiments::SweepEnd end = do_runs(todo);
     const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
     const bool complete = rows_.size() == sweep_.runs();
     std::optional<Error> error = end.error;
     const auto keep = [&](const Result<void>& done) {
       if (!done && !error) error = done.error();
     };
-    if (complete && words_.out && !error) keep(file_.finish(rows_));
-    const auto summary = lab::summarise(sweep_, rows_);
-    if (summary_file_) keep(summary_file_->commit(lab::summary_csv(sweep_, summary)));
-    if (page_file_) keep(page_file_->commit(lab::sweep_page(sweep_, summary, rows_.size())));
-    if (words_.json) {
-      terminal_.out(lab::summary_json(sweep_, summary, rows_.size()));
+    if (complete && options_.out && !error) keep(file_.finish(rows_));
+    const auto summary = experiments::summarise(sweep_, rows_);
+    if (summary_file_) keep(summary_file_->commit(experiments::summary_csv(sweep_, summary)));
+    if (page_file_) keep(page_file_->commit(experiments::sweep_page(sweep_, summary, rows_.size())));
+    if (options_.json) {
+      terminal_.out(experiments::summary_json(sweep_, summary, rows_.size()));
     } else if (!rows_.empty()) {
       const std::size_t points = sweep_.points.size();
-      terminal_.out(terminal_.paint(Style::bold, "sweep of " + sweep_.of + ": " + lab::grouped(points) +
+      terminal_.out(terminal_.paint(Style::bold, "sweep of " + sweep_.of + ": " + experiments::grouped(points) +
                                                      (points == 1 ? " point, " : " points, ") +
-                                                     lab::grouped(sweep_.seeds) + " seeds from " +
+                                                     experiments::grouped(sweep_.seeds) + " seeds from " +
                                                      std::to_string(sweep_.first_seed)) +
                     "\n");
       print_summary(sweep_, summary, terminal_);
-      terminal_.out(runs_text(rows_.size() - found) + " in " + lab::fixed_text(seconds, 1) + " s" +
-                    (found > 0 ? ", " + runs_text(found) + " from " + *words_.out : "") + "\n");
+      terminal_.out(runs_text(rows_.size() - found) + " in " + experiments::fixed_text(seconds, 1) + " s" +
+                    (found > 0 ? ", " + runs_text(found) + " from " + *options_.out : "") + "\n");
     }
     if (error) complain(error->cause, error->cure);
     if (!complete) say_partial();
@@ -251,24 +253,24 @@ class SweepCommand {
     return true;
   }
 
-  // Do all runs keep to the limits of the plan?
+  // Checks whether all runs keep the limits of the plan.
   int judged() {
-    const auto runs = runs_where(sweep_, rows_, lab::kExpected, [](double value) { return value == 0; });
+    const auto runs = runs_where(sweep_, rows_, experiments::kExpected, [](double value) { return value == 0; });
     if (runs.empty()) return kDone;
-    complain("the limits of the plan do not hold in " + lab::grouped(runs.size()) + " of " +
+    complain("the limits of the plan do not hold in " + experiments::grouped(runs.size()) + " of " +
                  runs_text(sweep_.runs()) + "; first at " + place_of(runs.front()),
              "");
     return kUnmet;
   }
 
-  lab::SweepEnd do_runs(const std::vector<std::size_t>& todo) {
-    const console::Interrupts interrupts;  // before the threads, so that they leave the signals alone as well
+  experiments::SweepEnd do_runs(const std::vector<std::size_t>& todo) {
+    const console::Interrupts interrupts;  // before the threads, so that they inherit the blocked signals
     console::Progress progress(terminal_);
-    return lab::run_sweep(
+    return experiments::run_sweep(
         sweep_, todo, prepared_.jobs, ranks_,
-        [&](std::size_t run, const lab::Row& row) -> Result<void> {
+        [&](std::size_t run, const experiments::Row& row) -> Result<void> {
           rows_[run] = row;
-          return words_.out ? file_.add(run, row) : Result<void>();
+          return options_.out ? file_.add(run, row) : Result<void>();
         },
         [&](double done) {
           progress.show(std::to_string(rows_.size()) + " of " + runs_text(sweep_.runs()) + ",",
@@ -279,47 +281,48 @@ class SweepCommand {
 
   void say_partial() {
     std::string text = "partial: " + std::to_string(rows_.size()) + " of " + runs_text(sweep_.runs());
-    if (words_.out) {
-      text += " are in " + *words_.out + "; the same words go on from there";
+    if (options_.out) {
+      text += " are in " + *options_.out + "; the same words go on from there";
     } else {
       text += "; with --out FILE.csv the same words would go on from here";
     }
     terminal_.err(terminal_.paint(Style::warn, printable(text)) + "\n");
   }
 
-  const SweepCommandWords& words_;
+  const SweepCommandOptions& options_;
   Prepared prepared_;
-  const lab::Sweep& sweep_;
-  const lab::Ranks* ranks_;
+  const experiments::Sweep& sweep_;
+  const experiments::Ranks* ranks_;
   Terminal& terminal_;
-  lab::ResultsFile file_;
+  experiments::ResultsFile file_;
   std::optional<console::OutputFile> summary_file_;
   std::optional<console::OutputFile> page_file_;
-  lab::Rows rows_;
+  experiments::Rows rows_;
 };
 
-int run_sim_sweep(const SweepCommandWords& words, Terminal& terminal) {
-  std::unique_ptr<lab::Ranks> ranks;
+int run_sim_sweep(const SweepCommandOptions& options, Terminal& terminal) {
+  std::unique_ptr<experiments::Ranks> ranks;
   std::optional<console::Interrupts> from_the_start;
-  if (lab::rank_place().size > 1) {
-    // MPI starts threads of its own, and a signal that one of them does not block ends the process.
+  if (experiments::rank_place().size > 1) {
+    // MPI starts its own threads. They must inherit blocked signals, because an unblocked one would end the
+    // process.
     from_the_start.emplace();
-    auto joined = lab::Ranks::join();
+    auto joined = experiments::Ranks::join();
     if (!joined) {
       terminal.err("hearsay sim sweep: " + joined.error().cause + "\n  " + joined.error().cure + "\n");
       return kFailed;
     }
     ranks = std::move(*joined);
   }
-  Prepared prepared = prepare(words);
+  Prepared prepared = prepare(options);
   int status = kDone;
   if (ranks && ranks->rank() > 0) {
     const console::Interrupts interrupts;
-    lab::serve(*ranks, prepared.sweep, prepared.jobs,
-               prepared.faults.empty() ? "" : describe(prepared.faults.front()),
-               [&] { return interrupts.wait(0); });
+    experiments::serve(*ranks, prepared.sweep, prepared.jobs,
+                       prepared.faults.empty() ? "" : describe(prepared.faults.front()),
+                       [&] { return interrupts.wait(0); });
   } else {
-    status = SweepCommand(words, std::move(prepared), ranks.get(), terminal).run();
+    status = SweepCommand(options, std::move(prepared), ranks.get(), terminal).run();
   }
   if (ranks) ranks->finish();
   return status;

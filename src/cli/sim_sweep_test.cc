@@ -1,4 +1,4 @@
-// `hearsay sim sweep` from words to files.
+// `hearsay sim sweep`, from options to files.
 #include <gmock/gmock.h>
 #include <unistd.h>
 
@@ -23,7 +23,7 @@ Said sweep(std::vector<std::string> words) {
   return tests::say(words);
 }
 
-// A folder for one test.
+// A temporary folder for one test.
 class Folder {
  public:
   Folder() : path_(std::filesystem::temp_directory_path() / ("sweep" + std::to_string(::getpid()))) {
@@ -85,12 +85,12 @@ TEST(SimSweep, a_plan_file_says_what_to_repeat) {
       text,
       HasSubstr("\npoint,swim.suspicion_mult,network.loss,seed,detection.all_s,agreed,violations,expected\n"));
   EXPECT_THAT(text, AllOf(HasSubstr("\n1,1,0.1,4,"), HasSubstr("\n3,9,0.1,4,"), HasSubstr("# expect.detection")));
-  // A suspicion nine times as long does not keep to the limit, a short one does.
+  // A short suspicion keeps the limit. One that lasts nine times as long does not.
   for (const auto& [begin, end] : {std::pair("\n0,1,0,3,", ",1"), std::pair("\n2,9,0,3,", ",0")}) {
     const auto at = text.find(begin) + 1;
     EXPECT_TRUE(text.substr(at, text.find('\n', at) - at).ends_with(end)) << text.substr(at);
   }
-  // The same as with flags.
+  // The same with flags.
   const auto flags = sweep({"--nodes",   "5",
                             "--for",     "20s",
                             "--crash",   "3@2s",
@@ -155,7 +155,7 @@ TEST(SimSweep, the_number_of_workers_leaves_no_trace) {
   EXPECT_EQ(sweep(words).status, kDone);
   const std::string text = folder.read("one.csv");
   EXPECT_EQ(text, folder.read("three.csv"));
-  EXPECT_EQ(std::ranges::count(text, '\n'), 4 * 5 + 7);  // runs, what they depend on, and the columns
+  EXPECT_EQ(std::ranges::count(text, '\n'), 4 * 5 + 7);  // runs, their settings, and the columns
   EXPECT_THAT(text, HasSubstr("\npoint,fanout,loss,seed,rounds,messages_per_node,missed,complete\n0,1,0,1,"));
 }
 
@@ -180,7 +180,7 @@ TEST(SimSweep, a_sweep_goes_on_where_it_stopped_and_ends_with_the_same_bytes) {
   const Folder folder;
   sweep(with_out(kSpread, folder.file("whole.csv")));
   const std::string whole = folder.read("whole.csv");
-  // Killed in the middle of a line, after some runs in the order in which they ended.
+  // As if killed in the middle of a line. The runs are in the order in which they ended.
   std::size_t at = whole.find("\n2,2,0,3,") + 1;
   std::string part =
       whole.substr(0, whole.find("\n0,1,0,1,") + 1) + whole.substr(at, whole.find('\n', at) + 1 - at);
@@ -192,7 +192,7 @@ TEST(SimSweep, a_sweep_goes_on_where_it_stopped_and_ends_with_the_same_bytes) {
   EXPECT_THAT(said.out, HasSubstr("18 runs in"));
   EXPECT_THAT(said.out, HasSubstr("2 runs from"));
   EXPECT_EQ(folder.read("part.csv"), whole);
-  // A file that is complete is only summed up; one that ends in its head begins anew.
+  // A complete file is only summarised. A file that ends within its head is started again.
   EXPECT_THAT(sweep(with_out(kSpread, folder.file("part.csv"))).out, HasSubstr("0 runs in"));
   folder.write("head.csv", whole.substr(0, 40));
   EXPECT_EQ(sweep(with_out(kSpread, folder.file("head.csv"))).status, kDone);
@@ -275,7 +275,7 @@ TEST(SimSweep, the_page_has_a_panel_for_each_figure) {
                           HasSubstr("whisker s1"), Not(HasSubstr("<script")), Not(HasSubstr("Partial"))));
   std::size_t panels = 0;
   for (auto at = page.find("<svg"); at != std::string::npos; at = page.find("<svg", at + 1)) ++panels;
-  EXPECT_EQ(panels, 4u * 2);  // figures, modes
+  EXPECT_EQ(panels, 4u * 2);  // figures times modes
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// `hearsay state`: what nodes say about themselves.
+// `hearsay state`: shows and changes published values.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -21,37 +21,37 @@ namespace {
 
 namespace json = boost::json;
 
-struct StateWords : ClientWords {
+struct StateOptions : ClientOptions {
   std::string action;
-  std::vector<std::string> first;  // the first two words behind the action
-  std::vector<std::string> more;   // and those behind them
+  std::vector<std::string> first;  // the first two arguments after the action
+  std::vector<std::string> more;   // the remaining ones
   std::optional<std::string> ttl;
   std::optional<std::uint64_t> if_version;
-  WaitingWords waiting;
+  WaitingOptions waiting;
 };
 
-void declare_state(CLI::App& app, StateWords& words) {
-  add_client_options(app, words);
-  app.add_option("ACTION", words.action,
-                 "get NODE [KEY]; set KEY VALUE; delete KEY...; publish KEY=VALUE...; watch [NODE]")
+void declare_state(CLI::App& app, StateOptions& options) {
+  add_client_options(app, options);
+  one_of(app.add_option("ACTION", options.action,
+                        "get NODE [KEY]; set KEY VALUE; delete KEY...; publish KEY=VALUE...; watch [NODE]"),
+         {"get", "set", "delete", "publish", "watch"})
       ->required()
-      ->check(CLI::IsMember({"get", "set", "delete", "publish", "watch"}))
       ->type_name("");
-  // One by one, see add_words.
+  // Added one by one, see add_words.
   const auto add_word = [&](const char* name, const char* help) {
     app.add_option_function<std::string>(
-           name, [&words](const std::string& word) { words.first.push_back(word); }, help)
+           name, [&options](const std::string& word) { options.first.push_back(word); }, help)
         ->type_name("");
   };
   add_word("WORD", "a node, a key, or KEY=VALUE");
   add_word("VALUE", "of set; - reads it from standard input");
-  add_words(app, "MORE", words.more, "more keys, or more of KEY=VALUE");
-  app.add_option("--ttl", words.ttl, "set, publish: the keys are deleted after this time unless written again")
+  add_words(app, "MORE", options.more, "more keys, or more of KEY=VALUE");
+  app.add_option("--ttl", options.ttl, "set, publish: the keys are deleted after this time unless written again")
       ->type_name("TIME");
-  app.add_option("--if-version", words.if_version,
+  app.add_option("--if-version", options.if_version,
                  "set, delete, publish: only if the keys have this version; 0: if they are not there")
       ->type_name("N");
-  add_waiting_options(app, words.waiting,
+  add_waiting_options(app, options.waiting,
                       "set, delete, publish: until so many members are known to hold it: 95%, all, or 7");
 }
 
@@ -59,23 +59,23 @@ std::string key_and_value(std::string_view key, const json::value& item) {
   return printable(std::string(key) + "=" + text_at(item, "value"));
 }
 
-int get(const ApiClient& client, const StateWords& words, Terminal& terminal) {
-  if (words.first.empty() || !words.more.empty())
+int get(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
+  if (options.first.empty() || !options.more.empty())
     return wrong_usage(terminal, "state", "whose state?", "write: hearsay state get NODE [KEY]");
-  const auto answer = client.call("GET", "/v1/state/" + http::percent_encode(words.first[0]));
+  const auto answer = client.call("GET", "/v1/state/" + http::percent_encode(options.first[0]));
   if (!answer) return report(terminal, "state", answer.error());
   const auto& keys = at(*answer, "keys");
-  if (words.first.size() == 2) {
-    const auto& item = at(keys, words.first[1]);
+  if (options.first.size() == 2) {
+    const auto& item = at(keys, options.first[1]);
     if (!item.is_object()) {
       return report(terminal, "state",
-                    {Errc::not_found, words.first[0] + " has no key \"" + words.first[1] + "\"",
-                     "`hearsay state get " + words.first[0] + "` lists its keys"});
+                    {Errc::not_found, options.first[0] + " has no key \"" + options.first[1] + "\"",
+                     "`hearsay state get " + options.first[0] + "` lists its keys"});
     }
-    terminal.out(words.json ? http::pretty(item) + "\n" : printable(text_at(item, "value")) + "\n");
+    terminal.out(options.json ? http::pretty(item) + "\n" : printable(text_at(item, "value")) + "\n");
     return kDone;
   }
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
@@ -86,28 +86,28 @@ int get(const ApiClient& client, const StateWords& words, Terminal& terminal) {
   return kDone;
 }
 
-int write(const ApiClient& client, const StateWords& words, Terminal& terminal, json::object body) {
-  if (words.ttl) {
-    const auto ttl = agent::parse_duration(*words.ttl);
+int write(const ApiClient& client, const StateOptions& options, Terminal& terminal, json::object body) {
+  if (options.ttl) {
+    const auto ttl = agent::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::milliseconds(1))
-      return wrong_usage(terminal, "state", "\"" + *words.ttl + "\" is not a time to live",
+      return wrong_usage(terminal, "state", "\"" + *options.ttl + "\" is not a time to live",
                          "write for example --ttl 30s");
     body["ttl_ms"] = std::chrono::duration_cast<std::chrono::milliseconds>(*ttl).count();
   }
-  if (words.if_version) {
+  if (options.if_version) {
     json::object versions;
     if (body.contains("set")) {
-      for (const auto& entry : body["set"].get_object()) versions[entry.key()] = *words.if_version;
+      for (const auto& entry : body["set"].get_object()) versions[entry.key()] = *options.if_version;
     } else {
-      for (const auto& key : body["delete"].get_array()) versions[key.get_string()] = *words.if_version;
+      for (const auto& key : body["delete"].get_array()) versions[key.get_string()] = *options.if_version;
     }
     body["if_version"] = std::move(versions);
   }
-  const auto patience = put_waiting(body, words.waiting);
+  const auto patience = put_waiting(body, options.waiting);
   if (!patience) return wrong_usage(terminal, "state", patience.error().cause, patience.error().cure);
   const auto answer = client.call("PATCH", "/v1/state", json::serialize(body), *patience);
   if (!answer) return report(terminal, "state", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
   } else {
     terminal.out("version " + std::to_string(number_at(*answer, "version")) + "\n");
@@ -117,12 +117,12 @@ int write(const ApiClient& client, const StateWords& words, Terminal& terminal, 
   return report_waiting(terminal, "state", *answer);
 }
 
-// What a node says of itself, key by key.
-void print_state(const json::value& notice, const StateWords& words, Terminal& terminal) {
+// Prints a node's published values, one key per line.
+void print_state(const json::value& notice, const StateOptions& options, Terminal& terminal) {
   const std::string member = text_at(notice, "member");
   if (text_at(notice, "kind") != "state") return;
-  if (!words.first.empty() && words.first[0] != member) return;
-  if (words.json) return terminal.out(json::serialize(notice) + "\n");
+  if (!options.first.empty() && options.first[0] != member) return;
+  if (options.json) return terminal.out(json::serialize(notice) + "\n");
   const auto& values = at(notice, "values");
   if (!values.is_object()) return;
   for (const auto& entry : values.get_object()) {
@@ -133,32 +133,32 @@ void print_state(const json::value& notice, const StateWords& words, Terminal& t
   }
 }
 
-int watch(const StateWords& words, Terminal& terminal) {
+int watch(const StateOptions& options, Terminal& terminal) {
   const auto show = [&](const std::string& text) {
-    if (const auto notice = http::parse_json(text)) print_state(*notice, words, terminal);
+    if (const auto notice = http::parse_json(text)) print_state(*notice, options, terminal);
   };
-  return follow(words, 0, show, terminal);
+  return follow(options, 0, show, terminal);
 }
 
-int run_state(const StateWords& words, Terminal& terminal) {
-  if (words.action == "watch") {
-    if (words.first.size() > 1)
+int run_state(const StateOptions& options, Terminal& terminal) {
+  if (options.action == "watch") {
+    if (options.first.size() > 1)
       return wrong_usage(terminal, "state", "one node at most", "write: hearsay state watch [NODE]");
-    return watch(words, terminal);
+    return watch(options, terminal);
   }
-  const auto client = ApiClient::create(words);
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "state", client.error());
-  std::vector<std::string> all = words.first;
-  all.insert(all.end(), words.more.begin(), words.more.end());
-  if (words.action == "get") return get(*client, words, terminal);
-  if (words.action == "delete") {
+  std::vector<std::string> all = options.first;
+  all.insert(all.end(), options.more.begin(), options.more.end());
+  if (options.action == "get") return get(*client, options, terminal);
+  if (options.action == "delete") {
     if (all.empty()) return wrong_usage(terminal, "state", "which key?", "write: hearsay state delete KEY...");
     json::array keys;
     for (const auto& key : all) keys.emplace_back(http::clean_text(key));
-    return write(*client, words, terminal, {{"delete", std::move(keys)}});
+    return write(*client, options, terminal, {{"delete", std::move(keys)}});
   }
   json::object set;
-  if (words.action == "set") {
+  if (options.action == "set") {
     if (all.size() != 2)
       return wrong_usage(terminal, "state", "a key and a value are needed", "write: hearsay state set KEY VALUE");
     std::string value = all[1];
@@ -181,7 +181,7 @@ int run_state(const StateWords& words, Terminal& terminal) {
         fault_of_value({key.data(), key.size()}, {value.get_string().data(), value.get_string().size()});
     if (fault) return report(terminal, "state", *fault);
   }
-  return write(*client, words, terminal, {{"set", std::move(set)}});
+  return write(*client, options, terminal, {{"set", std::move(set)}});
 }
 
 }  // namespace

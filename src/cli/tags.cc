@@ -1,4 +1,4 @@
-// `hearsay tags`: shows or changes what an agent publishes with its member.
+// `hearsay tags`: shows or changes the tags of an agent's member.
 #include <CLI/CLI.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -13,34 +13,34 @@ namespace {
 
 namespace json = boost::json;
 
-struct TagsWords : ClientWords {
+struct TagsOptions : ClientOptions {
   std::vector<std::string> set;
   std::vector<std::string> remove;
 };
 
-void declare_tags(CLI::App& app, TagsWords& words) {
-  add_client_options(app, words);
-  repeatable(app.add_option("--set", words.set, "add this tag or change it; repeatable"), "KEY=VALUE");
-  repeatable(app.add_option("--delete", words.remove, "take this tag away; repeatable"), "KEY");
+void declare_tags(CLI::App& app, TagsOptions& options) {
+  add_client_options(app, options);
+  repeatable(app.add_option("--set", options.set, "add this tag or change it; repeatable"), "KEY=VALUE");
+  repeatable(app.add_option("--delete", options.remove, "take this tag away; repeatable"), "KEY");
 }
 
-int run_tags(const TagsWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_tags(const TagsOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "tags", client.error());
-  const auto set = pairs_of(words.set, "--set role=web");
+  const auto set = pairs_of(options.set, "--set role=web");
   if (!set) {
     report(terminal, "tags", set.error());
     return kUsage;
   }
   json::array remove;
-  for (const auto& key : words.remove) remove.emplace_back(http::clean_text(key));
+  for (const auto& key : options.remove) remove.emplace_back(http::clean_text(key));
   const bool change = !set->empty() || !remove.empty();
   const auto answer =
       change ? client->call("PATCH", "/v1/tags",
                             json::serialize(json::object{{"set", *set}, {"delete", std::move(remove)}}))
              : client->call("GET", "/v1/tags");
   if (!answer) return report(terminal, "tags", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }

@@ -1,4 +1,4 @@
-// `hearsay version`: the version and the protocols.
+// `hearsay version`: prints the version and the protocols.
 #include <boost/json/value.hpp>
 
 #include "agent/version.h"
@@ -11,14 +11,14 @@ namespace {
 
 namespace json = boost::json;
 
-int run_version(const OutputWords& words, Terminal& terminal) {
+int run_version(const OutputOptions& options, Terminal& terminal) {
   using agent::kMemberlistProtocol;
   using agent::kSerfProtocol;
   const std::string version(agent::version());
   const auto spoken = [](const agent::Protocol& p) {
     return std::to_string(p.spoken) + " (" + std::to_string(p.min) + " to " + std::to_string(p.max) + ")";
   };
-  if (words.json) {
+  if (options.json) {
     const auto object = [](const agent::Protocol& p) {
       return json::object{{"version", p.spoken}, {"min", p.min}, {"max", p.max}};
     };

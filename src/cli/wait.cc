@@ -1,4 +1,4 @@
-// `hearsay wait`: for start scripts, until an agent is in its cluster.
+// `hearsay wait`: waits until an agent has joined its cluster, for start scripts.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -16,24 +16,24 @@ namespace {
 namespace json = boost::json;
 using std::chrono::steady_clock;
 
-struct WaitWords : ClientWords {
+struct WaitOptions : ClientOptions {
   std::uint64_t members = 1;
   std::string timeout = "30s";
 };
 
-void declare_wait(CLI::App& app, WaitWords& words) {
-  add_client_options(app, words);
-  count_from(
-      app.add_option("--members", words.members, "until so many members are alive, this one included (default: 1)"),
-      1, "N");
-  app.add_option("--timeout", words.timeout, "give up after this time, with status 1 (default: 30s)")
+void declare_wait(CLI::App& app, WaitOptions& options) {
+  add_client_options(app, options);
+  count_from(app.add_option("--members", options.members,
+                            "until so many members are alive, this one included (default: 1)"),
+             1, "N");
+  app.add_option("--timeout", options.timeout, "give up after this time, with status 1 (default: 30s)")
       ->type_name("TIME");
 }
 
 constexpr std::chrono::milliseconds kPause{200};
 constexpr Duration kAnswerWithin = std::chrono::seconds(5);
 
-// What is missing yet; empty: nothing. `alive` is how many members are.
+// The condition that is not yet met; empty: none. Sets `alive` to the number of living members.
 std::string look(const ApiClient& client, std::uint64_t wanted, Duration patience, std::uint64_t& alive) {
   const auto ready = client.client().call(
       {"GET", "/v1/ready", {}, std::chrono::duration_cast<std::chrono::milliseconds>(patience)});
@@ -49,10 +49,10 @@ std::string look(const ApiClient& client, std::uint64_t wanted, Duration patienc
   return std::to_string(alive) + " of " + std::to_string(wanted) + " members are alive";
 }
 
-int run_wait(const WaitWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_wait(const WaitOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "wait", client.error());
-  const std::string& patience = words.timeout;
+  const std::string& patience = options.timeout;
   const auto timeout = agent::parse_duration(patience);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
     report(terminal, "wait",
@@ -63,18 +63,18 @@ int run_wait(const WaitWords& words, Terminal& terminal) {
   std::uint64_t alive = 0;
   std::string told;
   for (;;) {
-    // An agent that hangs does not make us wait for longer than we were told.
+    // Limits each request, so that an agent that hangs does not make us wait longer than requested.
     const Duration left =
         std::clamp<Duration>(end - steady_clock::now(), std::chrono::milliseconds(100), kAnswerWithin);
-    const std::string missing = look(*client, words.members, left, alive);
+    const std::string missing = look(*client, options.members, left, alive);
     const bool over = missing.empty() || steady_clock::now() >= end;
-    if (over && words.json) {
+    if (over && options.json) {
       json::object out{{"ready", missing.empty()}, {"alive", alive}};
       if (!missing.empty()) out["missing"] = http::clean_text(missing);
       terminal.out(http::pretty(out) + "\n");
     }
     if (missing.empty()) {
-      if (!words.json)
+      if (!options.json)
         terminal.out("ready: " + std::to_string(alive) + (alive == 1 ? " member is" : " members are") + " alive\n");
       return kDone;
     }

@@ -9,34 +9,34 @@
 
 namespace hearsay::cli {
 
-void add_waiting_options(CLI::App& app, WaitingWords& words, const std::string& help) {
-  auto* wait = app.add_option("--wait", words.wait, help)->type_name("SHARE");
-  app.add_option("--timeout", words.timeout, "wait so long, at most 10m; without it 10s")
+void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help) {
+  auto* wait = app.add_option("--wait", options.wait, help)->type_name("SHARE");
+  app.add_option("--timeout", options.timeout, "wait so long, at most 10m; without it 10s")
       ->type_name("TIME")
       ->needs(wait);
 }
 
-Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const WaitingWords& words) {
-  if (!words.wait) return kPatience;
-  if (const auto wanted = parse_holders(*words.wait); !wanted) return Failure(wanted.error());
-  const auto timeout = agent::parse_duration(words.timeout.value_or("10s"));
+Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const WaitingOptions& options) {
+  if (!options.wait) return kPatience;
+  if (const auto wanted = parse_holders(*options.wait); !wanted) return Failure(wanted.error());
+  const auto timeout = agent::parse_duration(options.timeout.value_or("10s"));
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
-    return fail(Errc::invalid_argument, "\"" + *words.timeout + "\" is no time to wait",
+    return fail(Errc::invalid_argument, "\"" + *options.timeout + "\" is no time to wait",
                 "write for example --timeout 30s, at most 10m");
   }
   const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
-  body["wait"] = *words.wait;
+  body["wait"] = *options.wait;
   body["timeout_ms"] = whole.count();
   return kPatience + whole;
 }
 
-void print_waiting(Terminal& terminal, const boost::json::value& answer, const WaitingText& words) {
+void print_waiting(Terminal& terminal, const boost::json::value& answer, const WaitingText& options) {
   const auto& wait = at(answer, "wait");
   if (number_at(wait, "members") == 0) return;
   const auto number = [&](const char* key) { return std::to_string(number_at(wait, key)); };
-  std::string text = words.done + number("held") + " of " + number("members") + " members after " +
+  std::string text = options.done + number("held") + " of " + number("members") + " members after " +
                      agent::duration_text(std::chrono::milliseconds(number_at(wait, "took_ms")));
-  if (number_at(wait, "others") > 0) text += "; " + number("others") + words.others;
+  if (number_at(wait, "others") > 0) text += "; " + number("others") + options.others;
   text += "\n";
   if (wait.as_object().contains("answers")) {
     text += "cost: " + number("answer_bytes") + " bytes in " + number("answers") + " answers to this agent; " +
@@ -45,9 +45,10 @@ void print_waiting(Terminal& terminal, const boost::json::value& answer, const W
   const auto& missing = at(wait, "missing");
   if (at(wait, "error").is_object() && missing.is_array()) {
     for (const auto& name : missing.get_array())
-      text += words.missing + printable(std::string_view(name.as_string().data(), name.as_string().size())) + "\n";
+      text +=
+          options.missing + printable(std::string_view(name.as_string().data(), name.as_string().size())) + "\n";
     if (const auto& more = at(wait, "more"); more.is_bool() && more.get_bool())
-      text += words.missing + "and others\n";
+      text += options.missing + "and others\n";
   }
   terminal.out(text);
 }

@@ -1,4 +1,4 @@
-// --wait and --timeout of commands that tell everybody something, and how the wait ended.
+// The options --wait and --timeout of commands that inform all members, and the result of waiting.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -11,23 +11,23 @@
 
 namespace hearsay::cli {
 
-struct WaitingWords {
+struct WaitingOptions {
   std::optional<std::string> wait;
   std::optional<std::string> timeout;
 };
-void add_waiting_options(CLI::App& app, WaitingWords& words, const std::string& help);
+void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help);
 
-// Puts them into the body; how long the agent may take for its answer. Errors: invalid_argument.
-Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const WaitingWords& words);
+// Adds the options to the body. Returns how long the agent's answer may take. Errors: invalid_argument.
+Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const WaitingOptions& options);
 
-// How the wait of this answer ended, for people: "held by 3 of 3 members after 20 ms".
+// Texts for the result of waiting, as in "held by 3 of 3 members after 20 ms".
 struct WaitingText {
   std::string done;     // "held by "
   std::string missing;  // "not known to hold it: "
   std::string others;   // " more cannot hold it: they run no hearsay"
 };
-void print_waiting(Terminal& terminal, const boost::json::value& answer, const WaitingText& words);
-// The exit status: who waits in vain is told why.
+void print_waiting(Terminal& terminal, const boost::json::value& answer, const WaitingText& options);
+// Returns the exit status. If the wait failed, prints the reason.
 int report_waiting(Terminal& terminal, std::string_view command, const boost::json::value& answer);
 
 }  // namespace hearsay::cli

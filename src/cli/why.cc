@@ -1,4 +1,4 @@
-// `hearsay why NAME`: what an agent believes of a member in one sentence, then the story: each verdict with its
+// `hearsay why NAME`: prints an agent's view of a member in one sentence, then the history: each verdict with its
 // evidence, oldest first.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
@@ -14,13 +14,13 @@ namespace {
 
 namespace json = boost::json;
 
-struct WhyWords : ClientWords {
+struct WhyOptions : ClientOptions {
   std::string member;
 };
 
-void declare_why(CLI::App& app, WhyWords& words) {
-  add_client_options(app, words);
-  app.add_option("NAME", words.member, "the member in question")->required()->type_name("");
+void declare_why(CLI::App& app, WhyOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.member, "the member in question")->required()->type_name("");
 }
 
 std::string seconds_text(std::int64_t ms) {
@@ -37,10 +37,10 @@ std::string names_text(const json::value& names) {
   return out;
 }
 
-// So small a time is none: "0.0 s" says nothing.
+// Shorter times are left out, because "0.0 s" says nothing.
 constexpr std::int64_t kMomentMs = 100;
 
-// What became of those who were asked to try: "3 helpers asked (n3, n4, n5), 2 of them got no answer either".
+// The result of the indirect probes: "3 helpers asked (n3, n4, n5), 2 of them got no answer either".
 std::string helpers_text(const json::value& evidence) {
   const std::int64_t helpers = number_at(evidence, "indirect_probes");
   if (helpers == 0) return "there was nobody else to ask";
@@ -52,9 +52,9 @@ std::string helpers_text(const json::value& evidence) {
   return asked + ", " + (nacks >= helpers ? "who" : std::to_string(nacks) + " of them") + " got no answer either";
 }
 
-// How this agent came to know it.
+// How this agent learned of it.
 std::string source_text(const json::value& evidence) {
-  if (const auto words = text_at(evidence, "words"); !words.empty()) return printable(words);
+  if (const auto options = text_at(evidence, "words"); !options.empty()) return printable(options);
   const std::string source(text_at(evidence, "source"));
   const std::string accuser = printable(text_at(evidence, "accuser"));
   const std::string from = printable(text_at(evidence, "heard_from"));
@@ -71,7 +71,7 @@ std::string source_text(const json::value& evidence) {
   return how + (from.empty() ? "" : " from " + from) + (accuser.empty() ? "" : ", accused by " + accuser);
 }
 
-// One change in a sentence.
+// Explains a change in one sentence.
 std::string explain(const json::value& change) {
   const auto& evidence = at(change, "evidence");
   if (text_at(change, "kind") == "restarted") return "it is back: its process ended and was started again";
@@ -94,7 +94,7 @@ std::string explain(const json::value& change) {
   return text;
 }
 
-// The line is the same as in `hearsay monitor` and the log; below it what it means.
+// Prints the same line as `hearsay monitor` and the log, and an explanation below it.
 void print_change(Terminal& terminal, const json::value& change) {
   const std::string when = printable(text_at(change, "at"));
   terminal.out(when + "  " +
@@ -114,8 +114,8 @@ void print_testimony(Terminal& terminal, const json::value& said) {
   terminal.out("\nAsked for its evidence, " + witness + " says:\n  " + printable(text_at(said, "what")) + " " +
                (age < kMomentMs ? "just now" : seconds_text(age) + " ago") + ", incarnation " +
                std::to_string(number_at(said, "incarnation")) + ", " + printable(text_at(said, "line")) + "\n");
-  if (const auto words = text_at(at(said, "evidence"), "words"); !words.empty())
-    terminal.out("  " + printable(words) + "\n");
+  if (const auto options = text_at(at(said, "evidence"), "words"); !options.empty())
+    terminal.out("  " + printable(options) + "\n");
 }
 
 std::string probe_text(const json::value& probe) {
@@ -137,18 +137,18 @@ std::string probe_text(const json::value& probe) {
   return text;
 }
 
-int run_why(const WhyWords& words, Terminal& terminal) {
-  const auto client = ApiClient::create(words);
+int run_why(const WhyOptions& options, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "why", client.error());
-  // The agent may ask the accuser, which takes a probe interval: 5 s on a WAN, more when set so.
+  // The agent may ask the accuser, which takes a probe interval: by default 5 s on a WAN.
   const auto answer =
-      client->call("GET", "/v1/why/" + http::percent_encode(words.member), {}, std::chrono::seconds(60));
+      client->call("GET", "/v1/why/" + http::percent_encode(options.member), {}, std::chrono::seconds(60));
   if (!answer) return report(terminal, "why", answer.error());
-  if (words.json) {
+  if (options.json) {
     terminal.out(http::pretty(*answer) + "\n");
     return kDone;
   }
-  const std::string name = printable(words.member);
+  const std::string name = printable(options.member);
   const auto& member = at(*answer, "member");
   if (const auto cut_off = text_at(*answer, "cut_off"); !cut_off.empty()) {
     terminal.out(terminal.paint(Style::bad, "Careful: " + printable(cut_off) + ".") +

@@ -23,7 +23,7 @@ bool is_ip(int family, std::string_view text) {
   return inet_pton(family, std::string(text).c_str(), &out) == 1;
 }
 
-// A copy of the value for an error message: short and printable.
+// Quotes a value for an error message: shortened and printable.
 std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text.substr(0, 80)) out.push_back(c >= ' ' && c <= '~' ? c : '?');
@@ -52,19 +52,22 @@ bool is_own_host(std::string_view host, std::span<const std::string> names) {
                                       [&](const std::string& own) { return equals_ignoring_case(own, name); });
 }
 
-std::optional<Response> refuse_foreign(const Request& request, std::span<const std::string> names) {
+std::optional<Response> refuse_foreign(const Request& request, std::span<const std::string> names,
+                                       const Certificate* certificate) {
+  const bool has_tls = certificate != nullptr;
   const auto host = request.field("host");
   if (request.count_of("host") > 1 || (!host && !request.http_1_0)) {
     return error_response(400, "bad_request", "the request has no Host field, or several", "send exactly one");
   }
-  if (host && !is_own_host(*host, names)) {
+  if (host && !is_own_host(*host, names) && !(has_tls && certificate->is_for(host->substr(0, host->find(':'))))) {
     return error_response(403, "foreign_host",
                           "the Host field " + in_quotes(*host) + " is not a name of this agent",
                           "use the agent's IP address or localhost, or add the name to http_names");
   }
   const auto origin = request.field("origin");
   if (request.count_of("origin") > 1 ||
-      (origin && (!host || !equals_ignoring_case(*origin, "http://" + std::string(*host))))) {
+      (origin &&
+       (!host || !equals_ignoring_case(*origin, (has_tls ? "https://" : "http://") + std::string(*host))))) {
     return error_response(403, "foreign_origin", "a page from " + in_quotes(*origin) + " may not use this agent",
                           "call the agent from its own pages, or from a program that sends no Origin field");
   }

@@ -11,7 +11,7 @@
 #include <array>
 #include <cstring>
 
-#include "net/socket.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::http {
 namespace {
@@ -21,7 +21,7 @@ struct Question {
   inet_diag_req_v2 what{};
 };
 
-// One end of a connection, as the question has it.
+// Fills in one end of the connection for the question to the kernel.
 void put_end(const sockaddr_storage& end, std::uint16_t& port, std::uint32_t (&address)[4]) {
   if (end.ss_family == AF_INET6) {
     const auto& v6 = reinterpret_cast<const sockaddr_in6&>(end);
@@ -34,7 +34,7 @@ void put_end(const sockaddr_storage& end, std::uint16_t& port, std::uint32_t (&a
   }
 }
 
-// The socket of this machine that has these ends, as it sees them.
+// Finds the socket on this machine with these ends, as seen from that socket.
 std::optional<inet_diag_msg> find_socket(const sockaddr_storage& own, const sockaddr_storage& other) {
   const net::Fd diag(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
   if (!diag.valid()) return std::nullopt;
@@ -51,7 +51,7 @@ std::optional<inet_diag_msg> find_socket(const sockaddr_storage& own, const sock
     question.what.id.idiag_if = reinterpret_cast<const sockaddr_in6&>(own).sin6_scope_id;
   question.what.id.idiag_cookie[0] = question.what.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   if (::send(diag.get(), &question, sizeof question, 0) != sizeof question) return std::nullopt;
-  // The answer is there when the call returns.
+  // The kernel has answered when send() returns.
   std::array<char, 4096> answer{};
   const ssize_t got = ::recv(diag.get(), answer.data(), answer.size(), 0);
   nlmsghdr head{};
@@ -74,8 +74,8 @@ std::optional<unsigned> user_behind(int socket) {
   if (here.ss_family == AF_UNIX) return ::geteuid();
   if (::getpeername(socket, reinterpret_cast<sockaddr*>(&there), &there_bytes) != 0) return std::nullopt;
   const auto found = find_socket(there, here);
-  // Where there is no such connection, the system names whoever listens on that port. And a socket that its
-  // program has closed already is said to be root's: it has no inode any more.
+  // If there is no such connection, the kernel returns the socket that listens on that port. And if the program has
+  // closed its socket, the kernel reports root as the owner, and no inode.
   if (!found || found->idiag_state == TCP_LISTEN || found->idiag_inode == 0) return std::nullopt;
   return found->idiag_uid;
 }

@@ -1,11 +1,11 @@
-// Who is at the other end of a connection.
+// Which user is at the other end of a connection.
 #include "http/caller.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "net/socket.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::http {
 namespace {
@@ -31,7 +31,7 @@ class CallerTest : public testing::TestWithParam<const char*> {
 
 TEST_P(CallerTest, it_is_the_owner_of_the_socket) { EXPECT_EQ(user_behind(server_.get()), ::geteuid()); }
 
-TEST_P(CallerTest, whoever_has_closed_its_socket_does_not_pass_for_root) {
+TEST_P(CallerTest, a_client_that_has_closed_its_socket_does_not_pass_for_root) {
   client_ = net::Fd();
   EXPECT_EQ(user_behind(server_.get()), std::nullopt);
 }

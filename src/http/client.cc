@@ -15,10 +15,11 @@
 #include <system_error>
 #include <thread>
 
+#include "base/ascii.h"
 #include "hearsay/address.h"
 #include "http/json.h"
 #include "http/parser.h"
-#include "net/socket.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::http {
 namespace {
@@ -68,7 +69,7 @@ Result<net::Fd> connect_one(const Endpoint& endpoint, int family, const sockaddr
   return socket;
 }
 
-// What a name server says of a name.
+// The result of looking up a host name.
 struct Answer {
   Answer() = default;
   Answer(const Answer&) = delete;
@@ -85,10 +86,10 @@ struct Answer {
 
   int code = 0;
   addrinfo* list = nullptr;
-  net::Fd there{::eventfd(0, EFD_CLOEXEC)};  // readable: the answer is there
+  net::Fd there{::eventfd(0, EFD_CLOEXEC)};  // becomes readable when the lookup is done
 };
 
-// The system's call knows no deadline. So it is made in a thread that is left behind if it hangs.
+// getaddrinfo() has no timeout. So it runs in a thread, which is left alone if it takes too long.
 Result<std::shared_ptr<const addrinfo>> look_up(const Endpoint& endpoint, Clock::time_point deadline,
                                                 int cancel_fd) {
   const auto answer = std::make_shared<Answer>();
@@ -133,46 +134,120 @@ Result<net::Fd> connect(const Endpoint& endpoint, Clock::time_point deadline, in
   return last;
 }
 
-Result<void> send_all(const Endpoint& endpoint, int fd, std::string_view bytes, Clock::time_point deadline,
-                      int cancel_fd) {
-  while (!bytes.empty()) {
-    const ssize_t sent = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (sent > 0) {
-      bytes.remove_prefix(static_cast<std::size_t>(sent));
-      continue;
+// A connection to a server, with or without TLS.
+class Line {
+ public:
+  static Result<Line> open(const Endpoint& endpoint, Clock::time_point deadline, int cancel_fd) {
+    std::optional<TlsClient> tls;
+    if (endpoint.tls) {
+      auto begun = TlsClient::begin(*endpoint.tls, endpoint.host);
+      if (!begun) return Failure(begun.error());
+      tls = *std::move(begun);
     }
-    if (errno == EINTR) continue;
-    // The server may have answered and closed before it read everything: what it said counts.
-    if (errno == EPIPE || errno == ECONNRESET) return {};
-    if (errno != EAGAIN) return fail(Errc::io, std::string("cannot send: ") + std::strerror(errno));
-    if (wait(fd, POLLOUT, deadline, cancel_fd) != Ready::yes) {
-      return fail(Errc::timed_out, "the " + endpoint.who + " does not take the request");
+    auto socket = connect(endpoint, deadline, cancel_fd);
+    if (!socket) return Failure(socket.error());
+    Line line(endpoint, *std::move(socket), std::move(tls), cancel_fd);
+    for (std::string none; line.tls_;) {
+      if (auto sent = line.send_bytes(line.tls_->take_output(), deadline); !sent) return Failure(sent.error());
+      if (line.tls_->is_open()) return line;
+      if (line.wait(deadline) != Ready::yes) return line.silent();
+      const auto more = line.receive(none);
+      if (!more) return Failure(more.error());
+      if (!*more) return line.because(line.tls_->explain_end());
     }
+    return line;
   }
-  return {};
-}
 
-// Reads once. Yes: bytes were appended; no: an orderly end.
-Result<bool> receive(const Endpoint& endpoint, int fd, std::string& input) {
-  char chunk[16384];
-  const ssize_t got = ::recv(fd, chunk, sizeof chunk, 0);
-  if (got > 0) input.append(chunk, static_cast<std::size_t>(got));
-  if (got < 0 && errno != EAGAIN && errno != EINTR) {
-    return fail(Errc::unreachable, "the connection to the " + endpoint.who + " broke: " + std::strerror(errno));
+  // Waits until there is something to receive.
+  Ready wait(Clock::time_point deadline) const { return http::wait(socket_.get(), POLLIN, deadline, cancel_fd_); }
+
+  Result<void> send(std::string_view bytes, Clock::time_point deadline) {
+    if (!tls_) return send_bytes(bytes, deadline);
+    tls_->write(bytes);
+    return send_bytes(tls_->take_output(), deadline);
   }
-  return got != 0;
-}
+
+  // Reads once and appends what came. Returns false when the server has closed the connection.
+  Result<bool> receive(std::string& input) {
+    char chunk[16384];
+    const ssize_t got = ::recv(socket_.get(), chunk, sizeof chunk, 0);
+    const bool broken = got < 0 && errno != EAGAIN && errno != EINTR;
+    // When a server refuses our certificate, its reason may be lost with the connection.
+    if (tls_ && !heard_ && (broken || (got == 0 && tls_->is_open()))) return because(tls_->explain_end());
+    if (broken)
+      return fail(Errc::unreachable, "the connection to the " + endpoint_->who + " broke: " + std::strerror(errno));
+    if (got <= 0) return got != 0;
+    const std::string_view bytes(chunk, static_cast<std::size_t>(got));
+    if (!tls_) {
+      input += bytes;
+      return true;
+    }
+    const auto put = tls_->put(bytes);
+    if (!put) {
+      static_cast<void>(send_bytes(tls_->take_output(), Clock::now() + kFarewell));
+      return because(put.error());
+    }
+    const std::string text = tls_->take_text();
+    heard_ = heard_ || !text.empty();
+    input += text;
+    return true;
+  }
+
+ private:
+  // How long we wait to tell the server why we end the connection.
+  static constexpr std::chrono::milliseconds kFarewell{100};
+
+  Line(const Endpoint& endpoint, net::Fd socket, std::optional<TlsClient> tls, int cancel_fd)
+      : endpoint_(&endpoint), socket_(std::move(socket)), tls_(std::move(tls)), cancel_fd_(cancel_fd) {}
+
+  Failure<Error> because(const Error& error) const {
+    return fail(
+        error.code,
+        "no secure connection to the " + endpoint_->who + " at " + to_string(*endpoint_) + ": " + error.cause,
+        error.cure);
+  }
+  Failure<Error> silent() const {
+    return fail(Errc::timed_out,
+                "the " + endpoint_->who + " at " + to_string(*endpoint_) + " does not answer in TLS");
+  }
+
+  Result<void> send_bytes(std::string_view bytes, Clock::time_point deadline) const {
+    while (!bytes.empty()) {
+      const ssize_t sent = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      if (sent > 0) {
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
+        continue;
+      }
+      if (errno == EINTR) continue;
+      // The server may have answered, and closed the connection before it read everything. Its answer still counts.
+      if (errno == EPIPE || errno == ECONNRESET) return {};
+      if (errno != EAGAIN) return fail(Errc::io, std::string("cannot send: ") + std::strerror(errno));
+      if (http::wait(socket_.get(), POLLOUT, deadline, cancel_fd_) != Ready::yes) {
+        return fail(Errc::timed_out, "the " + endpoint_->who + " does not take the request");
+      }
+    }
+    return {};
+  }
+
+  const Endpoint* endpoint_;
+  net::Fd socket_;
+  std::optional<TlsClient> tls_;  // none: plaintext
+  int cancel_fd_;
+  bool heard_ = false;  // the server has sent data through TLS
+};
 
 }  // namespace
 
-Result<Endpoint> parse_endpoint(std::string_view text, std::uint16_t default_port) {
+bool is_https(std::string_view text) { return base::lower_case(text).starts_with("https://"); }
+
+Result<Endpoint> parse_endpoint(std::string_view text, std::uint16_t default_port, const TlsFiles& tls) {
   static constexpr std::string_view kUnix = "unix:";
-  static constexpr std::string_view kHttp = "http://";
-  if (text.substr(0, kHttp.size()) == kHttp) {
-    text.remove_prefix(kHttp.size());
-    if (!text.empty() && text.back() == '/') text.remove_suffix(1);
-  }
   Endpoint endpoint;
+  if (is_https(text)) endpoint.tls = tls;
+  if (endpoint.tls || base::lower_case(text).starts_with("http://")) {
+    text.remove_prefix(text.find("//") + 2);
+    if (text.ends_with('/')) text.remove_suffix(1);
+  }
   if (text.substr(0, kUnix.size()) == kUnix) {
     endpoint.path = text.substr(kUnix.size());
     if (endpoint.path.empty())
@@ -195,7 +270,7 @@ std::string to_string(const Endpoint& endpoint) {
 
 std::string Client::encode(const Call& call, std::string_view accept) const {
   const bool v6 = endpoint_.host.find(':') != std::string::npos;
-  // A zone (fe80::1%eth0) means something on this machine only (RFC 6874).
+  // An IPv6 zone (fe80::1%eth0) is valid only on this machine (RFC 6874).
   const std::string bare = endpoint_.host.substr(0, endpoint_.host.find('%'));
   std::string host = endpoint_.host.empty() ? "localhost" : v6 ? "[" + bare + "]" : bare;
   if (!endpoint_.host.empty()) host += ":" + std::to_string(endpoint_.port);
@@ -203,6 +278,7 @@ std::string Client::encode(const Call& call, std::string_view accept) const {
   bytes += accept;
   bytes += "\r\nUser-Agent: hearsay\r\nConnection: close\r\n";
   if (!token_.empty()) bytes += "Authorization: Bearer " + token_ + "\r\n";
+  for (const auto& [name, value] : call.fields) bytes += name + ": " + value + "\r\n";
   if (!call.body.empty()) bytes += "Content-Type: application/json\r\n";
   if (!call.body.empty() || call.method != "GET")
     bytes += "Content-Length: " + std::to_string(call.body.size()) + "\r\n";
@@ -211,22 +287,20 @@ std::string Client::encode(const Call& call, std::string_view accept) const {
 
 Result<Response> Client::call(const Call& call) const {
   const auto deadline = Clock::now() + call.timeout;
-  auto socket = connect(endpoint_, deadline, -1);
-  if (!socket) return Failure(socket.error());
-  if (auto sent = send_all(endpoint_, socket->get(), encode(call, "application/json"), deadline, -1); !sent) {
-    return Failure(sent.error());
-  }
+  auto line = Line::open(endpoint_, deadline, -1);
+  if (!line) return Failure(line.error());
+  if (auto sent = line->send(encode(call, "application/json"), deadline); !sent) return Failure(sent.error());
   ResponseParser parser(call.answer_bytes_max, call.method == "HEAD");
   std::string input;
   std::string body;
   while (!parser.done()) {
-    if (wait(socket->get(), POLLIN, deadline, -1) != Ready::yes) {
+    if (line->wait(deadline) != Ready::yes) {
       return fail(Errc::timed_out,
                   "the " + endpoint_.who + " at " + to_string(endpoint_) + " did not answer within " +
                       std::to_string(call.timeout.count()) + " ms",
                   "look whether it is busy or stopped: `ps`, its log");
     }
-    const auto more = receive(endpoint_, socket->get(), input);
+    const auto more = line->receive(input);
     if (!more) return Failure(more.error());
     if (auto put = *more ? parser.put(input) : parser.put_end(); !put) return Failure(put.error());
     body += parser.take_body();
@@ -240,23 +314,20 @@ Result<void> Client::events(const Call& call, std::chrono::milliseconds silence_
                             const std::function<void()>& on_open,
                             const std::function<bool(const Event&)>& on_event) const {
   auto deadline = Clock::now() + call.timeout;
-  auto socket = connect(endpoint_, deadline, cancel_fd);
-  if (!socket) return Failure(socket.error());
-  if (auto sent = send_all(endpoint_, socket->get(), encode(call, "text/event-stream"), deadline, cancel_fd);
-      !sent) {
-    return Failure(sent.error());
-  }
+  auto line = Line::open(endpoint_, deadline, cancel_fd);
+  if (!line) return Failure(line.error());
+  if (auto sent = line->send(encode(call, "text/event-stream"), deadline); !sent) return Failure(sent.error());
   ResponseParser parser(0);
   EventReader reader;
   std::string input;
   std::string refusal;
   bool open = false;
   while (!parser.done()) {
-    const Ready ready = wait(socket->get(), POLLIN, deadline, cancel_fd);
+    const Ready ready = line->wait(deadline);
     if (ready == Ready::cancelled) return {};
     if (ready == Ready::no)
       return fail(Errc::timed_out, "the agent at " + to_string(endpoint_) + " has fallen silent");
-    const auto more = receive(endpoint_, socket->get(), input);
+    const auto more = line->receive(input);
     if (!more) return Failure(more.error());
     if (auto put = *more ? parser.put(input) : parser.put_end(); !put) return Failure(put.error());
     if (!parser.head_done()) continue;

@@ -1,10 +1,7 @@
 #include "http/connection.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/write.hpp>
+#include <boost/asio/post.hpp>
 #include <utility>
 
 #include "http/admission.h"
@@ -32,23 +29,48 @@ std::string event_text(std::string_view event, std::string_view data) {
   return text;
 }
 
-constexpr std::size_t kLingerBytesMax = 1u << 20;
+// Many clients send their whole body before they read its refusal.
+constexpr std::size_t kLingerBytesMax = 64u << 20;
 constexpr std::size_t kSentAheadMax = 64u << 10;
 constexpr std::chrono::milliseconds kLinger{2000};
 
 }  // namespace
 
-Connection::Connection(std::shared_ptr<Server::State> server, Socket socket,
+Connection::Connection(std::shared_ptr<Server::State> server, Transport::Socket socket,
                        std::shared_ptr<const Server::State::Listener> listener)
     : server_(std::move(server)),
-      socket_(std::move(socket)),
+      transport_(std::move(socket)),
       timer_(server_->loop),
       parser_(server_->options.limits, [this](const Request& head) { return larger_body(head); }),
       listener_(std::move(listener)) {}
 
-void Connection::start() {
+void Connection::start(const CertificateSource& certificate) {
   arm(server_->options.idle_timeout);
-  read();
+  if (!certificate) return read();
+  transport_.read_some(chunk_,
+                       [self = shared_from_this(), shown = certificate()](const auto& error, std::size_t bytes) {
+                         if (error || self->mode_ == Mode::closed) return self->close();
+                         self->accept_tls(shown, {self->chunk_.data(), bytes});
+                       });
+}
+
+void Connection::accept_tls(const Certificate& certificate, std::string_view first) {
+  if (!begins_tls(first))
+    return refuse({400, "bad_request", "this port speaks TLS", "write https:// before its address"});
+  arm(server_->options.request_timeout);
+  // A signature takes milliseconds, so handshakes take turns like requests.
+  server_->in_turn(*listener_, [self = shared_from_this(), certificate, first] {
+    if (self->mode_ == Mode::closed) return;
+    self->transport_.accept_tls(certificate, first, [self](const auto& error, std::size_t) {
+      if (self->mode_ == Mode::closed) return;
+      if (error) {
+        ++self->server_->counters.handshakes_failed;
+        return self->close();
+      }
+      self->arm(self->server_->options.idle_timeout);
+      self->read();
+    });
+  });
 }
 
 void Connection::arm(std::chrono::milliseconds after) {
@@ -60,7 +82,7 @@ void Connection::arm(std::chrono::milliseconds after) {
 }
 
 void Connection::on_deadline() {
-  if (mode_ == Mode::streaming && !writing_ && !ending_) {
+  if (mode_ == Mode::streaming && !writing_) {
     append_event(": still here\n\n");
     pump_events();
     return;
@@ -69,7 +91,7 @@ void Connection::on_deadline() {
     if (const auto late = std::exchange(late_, nullptr)) late();
     return;
   }
-  if (lingering_) return close();
+  if (mode_ == Mode::lingering) return close();
   if (mode_ == Mode::reading && !parser_.started()) return close();
   ++server_->counters.timeouts;
   if (mode_ == Mode::reading) {
@@ -81,12 +103,11 @@ void Connection::on_deadline() {
 
 void Connection::close() {
   if (mode_ == Mode::closed) return;
-  if (mode_ == Mode::streaming) --server_->counters.streams_open;
-  mode_ = Mode::closed;
+  enter(Mode::closed);
+  count_unread();
   ++deadline_;
   timer_.cancel();
-  boost::system::error_code ignored;
-  socket_.close(ignored);
+  transport_.close();
   --server_->counters.connections_open;
   const auto self = shared_from_this();
   server_->connections.erase(self);
@@ -96,48 +117,57 @@ void Connection::close() {
   if (const auto gone = std::exchange(gone_, nullptr)) gone();
 }
 
+void Connection::enter(Mode mode) {
+  const bool was_stream = is_stream();
+  mode_ = mode;
+  if (is_stream() && !was_stream) ++server_->counters.streams_open;
+  if (was_stream && !is_stream()) --server_->counters.streams_open;
+}
+
 bool Connection::is_gone() {
-  const auto signs = signs_of(socket_.native_handle());
+  const auto signs = signs_of(transport_.descriptor());
   return signs && http::is_gone(*signs);
 }
 
 void Connection::wind_down() {
-  if (lingering_) return close();
   if (mode_ == Mode::streaming) {
     send_event("bye", R"({"reason":"the agent stops"})");
     end_stream();
-  } else if (mode_ == Mode::reading) {
+  } else if (idle()) {
     close();
   } else {
-    keep_alive_ = false;
+    manner_.keep_alive = false;
+    if (!waits()) return;
+    const auto late = std::exchange(late_, nullptr);  // it answers with what there is
+    late();
   }
 }
 
 void Connection::read() {
   if (reading_) return;
   reading_ = true;
-  socket_.async_read_some(asio::buffer(chunk_),
-                          [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
-                            self->reading_ = false;
-                            if (self->mode_ == Mode::closed) return;
-                            // It may have said all it wants to say, and still listen to the answer.
-                            if (error && self->mode_ == Mode::writing && !self->lingering_) return;
-                            if (error) return self->close();
-                            self->on_input(bytes);
-                          });
+  transport_.read_some(chunk_,
+                       [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
+                         self->reading_ = false;
+                         if (self->mode_ == Mode::closed) return;
+                         // The client may have closed only its sending side, and still read the answer.
+                         if (error && self->mode_ == Mode::writing) return;
+                         if (error) return self->close();
+                         self->on_input(bytes);
+                       });
 }
 
 void Connection::on_input(std::size_t bytes) {
   if (mode_ == Mode::reading) since_ = std::chrono::steady_clock::now();
-  if (mode_ == Mode::handling || (mode_ == Mode::writing && !lingering_)) {
-    // Sent ahead while somebody waits for its farewell; more than that can wait in the socket.
+  if (mode_ == Mode::handling || mode_ == Mode::writing) {
+    // The client has sent more requests ahead. Above the limit, they wait in the socket.
     input_.append(chunk_.data(), bytes);
     if (input_.size() < kSentAheadMax) read();
     return;
   }
-  if (mode_ != Mode::reading) {  // after a refusal or in a stream nothing counts but the client's farewell
-    lingered_bytes_ += bytes;
-    if (lingered_bytes_ > kLingerBytesMax) return close();
+  if (mode_ != Mode::reading) {  // after a refusal or in a stream, we only wait until the client closes
+    ignored_bytes_ += bytes;
+    if (ignored_bytes_ > kLingerBytesMax) return close();
     return read();
   }
   input_.append(chunk_.data(), bytes);
@@ -146,45 +176,53 @@ void Connection::on_input(std::size_t bytes) {
 
 void Connection::take_request() {
   const bool fresh = !parser_.started();
+  // Otherwise both sides would wait for more.
+  if (fresh && begins_tls(input_))
+    return refuse({400, "bad_request", "this port does not speak TLS", "write http:// before its address"});
   if (const auto fault = parser_.put(input_)) return refuse(*fault);
   if (!parser_.done()) {
     if (fresh && parser_.started()) arm(server_->options.request_timeout);
-    if (parser_.take_expectation()) {
-      // Were there no room for it, the client would go on by itself after a while.
-      constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
-      ::send(socket_.native_handle(), kContinue.data(), kContinue.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    }
-    return read();
+    return parser_.take_expectation() ? ask_for_body() : read();
   }
   Request request = parser_.take();
   ++server_->counters.requests;
   mode_ = Mode::handling;
-  ++deadline_;  // the handler has deadlines of its own
+  ++deadline_;  // the handler sets its own deadlines
   timer_.cancel();
-  keep_alive_ = request.keep_alive && !server_->stopping;
-  head_only_ = request.method == "HEAD";
-  chunked_ = !request.http_1_0;
+  manner_ = {.keep_alive = request.keep_alive && !server_->stopping,
+             .head_only = request.method == "HEAD",
+             .chunked = !request.http_1_0};
 
-  std::optional<Response> refusal = refuse_foreign(request, server_->options.names);
+  std::optional<Response> refusal = refuse_foreign(request, server_->options.names, transport_.certificate());
   if (!refusal && !split_target(request.target, request.path, request.query)) {
     refusal = error_response(400, "bad_request", "the request's target is not a valid path",
                              "ask for a path such as /v1/members, in which a percent sign is %25");
   }
   if (refusal) {
     ++server_->counters.requests_refused;
-    keep_alive_ = false;
+    manner_.keep_alive = false;
     return respond(std::move(*refusal));
   }
   auto exchange = std::make_shared<Exchange>(weak_from_this());
-  if (head_only_) request.method = "GET";
+  if (manner_.head_only) request.method = "GET";
   server_->in_turn(*listener_, [self = shared_from_this(), request = std::move(request), exchange] {
     if (self->mode_ == Mode::handling) self->server_->handler(request, exchange);
   });
 }
 
+void Connection::ask_for_body() {
+  mode_ = Mode::writing;  // no answer may begin meanwhile
+  transport_.write("HTTP/1.1 100 Continue\r\n\r\n", [self = shared_from_this()](const auto& error, std::size_t) {
+    if (error || self->mode_ == Mode::closed) return self->close();
+    self->mode_ = Mode::reading;
+    if (self->input_.empty()) return self->read();
+    self->take_request();
+  });
+}
+
 void Connection::refuse(const ParseFault& fault) {
   ++server_->counters.requests_refused;
-  keep_alive_ = false;
+  manner_.keep_alive = false;
   mode_ = Mode::handling;
   respond(error_response(fault.status, fault.code, fault.cause, fault.cure));
 }
@@ -208,12 +246,12 @@ void Connection::watch_reader(std::function<void()> taken) {
 
 std::size_t Connection::larger_body(const Request& head) {
   const ServerOptions& options = server_->options;
-  if (!options.larger_body || refuse_foreign(head, options.names)) return 0;
+  if (!options.larger_body || refuse_foreign(head, options.names, transport_.certificate())) return 0;
   return options.larger_body(head, [this] { return user(); });
 }
 
 std::optional<unsigned> Connection::user() {
-  return mode_ == Mode::closed ? std::nullopt : user_behind(socket_.native_handle());
+  return mode_ == Mode::closed ? std::nullopt : user_behind(transport_.descriptor());
 }
 
 void Connection::respond(Response response) {
@@ -221,49 +259,57 @@ void Connection::respond(Response response) {
   gone_ = nullptr;
   late_ = nullptr;
   mode_ = Mode::writing;
-  keep_alive_ = keep_alive_ && !server_->stopping;
-  std::string bytes = encode_head(response, response.body.size(), keep_alive_);
-  if (!head_only_) bytes += response.body;
+  manner_.keep_alive = manner_.keep_alive && !server_->stopping;
+  std::string bytes = encode_head(response, response.body.size(), manner_.keep_alive);
+  if (!manner_.head_only) bytes += response.body;
   write(std::move(bytes));
 }
 
 void Connection::write(std::string bytes) {
   output_ = std::move(bytes);
+  count_unread();
   since_ = std::chrono::steady_clock::now();
   writing_ = true;
   arm(server_->options.write_timeout);
-  asio::async_write(socket_, asio::buffer(output_),
-                    [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
-                      self->writing_ = false;
-                      self->output_ = {};
-                      if (self->mode_ == Mode::closed) return;
-                      if (error) return self->close();
-                      if (self->mode_ == Mode::streaming) return self->pump_events();
-                      self->on_answered();
-                    });
+  transport_.write(output_, [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
+    self->writing_ = false;
+    self->output_ = {};
+    self->count_unread();
+    if (self->mode_ == Mode::closed) return;
+    if (error) return self->close();
+    if (self->is_stream()) return self->pump_events();
+    self->on_answered();
+  });
   server_->keep_unread_within_limit(*listener_);
 }
 
+void Connection::count_unread() {
+  server_->unread_bytes -= counted_bytes_;
+  counted_bytes_ = mode_ == Mode::closed ? 0 : unread_bytes();
+  server_->unread_bytes += counted_bytes_;
+}
+
 void Connection::on_answered() {
-  if (!keep_alive_) return linger();
+  if (!manner_.keep_alive) return linger();
   mode_ = Mode::reading;
   arm(server_->options.idle_timeout);
-  // What was sent ahead (pipelining) is answered one by one, through the loop so that others get their turn.
+  // Requests that were sent ahead (pipelining) are answered one by one. Each goes through the loop, so that other
+  // clients get their turn.
   if (input_.empty()) return read();
   asio::post(server_->loop, [self = shared_from_this()] {
     if (self->mode_ == Mode::reading) self->take_request();
   });
 }
 
-// Closing at once would make the kernel reset the connection if unread input is left, and the client might
-// never see our answer.
+// If we closed at once with unread input, the kernel would reset the connection, and the client might lose our
+// answer.
 void Connection::linger() {
-  boost::system::error_code ignored;
-  socket_.shutdown(Socket::shutdown_send, ignored);
-  lingering_ = true;
-  if (server_->stopping) return close();
+  enter(Mode::lingering);
   arm(kLinger);
-  read();
+  transport_.end_sending([self = shared_from_this()] {
+    if (self->server_->stopping || self->mode_ == Mode::closed) return self->close();
+    self->read();
+  });
 }
 
 bool Connection::begin_stream() {
@@ -276,29 +322,28 @@ bool Connection::begin_stream() {
   }
   Response response;
   response.type = "text/event-stream";
-  if (chunked_) response.fields.emplace_back("Transfer-Encoding", "chunked");
-  keep_alive_ = false;
-  if (head_only_) {
+  if (manner_.chunked) response.fields.emplace_back("Transfer-Encoding", "chunked");
+  manner_.keep_alive = false;
+  if (manner_.head_only) {
     mode_ = Mode::writing;
     write(encode_head(response, std::nullopt, false));
     return false;
   }
-  mode_ = Mode::streaming;
-  ++server_->counters.streams_open;
+  enter(Mode::streaming);
   write(encode_head(response, std::nullopt, false));
   read();
   return true;
 }
 
 void Connection::deliver_event(std::string_view event, std::string_view data) {
-  if (mode_ != Mode::streaming || ending_) return;
+  if (mode_ != Mode::streaming) return;
   append_event(event_text(event, data));
   pump_events();
   server_->keep_unread_within_limit(*listener_);
 }
 
 void Connection::send_event(std::string_view event, std::string_view data) {
-  if (mode_ != Mode::streaming || ending_) return;
+  if (mode_ != Mode::streaming) return;
   const std::string text = event_text(event, data);
   if (event_bytes_ + text.size() > server_->options.stream_queue_bytes) {
     ++dropped_;
@@ -314,11 +359,12 @@ void Connection::send_event(std::string_view event, std::string_view data) {
 }
 
 void Connection::append_event(std::string_view text) {
-  std::string framed = chunked_ ? hex(text.size()) + "\r\n" : std::string();
+  std::string framed = manner_.chunked ? hex(text.size()) + "\r\n" : std::string();
   framed += text;
-  if (chunked_) framed += "\r\n";
+  if (manner_.chunked) framed += "\r\n";
   event_bytes_ += framed.size();
   events_.push_back(std::move(framed));
+  count_unread();
 }
 
 void Connection::pump_events() {
@@ -337,18 +383,14 @@ void Connection::pump_events() {
     }
     return write(std::move(bytes));
   }
-  if (ending_ && chunked_) {
-    chunked_ = false;  // the last chunk
-    return write("0\r\n\r\n");
-  }
-  if (ending_) return linger();
+  if (mode_ == Mode::ending) return std::exchange(manner_.chunked, false) ? write("0\r\n\r\n") : linger();
   arm(server_->options.heartbeat);
   if (const auto taken = taken_) taken();
 }
 
 void Connection::end_stream() {
-  if (mode_ != Mode::streaming || ending_) return;
-  ending_ = true;
+  if (mode_ != Mode::streaming) return;
+  enter(Mode::ending);
   pump_events();
 }
 

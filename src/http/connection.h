@@ -1,7 +1,7 @@
 // One connection of the HTTP server. Private to src/http.
 //
-// A connection is in one of four modes: it reads a request, waits for its handler, writes the answer, or
-// streams events. In each mode exactly one deadline runs.
+// A connection reads a request, waits for its handler, and writes the answer, or streams events. Exactly one
+// deadline runs in each mode.
 #pragma once
 
 #include <array>
@@ -16,6 +16,7 @@
 #include <set>
 
 #include "http/server.h"
+#include "http/transport.h"
 
 namespace hearsay::http {
 
@@ -30,16 +31,18 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
 
   struct Listener;
   void accept(const std::shared_ptr<Listener>& listener);
+  // Closes a connection if the listener has too many. False: none can be closed.
+  bool make_room(const Listener& listener);
   void admit(boost::asio::generic::stream_protocol::socket socket, const std::shared_ptr<Listener>& listener);
-  // The clients of a listener; who said or took nothing for longest comes first.
+  // The clients of a listener, beginning with the one that has been inactive for longest.
   std::vector<std::shared_ptr<Connection>> clients_of(const Listener& listener) const;
-  // Clients that read too slowly give way to the others.
+  // Disconnects the slowest readers if too many bytes wait for them.
   void keep_unread_within_limit(const Listener& listener);
-  // Runs the handler of a request, now or soon: after a long one the loop does its other work for as long. The Unix
-  // socket comes first.
+  // Runs the handler of a request. After a long one, the loop does other work for as long, and the next requests
+  // wait. Those of the Unix socket come first.
   void in_turn(const Listener& listener, std::function<void()> request);
   void run(const std::function<void()>& request);
-  // Every few seconds: ends connections whose client is gone, and makes Unix sockets again that were removed.
+  // Every few seconds: closes connections to machines that are gone, and makes removed Unix sockets again.
   void watch();
   void watch_file(const std::shared_ptr<Listener>& listener);
   void close_listeners();
@@ -51,31 +54,40 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   ServerCounters counters;
   std::vector<std::shared_ptr<Listener>> listeners;
   std::set<std::shared_ptr<Connection>> connections;
+  std::size_t unread_bytes = 0;  // of all connections
   boost::asio::steady_timer stop_timer;
   boost::asio::steady_timer rest_timer;
   boost::asio::steady_timer watch_timer;
   bool watches = false;
   bool rests = false;
-  std::deque<std::function<void()>> requests;  // that wait for their turn
+  std::deque<std::function<void()>> requests;  // waiting for their turn
   std::function<void()> stopped;
   bool stopping = false;
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  using Socket = boost::asio::generic::stream_protocol::socket;
-  enum class Mode { reading, handling, writing, streaming, closed };
-  // `listener`: by which it came.
-  Connection(std::shared_ptr<Server::State> server, Socket socket,
+  enum class Mode {
+    reading,
+    handling,   // the handler has not yet answered
+    writing,    // sending the answer
+    streaming,  // sending events
+    ending,     // a stream that ends when its queue is empty
+    lingering,  // everything was sent; waits until the client closes
+    closed,
+  };
+  // `listener`: the one that accepted it.
+  Connection(std::shared_ptr<Server::State> server, Transport::Socket socket,
              std::shared_ptr<const Server::State::Listener> listener);
 
-  void start();
-  // For a stopping server: ends the connection unless a request is in progress.
+  // `certificate`: null for plaintext.
+  void start(const CertificateSource& certificate);
+  // When the server stops: closes the connection unless a request is in progress.
   void wind_down();
   void close();
 
   void respond(Response response);
-  // False: it is gone.
+  // False: the client is gone.
   bool watch_client(std::function<void()> gone);
   void watch_time(std::chrono::milliseconds after, std::function<void()> late);
   void watch_reader(std::function<void()> taken);
@@ -85,59 +97,70 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void send_event(std::string_view event, std::string_view data);
   void deliver_event(std::string_view event, std::string_view data);
   Mode mode() const { return mode_; }
-  // Nobody waits for anything: it has asked nothing yet, or has its answer.
-  bool idle() const { return mode_ == Mode::reading || lingering_; }
-  // It waits for news, and asks again when it is cut off.
+  // Nobody waits: the client has not asked, or has its answer.
+  bool idle() const { return mode_ == Mode::reading || mode_ == Mode::lingering; }
+  // The client waits for changes (long polling), and will ask again if it is disconnected.
   bool waits() const { return mode_ == Mode::handling && late_ != nullptr; }
-  // Its client takes next to nothing of its answer.
+  // The client hardly reads its answer.
   bool is_slow() const {
     return mode_ == Mode::writing && std::chrono::steady_clock::now() - since_ > std::chrono::seconds(2);
   }
   const Server::State::Listener* listener() const { return listener_.get(); }
-  // When the client was last heard, or began to take its present answer.
+  // When the client last sent something, or when its present answer began.
   std::chrono::steady_clock::time_point since() const { return since_; }
   std::size_t unread_bytes() const { return output_.size() + event_bytes_; }
-  // Its machine does not answer any more.
+  // The client's machine no longer answers.
   bool is_gone();
 
  private:
+  void accept_tls(const Certificate& certificate, std::string_view first);
   void read();
   void on_input(std::size_t bytes);
   void take_request();
+  // Answers "Expect: 100-continue".
+  void ask_for_body();
   void refuse(const ParseFault& fault);
   std::size_t larger_body(const Request& head);
   void write(std::string bytes);
+  // Brings the server's sum of unread bytes up to date.
+  void count_unread();
   void on_answered();
   void pump_events();
   void append_event(std::string_view text);
+  bool is_stream() const { return mode_ == Mode::streaming || mode_ == Mode::ending; }
+  // Changes the mode, and updates the count of open streams.
+  void enter(Mode mode);
   void linger();
   void arm(std::chrono::milliseconds after);
   void on_deadline();
 
   std::shared_ptr<Server::State> server_;
-  Socket socket_;
+  Transport transport_;
   boost::asio::steady_timer timer_;
   RequestParser parser_;
   const std::shared_ptr<const Server::State::Listener> listener_;
   Mode mode_ = Mode::reading;
   std::chrono::steady_clock::time_point since_ = std::chrono::steady_clock::now();
-  std::function<void()> gone_;   // told when the client leaves while its request is handled
-  std::function<void()> late_;   // ... and when that takes too long
-  std::function<void()> taken_;  // told when nothing of a stream waits for its reader
-  bool keep_alive_ = true;
-  bool head_only_ = false;
-  bool chunked_ = true;
-  bool reading_ = false;
-  bool writing_ = false;
-  bool ending_ = false;     // a stream that closes once its queue is empty
-  bool lingering_ = false;  // everything is said, we wait for the client to close
-  std::size_t lingered_bytes_ = 0;
-  std::uint64_t deadline_ = 0;  // tells the running deadline from cancelled ones
+  std::function<void()> gone_;   // called when the client leaves before its answer
+  std::function<void()> late_;   // called when the answer takes too long
+  std::function<void()> taken_;  // called when the client has read the whole stream so far
+  // How to answer the present request.
+  struct Manner {
+    bool keep_alive = true;
+    bool head_only = false;
+    bool chunked = true;
+  };
+  Manner manner_;
+  bool reading_ = false;  // a read is in progress
+  bool writing_ = false;  // a write is in progress
+  std::size_t ignored_bytes_ = 0;
+  std::uint64_t deadline_ = 0;  // distinguishes the running deadline from cancelled ones
   std::array<char, 8192> chunk_{};
   std::string input_;
   std::string output_;
   std::deque<std::string> events_;
   std::size_t event_bytes_ = 0;
+  std::size_t counted_bytes_ = 0;  // this connection's part of the server's unread bytes
   std::uint64_t dropped_ = 0;
 };
 

@@ -4,9 +4,9 @@
 #include <boost/json/fwd.hpp>
 #include <string_view>
 
-#include "disk/json.h"
 #include "hearsay/result.h"
 #include "http/message.h"
+#include "runtime/disk/json.h"
 
 namespace hearsay::http {
 
@@ -14,10 +14,11 @@ using disk::clean_text;
 using disk::parse_json;
 using disk::pretty;
 
-// The body of a request, an object. Errors: invalid_argument, "the body is ..."; the cure is for the caller to say.
+// Parses the body of a request, which must be an object. Errors: invalid_argument, "the body is ..."; callers add
+// the cure.
 Result<boost::json::value> parse_body(std::string_view body);
 
-// 200 with this as its body, on one line.
+// Status 200 with this value as its body, on one line.
 Response ok_json(const boost::json::value& value);
 
 }  // namespace hearsay::http

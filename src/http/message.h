@@ -1,5 +1,4 @@
-// What an HTTP exchange consists of, free of any library: requests as handlers see them, responses as they
-// write them, and the one shape in which every error leaves the house.
+// HTTP requests and responses, independent of any library, and the one format of all errors.
 #pragma once
 
 #include <optional>
@@ -24,9 +23,9 @@ struct Request {
   bool http_1_0 = false;
   bool keep_alive = true;
 
-  // The first header field of this (lower case) name.
+  // The first header field with this name, in lower case.
   std::optional<std::string_view> field(std::string_view name) const;
-  // The first query parameter of this name.
+  // The first query parameter with this name.
   std::optional<std::string_view> parameter(std::string_view name) const;
   std::size_t count_of(std::string_view field_name) const;
 };
@@ -35,24 +34,24 @@ struct Response {
   unsigned status = 200;
   std::string type = "application/json";
   std::string body;
-  Fields fields;  // beside Content-Type, Content-Length and Connection
+  Fields fields;  // in addition to Content-Type, Content-Length and Connection
 };
 
 const char* reason_of(unsigned status);
 
 // {"error":{"code":..,"cause":..,"cure":..}}
 Response error_response(unsigned status, std::string_view code, std::string_view cause, std::string_view cure);
-// The same from an Error, with the status that its code stands for.
+// The same from an Error, with the status for its code.
 Response error_response(const Error& error);
 
-// The head of a response up to and including the empty line. `length` none: no Content-Length is written.
+// The head of a response, up to and including the empty line. Without `length`, there is no Content-Length.
 std::string encode_head(const Response& response, std::optional<std::size_t> length, bool keep_alive);
 
-// Splits a target into path and query and percent-decodes both. False: not in origin form ("/..."), or a
-// percent sign is not followed by two hex digits, or a NUL hides in it.
+// Splits a target into path and query, and percent-decodes both. False: it does not begin with "/", a percent sign
+// is not followed by two hex digits, or it contains a NUL.
 bool split_target(std::string_view target, std::string& path, Fields& query);
 
-// The inverse for one component: everything but unreserved characters is percent-encoded.
+// Percent-encodes one component: everything except unreserved characters.
 std::string percent_encode(std::string_view text);
 
 }  // namespace hearsay::http

@@ -1,4 +1,5 @@
 #include "http/parser.h"
+#include "base/ascii.h"
 
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
@@ -11,16 +12,9 @@ namespace {
 
 namespace beast = boost::beast::http;
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return out;
-}
-
 std::string as_string(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
-// Stops after the head where the parser is not eager.
+// Removes from `input` what the parser has read. A parser that is not eager stops after the head.
 template <class Parser>
 boost::system::error_code feed(Parser& parser, std::string& input) {
   boost::system::error_code error;
@@ -35,7 +29,8 @@ boost::system::error_code feed(Parser& parser, std::string& input) {
   return error;
 }
 
-// A line that continues the one before (obsolete since RFC 7230). Others take it for a field of its own.
+// Finds a header field that continues on the next line (obsolete since RFC 7230). Other implementations may take
+// that line for another field.
 bool has_folded_line(std::string_view input) {
   const std::string_view head = input.substr(0, input.find("\r\n\r\n"));
   return head.find("\r\n ") != std::string_view::npos || head.find("\r\n\t") != std::string_view::npos;
@@ -62,17 +57,19 @@ ParseFault fault_of(const boost::system::error_code& error, const ParserLimits& 
 struct RequestParser::Impl {
   explicit Impl(const ParserLimits& the_limits) : limits(the_limits) {
     parser.header_limit(static_cast<std::uint32_t>(limits.header_bytes_max));
-    parser.body_limit(boost::none);  // until the head is here
+    parser.body_limit(boost::none);  // set when the head is complete
   }
   Request head() const;
-  // What the head must fulfil beyond Beast's rules.
+  // Stores the fields, and checks what Beast does not check.
   std::optional<ParseFault> take_head();
+  void take_target();
 
   ParserLimits limits;  // of this request
   beast::request_parser<beast::string_body> parser;
   bool started = false;
-  bool was_told = false;  // that it may go on
-  Fields fields;          // of the head alone: Beast adds those that follow a chunked body to its own
+  bool was_told = false;  // take_expectation() has answered
+  std::string target;
+  Fields fields;  // only of the head; Beast adds those that follow a chunked body to its own
 };
 
 RequestParser::RequestParser(const ParserLimits& limits, LargerBody larger_body)
@@ -81,34 +78,55 @@ RequestParser::RequestParser(const ParserLimits& limits, LargerBody larger_body)
 RequestParser::~RequestParser() = default;
 
 std::optional<ParseFault> RequestParser::Impl::take_head() {
-  // Beast takes a coding that it does not know for "no body"; a proxy before us may see it differently.
+  // Beast assumes that a request with an unknown transfer coding has no body. A proxy in front of us may read it
+  // differently.
   const auto& head = parser.get();
   const auto codings = head.equal_range(beast::field::transfer_encoding);
   if (codings.first != codings.second) {
     if (head.version() == 10) {
       return ParseFault{400, "bad_request", "HTTP/1.0 has no Transfer-Encoding", "speak HTTP/1.1"};
     }
-    if (std::next(codings.first) != codings.second || lower(as_string(codings.first->value())) != "chunked") {
+    if (std::next(codings.first) != codings.second ||
+        base::lower_case(as_string(codings.first->value())) != "chunked") {
       return ParseFault{501, "unknown_coding", "the only transfer coding known here is chunked",
                         "send the body chunked or with a Content-Length"};
     }
   }
   if (const auto expected = as_string(head[beast::field::expect]);
-      !expected.empty() && lower(expected) != "100-continue") {
+      !expected.empty() && base::lower_case(expected) != "100-continue") {
     return ParseFault{417, "expectation_failed", "this server fulfils no such expectation",
                       "send the request without an Expect field"};
   }
   for (const auto& field : head)
-    fields.emplace_back(lower(as_string(field.name_string())), as_string(field.value()));
+    fields.emplace_back(base::lower_case(as_string(field.name_string())), as_string(field.value()));
+  take_target();
   parser.eager(true);
   return std::nullopt;
+}
+
+void RequestParser::Impl::take_target() {
+  static constexpr std::string_view kScheme = "http://";
+  target = as_string(parser.get().target());
+  if (base::lower_case(std::string_view(target).substr(0, kScheme.size())) != kScheme) return;
+  const std::size_t end = std::min(target.find_first_of("/?#", kScheme.size()), target.size());
+  const std::string host = target.substr(kScheme.size(), end - kScheme.size());
+  target.erase(0, end);
+  if (!target.starts_with('/')) target.insert(0, 1, '/');
+  // Even then, HTTP/1.1 requires exactly one Host field; refuse_foreign() checks that.
+  bool has_host = false;
+  for (auto& [name, value] : fields) {
+    if (name != "host") continue;
+    value = host;
+    has_host = true;
+  }
+  if (!has_host && parser.get().version() == 10) fields.emplace_back("host", host);
 }
 
 Request RequestParser::Impl::head() const {
   const auto& message = parser.get();
   Request request;
   request.method = as_string(message.method_string());
-  request.target = as_string(message.target());
+  request.target = target;
   request.fields = fields;
   request.http_1_0 = message.version() == 10;
   request.keep_alive = message.keep_alive();
@@ -129,13 +147,13 @@ std::optional<ParseFault> RequestParser::put(std::string& input) {
       std::size_t& most = impl_->limits.body_bytes_max;
       if ((parser.chunked() || bytes > most) && larger_body_) most = std::max(most, larger_body_(impl_->head()));
       if (bytes > most) return fault_of(beast::error::body_limit, impl_->limits);
-      parser.body_limit(most);  // of chunks
+      parser.body_limit(most);  // for chunked bodies
     }
   }
   if (parser.is_header_done()) {
     if (const auto error = feed(parser, input)) return fault_of(error, impl_->limits);
   }
-  // Beast leaves incomplete heads and chunk heads with us.
+  // Beast leaves incomplete heads and chunk headers in `input`, so their size is limited here.
   if (!parser.is_done() && input.size() > limits_.header_bytes_max) {
     return fault_of(beast::error::header_limit, limits_);
   }
@@ -149,7 +167,8 @@ bool RequestParser::take_expectation() {
   const auto& parser = impl_->parser;
   if (impl_->was_told || !parser.is_header_done() || parser.is_done()) return false;
   impl_->was_told = true;
-  return parser.get().version() == 11 && lower(as_string(parser.get()[beast::field::expect])) == "100-continue";
+  return parser.get().version() == 11 &&
+         base::lower_case(as_string(parser.get()[beast::field::expect])) == "100-continue";
 }
 
 Request RequestParser::take() {
@@ -201,7 +220,7 @@ Response ResponseParser::head() const {
   response.status = message.result_int();
   response.type = as_string(message[beast::field::content_type]);
   for (const auto& field : message) {
-    response.fields.emplace_back(lower(as_string(field.name_string())), as_string(field.value()));
+    response.fields.emplace_back(base::lower_case(as_string(field.name_string())), as_string(field.value()));
   }
   return response;
 }

@@ -1,9 +1,12 @@
-// HTTP/1.1 from bytes, bounded. Beast's parsers do the reading; this is the only door to them, because their
-// templates cost seconds of compile time wherever they are seen.
+// Parses HTTP/1.1, and limits the sizes. Only parser.cc includes Beast's parsers, because their templates cost
+// seconds of compile time in every file that includes them.
 //
-// What makes request smuggling possible is refused by them (Content-Length beside Transfer-Encoding, several
-// different lengths, a bare CR or LF) or here (other codings than chunked, folded lines); fields that follow a
-// chunked body are read over.
+// Refuses what makes request smuggling possible. Beast refuses Content-Length beside Transfer-Encoding, several
+// different lengths, and a bare CR or LF. We refuse transfer codings other than chunked, and folded lines. Fields
+// that follow a chunked body are ignored.
+//
+// A target may contain the host: "GET http://HOST/v1/members". Handlers then get only the path as the target, and
+// this host replaces the value of the Host field (RFC 9112 section 3.2.2).
 #pragma once
 
 #include <cstddef>
@@ -22,7 +25,7 @@ struct ParserLimits {
   std::size_t body_bytes_max = 64u << 10;
 };
 
-// Why a request cannot be taken; the connection is closed after the answer.
+// Why a request is refused. The connection is closed after the answer.
 struct ParseFault {
   unsigned status = 400;
   std::string code;
@@ -32,19 +35,21 @@ struct ParseFault {
 
 class RequestParser {
  public:
-  // `larger_body`: how large a body may be that is larger than `limits` allow, or does not say how large it is.
+  // `larger_body` may allow a request a larger body than `limits` do. It is called if the body is too large, or
+  // chunked, so that its size is unknown.
   using LargerBody = std::function<std::size_t(const Request& head)>;
   explicit RequestParser(const ParserLimits& limits, LargerBody larger_body = {});
   ~RequestParser();
   RequestParser(const RequestParser&) = delete;
   RequestParser& operator=(const RequestParser&) = delete;
 
-  // Takes bytes from the front of `input` until the request is complete, more are needed, or they are wrong.
+  // Consumes bytes from the front of `input`, until the request is complete or more bytes are needed. Returns a
+  // fault if the request is refused.
   std::optional<ParseFault> put(std::string& input);
   bool done() const;
-  // True from the first byte of a request on.
+  // True after the first byte of a request.
   bool started() const;
-  // True once: the client has sent the head, which is well, and waits for "100 Continue" before the body.
+  // Returns true once, if the client has sent a valid head and waits for "100 Continue" before it sends the body.
   bool take_expectation();
   // REQUIRES: done(). Afterwards the parser is ready for the next request of the connection.
   Request take();
@@ -56,7 +61,7 @@ class RequestParser {
   std::unique_ptr<Impl> impl_;
 };
 
-// For the client: a response whose body is handed out as it comes.
+// For the client. The body can be read while it arrives.
 class ResponseParser {
  public:
   explicit ResponseParser(std::size_t body_bytes_max, bool answers_head = false);
@@ -64,9 +69,9 @@ class ResponseParser {
   ResponseParser(const ResponseParser&) = delete;
   ResponseParser& operator=(const ResponseParser&) = delete;
 
-  // Errors: refused, when this is not HTTP or too large.
+  // Errors: refused, if the response is not valid HTTP, or too large.
   Result<void> put(std::string& input);
-  // The peer closed the connection. Errors: refused, when the response is incomplete.
+  // Call when the peer has closed the connection. Errors: refused, if the response is incomplete.
   Result<void> put_end();
   bool head_done() const;
   bool done() const;

@@ -56,6 +56,21 @@ TEST(RequestParser, what_follows_a_request_is_left_for_the_next) {
   EXPECT_TRUE(input.empty());
 }
 
+TEST(RequestParser, a_target_that_names_a_host_becomes_its_path_and_its_host) {
+  const auto taken = [](const std::string& target) {
+    RequestParser parser({});
+    std::string input = "GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n";
+    if (parser.put(input) || !parser.done()) return std::string("refused");
+    const Request request = parser.take();
+    return std::string(request.field("host").value_or("none")) + " " + request.target;
+  };
+  EXPECT_EQ(taken("/v1/members"), "x /v1/members");
+  EXPECT_EQ(taken("http://10.0.0.1:7980/v1/members?a=http://b/"), "10.0.0.1:7980 /v1/members?a=http://b/");
+  EXPECT_EQ(taken("HTTP://[::1]"), "[::1] /");
+  EXPECT_EQ(taken("http://n1?a=1"), "n1 /?a=1");
+  EXPECT_EQ(taken("https://n1/"), "x https://n1/") << "this is no such server";
+}
+
 TEST(RequestParser, a_chunked_body_is_joined) {
   RequestParser parser({});
   std::string input =

@@ -13,7 +13,7 @@
 #include "http/connection.h"
 #include "http/silence.h"
 #include "http/unix_socket.h"
-#include "net/aside.h"
+#include "runtime/net/aside.h"
 
 namespace hearsay::http {
 namespace asio = boost::asio;
@@ -28,7 +28,7 @@ constexpr std::chrono::seconds kRepairPatience{30};
 
 struct Server::State::Listener {
   struct Repair {
-    std::optional<Result<UnixSocket>> made;  // none: nothing was to be done
+    std::optional<Result<UnixSocket>> made;  // none: the file was in place
   };
   explicit Listener(asio::io_context& loop) : tcp(loop), local(loop), retry(loop), repairs(loop) {}
   void take(UnixSocket made) {
@@ -41,9 +41,10 @@ struct Server::State::Listener {
   asio::ip::tcp::acceptor tcp;
   asio::local::stream_protocol::acceptor local;
   asio::steady_timer retry;
-  std::string path;   // of a Unix socket
-  UnixSocket file;    // there; `local` has its descriptor
-  std::string fault;  // why it could not be made again, as it was told
+  CertificateSource certificate;  // null: plaintext
+  std::string path;               // of a Unix socket
+  UnixSocket file;                // the file at `path`; `local` owns its descriptor
+  std::string fault;              // the last reported reason why it could not be made again
   net::Aside<Repair> repairs;
 };
 
@@ -110,8 +111,8 @@ void Server::State::accept(const std::shared_ptr<Listener>& listener) {
       self->admit(asio::generic::stream_protocol::socket(std::move(socket)), listener);
       return self->accept(listener);
     }
-    // Out of descriptors or memory: the connection stays in the kernel's queue, so trying again at once would
-    // spin.
+    // No descriptors or memory are left. The connection stays in the kernel's queue, so an immediate retry would
+    // loop.
     ++self->counters.accept_errors;
     listener->retry.expires_after(std::chrono::milliseconds(100));
     listener->retry.async_wait([self, listener](const error_code& cancelled) {
@@ -125,16 +126,23 @@ void Server::State::accept(const std::shared_ptr<Listener>& listener) {
   }
 }
 
-void Server::State::admit(asio::generic::stream_protocol::socket socket,
-                          const std::shared_ptr<Listener>& listener) {
-  const auto others = clients_of(*listener);
+bool Server::State::make_room(const Listener& listener) {
+  if (connections.size() < options.connections_max) return true;
+  const auto others = clients_of(listener);
+  if (others.size() < options.connections_max) return true;
   auto idle = std::ranges::find_if(others, &Connection::idle);
   if (idle == others.end()) idle = std::ranges::find_if(others, &Connection::waits);
   if (idle == others.end()) idle = std::ranges::find_if(others, &Connection::is_slow);
-  if (others.size() >= options.connections_max && idle != others.end()) {
-    (*idle)->close();
-  } else if (others.size() >= options.connections_max) {
+  if (idle == others.end()) return false;
+  (*idle)->close();
+  return true;
+}
+
+void Server::State::admit(asio::generic::stream_protocol::socket socket,
+                          const std::shared_ptr<Listener>& listener) {
+  if (!make_room(*listener)) {
     ++counters.connections_refused;
+    if (listener->certificate) return;  // an answer would cost a handshake
     const Response response = error_response(503, "too_many_connections", "too many connections are open",
                                              "close some, or ask again later");
     const std::string bytes = encode_head(response, response.body.size(), false) + response.body;
@@ -148,7 +156,7 @@ void Server::State::admit(asio::generic::stream_protocol::socket socket,
   if (listener->path.empty()) ask_when_silent(socket.native_handle());
   const auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), listener);
   connections.insert(connection);
-  connection->start();
+  connection->start(listener->certificate);
   watch();
 }
 
@@ -209,6 +217,7 @@ std::vector<std::shared_ptr<Connection>> Server::State::clients_of(const Listene
 }
 
 void Server::State::keep_unread_within_limit(const Listener& listener) {
+  if (unread_bytes <= options.unread_bytes_max) return;
   const auto clients = clients_of(listener);
   std::size_t bytes = 0;
   for (const auto& client : clients) bytes += client->unread_bytes();
@@ -287,8 +296,9 @@ Server::~Server() {
   state_->handler = nullptr;
 }
 
-Result<Address> Server::listen(const Address& address) {
+Result<Address> Server::listen(const Address& address, CertificateSource certificate) {
   const auto listener = std::make_shared<State::Listener>(state_->loop);
+  listener->certificate = std::move(certificate);
   asio::ip::tcp::endpoint endpoint;
   if (address.is_v4()) {
     asio::ip::address_v4::bytes_type bytes{};
@@ -306,15 +316,18 @@ Result<Address> Server::listen(const Address& address) {
   if (!error) listener->tcp.bind(endpoint, error);
   if (!error) listener->tcp.listen(asio::socket_base::max_listen_connections, error);
   if (error) {
+    const std::string protocol = listener->certificate ? "HTTPS" : "HTTP";
+    const std::string choose = listener->certificate ? "choose another for https" : "choose another with --http";
     std::string cure = "check the address and try again";
     if (error == asio::error::address_in_use) {
-      cure = "another program has this port: choose another with --http, or find it with `ss -ltnp`";
+      cure = "another program has this port: " + choose + ", or find it with `ss -ltnp`";
     } else if (error.value() == EADDRNOTAVAIL) {
       cure = "this machine has no such address: `ip addr` lists those it has";
     } else if (error == asio::error::access_denied) {
-      cure = "ports below 1024 need privileges: choose another with --http";
+      cure = "ports below 1024 need privileges: " + choose;
     }
-    return fail(Errc::io, "cannot listen for HTTP on " + to_string(address) + ": " + error.message(), cure);
+    return fail(Errc::io, "cannot listen for " + protocol + " on " + to_string(address) + ": " + error.message(),
+                cure);
   }
   Address bound = address;
   bound.port = listener->tcp.local_endpoint(error).port();

@@ -42,7 +42,11 @@ class ServerTest : public testing::Test {
       } else if (request.path == "/forget") {
       } else if (request.path == "/hold" || request.path == "/late") {
         held_ = exchange;
-        if (request.path == "/late") exchange->on_late(std::chrono::hours(1), [] {});
+        if (request.path == "/late") {
+          exchange->on_late(std::chrono::hours(1), [exchange] {
+            exchange->respond({200, "text/plain", "nothing new", {}});
+          });
+        }
         opened_.set_value();
       } else if (request.path == "/large") {
         exchange->respond({200, "text/plain", std::string(kLargeBytes, 'x'), {}});
@@ -169,7 +173,7 @@ TEST_F(ServerTest, a_request_that_is_too_large_gets_its_status) {
   EXPECT_THAT(exchange("GET / HTTP/1.1\r\nA: " + std::string(30'000, 'x')), StartsWith("HTTP/1.1 431"));
 }
 
-TEST_F(ServerTest, who_asks_first_is_told_to_go_on_unless_it_is_too_much) {
+TEST_F(ServerTest, a_client_that_asks_first_is_told_to_go_on_unless_it_is_too_much) {
   start();
   const auto asked = [&](const char* fields) {
     const int fd = connect();
@@ -214,6 +218,23 @@ TEST_F(ServerTest, foreign_pages_are_refused_before_the_handler) {
               StartsWith("HTTP/1.1 403"));
 }
 
+TEST_F(ServerTest, a_host_in_the_target_counts_in_place_of_the_field) {
+  start();
+  const auto ask = [&](const std::string& target, const std::string& fields) {
+    return exchange("GET " + target + " HTTP/1.1\r\n" + fields + "Connection: close\r\n\r\n");
+  };
+  const std::string own = "Host: localhost\r\n";
+  EXPECT_THAT(ask("http://localhost/a?x=1", own), testing::AllOf(StartsWith("HTTP/1.1 200"), HasSubstr("GET /a")));
+  EXPECT_THAT(ask("http://localhost/a", "Host: evil.example\r\n"), StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(ask("http://evil.example/a", own), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(ask("http://localhost@evil.example/a", own), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(ask("http:///a", own), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(ask("http://localhost/a", own + "Origin: http://evil.example\r\n"), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(ask("http://localhost/a", ""), StartsWith("HTTP/1.1 400"));
+  EXPECT_THAT(ask("http://localhost/a", own + own), StartsWith("HTTP/1.1 400"));
+  EXPECT_THAT(exchange("GET http://evil.example/a HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 403"));
+}
+
 TEST_F(ServerTest, a_slow_request_is_told_and_cut_off) {
   ServerOptions options;
   options.request_timeout = std::chrono::milliseconds(20);
@@ -241,7 +262,7 @@ TEST_F(ServerTest, a_connection_over_the_cap_is_told_so) {
   ::close(first);
 }
 
-TEST_F(ServerTest, whoever_waits_for_news_gives_way_to_who_wants_something_now) {
+TEST_F(ServerTest, a_client_that_waits_for_news_gives_way_to_a_new_request) {
   ServerOptions options;
   options.connections_max = 1;
   start(options);
@@ -252,7 +273,7 @@ TEST_F(ServerTest, whoever_waits_for_news_gives_way_to_who_wants_something_now) 
   EXPECT_EQ(rest(first), "") << "closed";
 }
 
-TEST_F(ServerTest, whoever_asks_nothing_for_longest_gives_way) {
+TEST_F(ServerTest, a_client_that_asks_nothing_for_longest_gives_way) {
   ServerOptions options;
   options.connections_max = 2;
   start(options);
@@ -415,6 +436,20 @@ TEST_F(ServerTest, stopping_lets_a_request_in_progress_finish) {
     return true;
   });
   EXPECT_THAT(rest(fd), HasSubstr("finished"));
+  stopped.get_future().get();
+}
+
+TEST_F(ServerTest, stopping_answers_requests_that_wait_for_a_change) {
+  start();
+  const int fd = connect();
+  say(fd, "GET /late HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  opened_.get_future().get();
+  std::promise<void> stopped;
+  on_loop([&] {
+    server_->stop(std::chrono::seconds(60), [&] { stopped.set_value(); });
+    return true;
+  });
+  EXPECT_THAT(rest(fd), HasSubstr("nothing new"));
   stopped.get_future().get();
 }
 

@@ -11,7 +11,7 @@ constexpr int kAskAfterSeconds = 5;
 constexpr int kAskEverySeconds = 3;
 constexpr int kUnansweredMax = 3;
 constexpr std::chrono::seconds kSilenceMax{10};
-// An answer takes less, but for the slowest of links.
+// Acknowledgements arrive sooner on all but the slowest links.
 constexpr std::chrono::seconds kAnswerMax{2};
 
 }  // namespace
@@ -26,7 +26,7 @@ std::optional<Signs> signs_of(int socket) {
 
 bool is_gone(const Signs& signs) {
   if (signs.since_heard < kSilenceMax) return false;
-  // Whoever was heard after the last data has it. One probe may be on its way.
+  // A client that was heard after the last data has received it. One unanswered probe may still be on its way.
   return signs.probes > 1 || (signs.since_sent > kAnswerMax && signs.since_heard > signs.since_sent + kAnswerMax);
 }
 

@@ -1,7 +1,7 @@
-// Whether the machine of a client is gone: it lost its power, or its network.
+// Finds out whether a client's machine is gone because it lost its power or its network.
 //
-// Such a machine says no farewell. But a kernel acknowledges what it is sent, also for a program that stands still
-// and reads nothing; only one that is gone does not. So acknowledgements decide, and not what the client reads.
+// Such a machine does not close its connections. But a living kernel acknowledges data, even if the program hangs
+// and reads nothing. So acknowledgements decide, not what the client reads.
 #pragma once
 
 #include <chrono>
@@ -9,18 +9,18 @@
 
 namespace hearsay::http {
 
-// What the kernel knows of a TCP connection.
+// The kernel's data about a TCP connection.
 struct Signs {
-  std::chrono::milliseconds since_heard{};  // an acknowledgement
-  std::chrono::milliseconds since_sent{};   // data, for the first time or again
-  unsigned probes = 0;                      // without data, that were not answered
+  std::chrono::milliseconds since_heard{};  // last acknowledgement
+  std::chrono::milliseconds since_sent{};   // last data sent or repeated
+  unsigned probes = 0;                      // keep-alive probes without an answer
 };
 
-// None: this is no TCP connection.
+// None: not a TCP connection.
 std::optional<Signs> signs_of(int socket);
 bool is_gone(const Signs& signs);
 
-// Lets the kernel ask a silent client every few seconds whether it is there, and end the connection if it is not.
+// Makes the kernel probe a silent client every few seconds, and end the connection if it does not answer.
 void ask_when_silent(int socket);
 
 }  // namespace hearsay::http

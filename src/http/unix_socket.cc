@@ -13,7 +13,7 @@ namespace {
 
 constexpr mode_t kOthers = S_IRWXG | S_IRWXO;
 
-// 0, or why nobody answers there. A program whose queue is full listens all the same.
+// 0, or errno if nobody answers. A program with a full queue still listens.
 int try_to_connect(const sockaddr_un& address) {
   const net::Fd probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!probe.valid()) return errno;
@@ -43,7 +43,7 @@ Result<UnixSocket> open_unix(const std::string& path) {
     ::unlink(path.c_str());
   }
   UnixSocket made{net::Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0))};
-  // The file gets the rights of the socket. Nobody can connect before it listens.
+  // The file gets the mode of the socket. Nobody can connect before listen().
   const bool listens = made.fd.valid() && ::fchmod(made.fd.get(), S_IRUSR | S_IWUSR) == 0 &&
                        ::bind(made.fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
                        ::lstat(path.c_str(), &status) == 0 &&
@@ -59,7 +59,7 @@ Result<UnixSocket> open_unix(const std::string& path) {
 
 bool is_in_place(const std::string& path, const UnixSocket& socket) {
   struct stat status {};
-  // Another file may have got the same number.
+  // Another file may have been given the same inode number.
   return ::lstat(path.c_str(), &status) == 0 && S_ISSOCK(status.st_mode) && status.st_dev == socket.device &&
          status.st_ino == socket.number;
 }

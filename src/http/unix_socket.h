@@ -1,4 +1,4 @@
-// The Unix socket of a server: its file, and whether that is still there.
+// The Unix socket of a server, and a check whether its file is still there.
 #pragma once
 
 #include <sys/types.h>
@@ -6,22 +6,23 @@
 #include <string>
 
 #include "hearsay/result.h"
-#include "net/socket.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::http {
 
 struct UnixSocket {
-  net::Fd fd;  // listens, does not block
-  // Which file it is.
+  net::Fd fd;  // listening, non-blocking
+  // Identifies the file.
   dev_t device = 0;
   ino_t number = 0;
 };
 
-// Only the owner may connect, from the first moment on: whoever can, controls the agent. A stale socket (nobody
-// listens there) is replaced; a live one or another file is an error. Errors: invalid_argument, io.
+// Only the owner may connect, from the first moment on, because the socket controls the agent. Replaces a stale
+// socket, on which nobody listens. Errors: invalid_argument, io; also if the socket is in use, or the file is no
+// socket.
 Result<UnixSocket> open_unix(const std::string& path);
 
-// False: it was removed, or something else has its place.
+// False: the file was removed or replaced.
 bool is_in_place(const std::string& path, const UnixSocket& socket);
 
 }  // namespace hearsay::http

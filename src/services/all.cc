@@ -1,44 +1,71 @@
-// All services. Only their makers are known here: a change in one of them compiles no other.
+// The list of all services, and what each handles. From a command in this list, an editor finds the service that
+// handles it. A service without a method for one of its commands does not compile.
+#include "services/aggregation/aggregation.h"
+#include "services/catalogue/catalogue.h"
+#include "services/coordinates/coordinates.h"
+#include "services/events/events.h"
+#include "services/kv/service.h"
+#include "services/leader/leader.h"
+#include "services/queries/queries.h"
 #include "services/service.h"
+#include "services/state/service.h"
 
 namespace hearsay::services {
-
-std::unique_ptr<Service> make_state(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_events(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_queries(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_coordinates(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_tallies(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_leader(const Config& config, const base::Rng& rng);
-std::unique_ptr<Service> make_kv(const Config& config, const base::Rng& rng);
 
 namespace {
 
 using wire::HearsayType;
 
-constexpr auto kAlways = [](const Config&) { return true; };
-// Round trips are measured by probes, which the heartbeat family does not have.
-constexpr auto kHasCoordinates = [](const Config& config) {
-  return config.coordinates && config.family == Family::swim;
-};
+template <class S, ServiceCommand T>
+constexpr Handler handler() {
+  if constexpr (ServiceQuestion<T>) {
+    return {&typeid(T), nullptr, [](const Service& service, const std::any& question, Time now) {
+              return std::any(std::in_place_type<typename T::Answer>,
+                              static_cast<const S&>(service).read(*std::any_cast<T>(&question), now));
+            }};
+  } else {
+    return {&typeid(T),
+            [](Service& service, component::Context& context, const Ask& ask) {
+              static_cast<S&>(service).on_command(context, ask.id, *ask.as<T>());
+            },
+            nullptr};
+  }
+}
+template <class S, ServiceCommand... T>
+constexpr std::array<Handler, sizeof...(T)> kHandlers{handler<S, T>()...};
+
+template <class S>
+std::unique_ptr<Service> make(const Config& config, base::Rng rng) {
+  return std::make_unique<S>(config, rng);
+}
+
+bool always(const Config& /*config*/) { return true; }
+// Probes measure round trips, and the heartbeat protocol has none.
+bool has_probes(const Config& config) { return config.coordinates && config.family == Family::swim; }
+
+// The entry of service S, which handles these commands and questions.
+template <class S, ServiceCommand... T>
+constexpr Entry entry(std::string_view name, Messages messages, bool (*is_on)(const Config&) = always) {
+  return {name, kHandlers<S, T...>, messages, is_on, make<S>};
+}
 
 constexpr Entry kAll[] = {
-    {"state", HearsayType::state_hash, HearsayType::state_refused, {}, kAlways, make_state},
-    {"events",
-     HearsayType::event_view,
-     HearsayType::event_wanted,
-     {HearsayType::serf_user_event},
-     kAlways,
-     make_events},
-    {"queries",
-     HearsayType::query_ask,
-     HearsayType::query_answer,
-     {HearsayType::serf_query, HearsayType::serf_query_response, HearsayType::serf_relay},
-     kAlways,
-     make_queries},
-    {"coordinates", {}, {}, {}, kHasCoordinates, make_coordinates},
-    {"tallies", HearsayType::tally, HearsayType::tally, {}, kAlways, make_tallies},
-    {"leader", HearsayType::leader_view, HearsayType::leader_news, {}, kAlways, make_leader},
-    {"kv", HearsayType::kv_view, HearsayType::kv_answer, {}, kAlways, make_kv},
+    entry<StateService, WriteState, WatchState, ReadState, ReadStates>(
+        "state", {HearsayType::state_hash, HearsayType::state_refused}),
+    entry<Events, FireEvent, WatchEvent, ReadEvents>(
+        "events", {HearsayType::event_view, HearsayType::event_wanted, {HearsayType::serf_user_event}}),
+    entry<Queries, Query, TakeQueries, AnswerQuery>(
+        "queries", {HearsayType::query_ask,
+                    HearsayType::query_answer,
+                    {HearsayType::serf_query, HearsayType::serf_query_response, HearsayType::serf_relay}}),
+    entry<Coordinates, ReadCoordinate, ReadRoundTrip, ReadNearest>("coordinates", {}, has_probes),
+    entry<GossipAggregation, Tally>("tallies", {HearsayType::tally, HearsayType::tally}),
+    entry<Catalogue, RegisterService, DeregisterService, FindInstances, ReadService, ListServices, ReadInstances>(
+        "catalogue", {}),
+    entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
+        "leader", {HearsayType::leader_view, HearsayType::leader_news}),
+    entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
+          ListKv, ReadKvHistory, ListKvHistory>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
 };
 
 }  // namespace

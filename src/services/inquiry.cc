@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "room/errors.h"
+#include "membership/component/errors.h"
 
 namespace hearsay::services {
 
-using room::ProbeReport;
-using room::Step;
+using component::Context;
+using component::ProbeReport;
 using What = MemberChange::What;
 using Source = Evidence::Source;
 
@@ -15,7 +15,7 @@ namespace {
 
 bool accuses(What what) { return what == What::suspected || what == What::confirmed || what == What::failed; }
 
-// What the member's machine said, which is worth more than silence.
+// True if the evidence came from the member's machine, which is worth more than silence.
 bool is_finding(Source source) { return source == Source::refused || source == Source::unreachable; }
 
 const MemberChange* change_about(const Notice& notice, std::string_view member) {
@@ -38,7 +38,7 @@ What from_wire(wire::EvidenceAnswer::What what) {
   return what == Told::suspected ? What::suspected : what == Told::confirmed ? What::confirmed : What::failed;
 }
 
-// What was accused of it in its last trouble, oldest first.
+// The accusations against a member during its last trouble, oldest first.
 std::vector<const Notice*> last_trouble(const std::vector<Notice>& history, std::string_view member) {
   std::vector<const Notice*> trouble;
   bool is_over = true;
@@ -113,7 +113,7 @@ Accuser first_accuser(const std::vector<Notice>& history, std::string_view membe
   const auto trouble = last_trouble(history, member);
   if (trouble.empty()) return {};
   const Evidence& evidence = change_in(*trouble.front()).evidence;
-  // What a table exchange brought is accused in our own name, as memberlist does; its teller is all we know.
+  // Accusations from a push/pull carry our own name, as in memberlist. Only the peer's address is known.
   if (evidence.source == Source::push_pull) return {{}, evidence.heard_from};
   return {evidence.accuser == self ? std::string() : evidence.accuser, {}};
 }
@@ -126,12 +126,12 @@ std::string declarer(const std::vector<Notice>& history, std::string_view member
   return told && last.evidence.accuser != self ? last.evidence.accuser : std::string();
 }
 
-Inquiry::Inquiry(const members::History& history) : history_(&history) {}
+Inquiry::Inquiry(const table::History& history) : history_(&history) {}
 
 void Inquiry::on_probe(const ProbeReport& report) {
   const Past past{report.member, report.through, report.began, report.ended - report.began,
                   report.answer, report.helpers, report.nacks};
-  if (probes_.empty()) probes_.reserve(kProbesKept);  // the heartbeat family probes nobody
+  if (probes_.empty()) probes_.reserve(kProbesKept);  // with the heartbeat protocol there are no probes
   if (probes_.size() < kProbesKept) {
     probes_.push_back(past);
   } else {
@@ -140,7 +140,7 @@ void Inquiry::on_probe(const ProbeReport& report) {
   }
 }
 
-std::vector<OwnProbe> Inquiry::probes_of(const members::MemberTable& members, std::string_view name) const {
+std::vector<OwnProbe> Inquiry::probes_of(const table::MemberTable& members, std::string_view name) const {
   std::vector<OwnProbe> probes;
   const MemberId id = members.find(name);
   if (!id.valid()) return probes;
@@ -159,85 +159,86 @@ std::vector<OwnProbe> Inquiry::probes_of(const members::MemberTable& members, st
   return probes;
 }
 
-void Inquiry::on_command(Step& step, const Why& why, Explanation known) {
+void Inquiry::on_command(Context& context, const Why& why, Explanation known) {
   const auto history = history_->all();
   const bool past = std::ranges::any_of(
       history, [&](const Notice& notice) { return change_about(notice, why.member) != nullptr; });
-  if (!past && !step.members.find(why.member).valid()) {
-    step.out.notify({step.now, CommandDone{why.id, 0, room::no_member(why.member)}});
+  if (!past && !context.members.find(why.member).valid()) {
+    context.out.notify({context.now, CommandDone{why.id, 0, component::no_member(why.member)}});
     return;
   }
   Open open;
   open.told = std::move(known);
   open.told.id = why.id;
   open.told.member = why.member;
-  const std::string_view self = step.members.name(step.members.self());
+  const std::string_view self = context.members.name(context.members.self());
   const Accuser first = first_accuser(history, why.member, self);
   const Accuser last{declarer(history, why.member, self), {}};
-  if (!last.name.empty() && last.name != first.name && ask(step, open, last).empty()) {
+  if (!last.name.empty() && last.name != first.name && ask(context, open, last).empty()) {
     open.next = first;
     open_.push_back(std::move(open));
   } else {
-    ask_last(step, std::move(open), first);
+    ask_last(context, std::move(open), first);
   }
 }
 
-void Inquiry::ask_last(Step& step, Open open, const Accuser& accuser) {
+void Inquiry::ask_last(Context& context, Open open, const Accuser& accuser) {
   open.next.reset();
-  if (accuser.name.empty() && !accuser.told_from.valid()) return explain(step, std::move(open), std::nullopt);
-  std::string missing = ask(step, open, accuser);
+  if (accuser.name.empty() && !accuser.told_from.valid()) return explain(context, std::move(open), std::nullopt);
+  std::string missing = ask(context, open, accuser);
   if (missing.empty()) {
     open_.push_back(std::move(open));
   } else {
     Testimony said;
     said.witness = open.witness;
     said.missing = std::move(missing);
-    explain(step, std::move(open), std::move(said));
+    explain(context, std::move(open), std::move(said));
   }
 }
 
-std::string Inquiry::ask(Step& step, Open& open, const Accuser& accuser) {
-  const auto& members = step.members;
+std::string Inquiry::ask(Context& context, Open& open, const Accuser& accuser) {
+  const auto& members = context.members;
   MemberId witness = members.find(accuser.name);
   if (accuser.name.empty()) {
     const auto order = members.order();
     const auto teller = std::ranges::find_if(order, [&](MemberId id) {
       return same_ip(members.address(id), accuser.told_from) && !members.is_self(id);
     });
-    // The port of a stream is not the member's: several nodes on one machine cannot be told apart.
+    // The port of the peer's stream is not that of the member. So if several nodes run on that machine, we cannot
+    // tell which one it was.
     if (teller != order.end()) witness = *teller;
   }
   open.witness = witness.valid() ? std::string(members.name(witness)) : accuser.name;
   if (open.witness.empty()) open.witness = to_string(accuser.told_from);
   if (!witness.valid()) return "it is not known (any more)";
   const auto& row = members.row(witness);
-  if (!members::is_up(row.verdict)) return std::string("it is ") + name_of(members::status_of(row));
+  if (!table::is_up(row.verdict)) return std::string("it is ") + name_of(table::status_of(row));
   if (!row.speaks_hearsay) return "a Serf agent, or not known to be a hearsay node yet";
   if (!row.tells_evidence) return "an older hearsay that is not asked for evidence";
   if (open_.size() >= kInquiriesMax) return "too many questions are open; ask again";
   open.number = ++numbers_;
   open.asked = witness;
-  open.deadline = step.after(step.config.swim.probe_interval);
-  step.counters.add(Count::evidence_asked);
-  step.out.send_bare(room::peer_of(members, witness),
-                     wire::EvidenceRequest{open.number, members.name(members.self()), open.told.member});
+  open.deadline = context.after(context.config.swim.probe_interval);
+  context.counters.add(Count::evidence_asked);
+  context.out.send_bare(component::peer_of(members, witness),
+                        wire::EvidenceRequest{open.number, members.name(members.self()), open.told.member});
   return {};
 }
 
-void Inquiry::explain(Step& step, Open open, std::optional<Testimony> testimony) const {
+void Inquiry::explain(Context& context, Open open, std::optional<Testimony> testimony) const {
   Explanation& told = open.told;
   const CommandId command = told.id;
-  told.probes = probes_of(step.members, told.member);
+  told.probes = probes_of(context.members, told.member);
   told.testimony = std::move(testimony);
-  step.out.notify({step.now, std::move(told)});
-  step.out.notify({step.now, CommandDone{command, 0, {}}});
+  context.out.notify({context.now, std::move(told)});
+  context.out.notify({context.now, CommandDone{command, 0, {}}});
 }
 
-void Inquiry::on_message(Step& step, MemberId sender, const wire::EvidenceRequest& request) {
-  if (!told_.spend(step.now.steady)) return step.counters.add(Count::dropped_output_limit);
+void Inquiry::on_message(Context& context, MemberId sender, const wire::EvidenceRequest& request) {
+  if (!told_.spend(context.now.steady)) return context.counters.add(Count::dropped_output_limit);
   const auto history = history_->all();
-  const std::string_view self = step.members.name(step.members.self());
-  // What its machine said is the best evidence, then our own probes, then what we have heard ourselves.
+  const std::string_view self = context.members.name(context.members.self());
+  // The best evidence came from the member's machine, the next best from our own probes, the rest from others.
   const auto worth = [](const Notice* notice) {
     const Source source = change_in(*notice).evidence.source;
     return is_finding(source) ? 2 : source == Source::own_probe ? 1 : 0;
@@ -257,7 +258,7 @@ void Inquiry::on_message(Step& step, MemberId sender, const wire::EvidenceReques
     answer.source = on_wire(evidence.source);
     answer.finding = finding_of(evidence.source);
     answer.incarnation = change.member.incarnation;
-    answer.age_ms = whole_ms(step.now.steady - best->at.steady);
+    answer.age_ms = whole_ms(context.now.steady - best->at.steady);
     answer.direct_probes = evidence.direct_probes;
     answer.indirect_probes = evidence.indirect_probes;
     answer.nacks = evidence.nacks;
@@ -268,15 +269,15 @@ void Inquiry::on_message(Step& step, MemberId sender, const wire::EvidenceReques
     const auto& names = is_finding(evidence.source) ? evidence.confirmers : evidence.helpers;
     answer.helpers.assign(names.begin(), names.end());
   }
-  step.counters.add(Count::evidence_told);
-  step.out.send_bare(room::peer_of(step.members, sender), answer);
+  context.counters.add(Count::evidence_told);
+  context.out.send_bare(component::peer_of(context.members, sender), answer);
 }
 
-void Inquiry::on_message(Step& step, MemberId sender, const wire::EvidenceAnswer& answer) {
+void Inquiry::on_message(Context& context, MemberId sender, const wire::EvidenceAnswer& answer) {
   const auto found = std::ranges::find_if(
       open_, [&](const Open& open) { return open.number == answer.number && open.asked == sender; });
   if (found == open_.end()) {
-    step.counters.add(Count::dropped_unexpected);
+    context.counters.add(Count::dropped_unexpected);
     return;
   }
   Open open = std::move(*found);
@@ -287,28 +288,28 @@ void Inquiry::on_message(Step& step, MemberId sender, const wire::EvidenceAnswer
     const Accuser teller{said.evidence.accuser, {}};
     const bool heard = said.evidence.source == Source::gossip && teller.name != open.witness && !open.passed_on;
     open.passed_on = true;
-    if (!heard || !ask(step, open, teller).empty()) return ask_last(step, std::move(open), next);
+    if (!heard || !ask(context, open, teller).empty()) return ask_last(context, std::move(open), next);
     return open_.push_back(std::move(open));
   }
-  explain(step, std::move(open), std::move(said));
+  explain(context, std::move(open), std::move(said));
 }
 
-void Inquiry::on_time(Step& step) {
-  while (!open_.empty() && step.now.steady >= open_.front().deadline) {
+void Inquiry::on_time(Context& context) {
+  while (!open_.empty() && context.now.steady >= open_.front().deadline) {
     Open open = std::move(open_.front());
     open_.erase(open_.begin());
     if (const auto next = open.next) {
-      ask_last(step, std::move(open), *next);
+      ask_last(context, std::move(open), *next);
       continue;
     }
     Testimony said;
     said.witness = open.witness;
     said.missing = "it did not answer";
-    explain(step, std::move(open), std::move(said));
+    explain(context, std::move(open), std::move(said));
   }
 }
 
-// All wait equally long, so the first is the first to be due.
+// All wait equally long, so the first is due first.
 Time Inquiry::next_deadline() const { return open_.empty() ? kNever : open_.front().deadline; }
 
 }  // namespace hearsay::services

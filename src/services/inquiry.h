@@ -1,12 +1,13 @@
-// Why is n7 suspect? What this node saw itself lies in the history; what another one saw, only that one knows. So
-// it is asked for its evidence, when it is a hearsay node: one small datagram there, one back. Whoever declared n7
-// failed comes first, for it may know what n7's machine said; if it only heard so itself, whoever it names; and if
-// nobody knows, the first accuser, who has seen the most.
+// Finds evidence for `hearsay why`. This node's own evidence is in its history. If another node made the
+// accusation, only that node has the evidence, so we ask it, if it is a hearsay node. That takes one small datagram
+// in each direction. The node that declared the member failed is asked first, because it may know what the member's
+// machine answered. If it only learned of the death from another node, that one is asked next. If neither knows
+// more, the first accuser is asked, who saw the most.
 //
-// Beside it, this node keeps its own last probes, of all members together: what they said of the accused is worth
-// more than anybody's word.
+// This node also remembers its own last probes of all members, because first-hand results are the best evidence.
 //
-// Bounds: kInquiriesMax questions at once, three requests for each and nothing sent again; answers count from the
+// Limits: kInquiriesMax questions at a time, with up to three requests each, and no repetitions. Only the asked
+// node may answer. This node gives at most kTestimoniesPerSecond answers, each no larger than a few names.
 // asked node alone; at most kTestimoniesPerSecond answers, each no larger than a few names.
 #pragma once
 
@@ -15,38 +16,39 @@
 
 #include "base/per_second.h"
 #include "hearsay/command.h"
-#include "members/history.h"
-#include "room/probe_report.h"
-#include "room/step.h"
+#include "membership/component/context.h"
+#include "membership/component/probe_report.h"
+#include "membership/table/history.h"
 #include "wire/extension.h"
 
 namespace hearsay::services {
 
 inline constexpr std::size_t kProbesKept = 512;
-inline constexpr std::ptrdiff_t kProbesTold = 10;  // of one member
+inline constexpr std::ptrdiff_t kProbesTold = 10;  // for one member
 inline constexpr std::size_t kInquiriesMax = 16;
 inline constexpr unsigned kTestimoniesPerSecond = 8;
 
-// Who accused a member first in its last trouble, as far as the history of changes tells, oldest first.
+// The node that first accused a member during its last trouble, as far as the history goes. It is sorted oldest
+// first.
 struct Accuser {
-  std::string name;   // empty: nobody but this node, or nobody at all
-  Address told_from;  // the name is unknown, but whoever is there told us in a table exchange
+  std::string name;   // empty: only this node, or nobody
+  Address told_from;  // if the name is unknown: the address that sent the accusation in a push/pull
 };
 Accuser first_accuser(const std::vector<Notice>& history, std::string_view member, std::string_view self);
-// Who declared it failed then; empty: nobody did, or this node.
+// The node that then declared the member failed; empty: none, or this node.
 std::string declarer(const std::vector<Notice>& history, std::string_view member, std::string_view self);
 
 class Inquiry {
  public:
   // `history` must outlive this.
-  explicit Inquiry(const members::History& history);
+  explicit Inquiry(const table::History& history);
 
-  // `known`: what other rooms know of the member.
-  void on_command(room::Step& step, const Why& why, Explanation known);
-  void on_message(room::Step& step, MemberId sender, const wire::EvidenceRequest& request);
-  void on_message(room::Step& step, MemberId sender, const wire::EvidenceAnswer& answer);
-  void on_probe(const room::ProbeReport& report);
-  void on_time(room::Step& step);
+  // `known`: what other components know of the member.
+  void on_command(component::Context& context, const Why& why, Explanation known);
+  void on_message(component::Context& context, MemberId sender, const wire::EvidenceRequest& request);
+  void on_message(component::Context& context, MemberId sender, const wire::EvidenceAnswer& answer);
+  void on_probe(const component::ProbeReport& report);
+  void on_time(component::Context& context);
   Time next_deadline() const;
 
   template <class Archive>
@@ -61,21 +63,21 @@ class Inquiry {
     std::string witness;
     MemberId asked;
     Time deadline{};
-    std::optional<Accuser> next{};  // to be asked in the end, unless somebody knows what the member's machine said
-    bool passed_on = false;         // whoever is asked now was named by the one before
+    std::optional<Accuser> next{};  // asked last, unless another node knows what the member's machine answered
+    bool passed_on = false;         // the present node was named by the previous one
     template <class Archive>
     void fields(Archive& archive) {
       archive(number, told.id, told.member, witness, asked, deadline);
     }
   };
-  // Sends the request; else the reason why there is nobody to send it to.
-  std::string ask(room::Step& step, Open& open, const Accuser& accuser);
-  void ask_last(room::Step& step, Open open, const Accuser& accuser);
-  void explain(room::Step& step, Open open, std::optional<Testimony> testimony) const;
-  std::vector<OwnProbe> probes_of(const members::MemberTable& members, std::string_view name) const;
+  // Sends the request, or returns the reason why nobody can be asked.
+  std::string ask(component::Context& context, Open& open, const Accuser& accuser);
+  void ask_last(component::Context& context, Open open, const Accuser& accuser);
+  void explain(component::Context& context, Open open, std::optional<Testimony> testimony) const;
+  std::vector<OwnProbe> probes_of(const table::MemberTable& members, std::string_view name) const;
 
-  const members::History* history_;
-  // What is remembered of a probe: small, for there are many.
+  const table::History* history_;
+  // A past probe, kept small because there are many.
   struct Past {
     MemberId member;
     MemberId through;
@@ -89,8 +91,8 @@ class Inquiry {
       archive(member, through, began, took, answer, helpers, nacks);
     }
   };
-  std::vector<Past> probes_;    // a ring
-  std::size_t next_probe_ = 0;  // the oldest one, once it is full
+  std::vector<Past> probes_;    // a ring buffer
+  std::size_t next_probe_ = 0;  // the oldest one, once the buffer is full
   std::uint32_t numbers_ = 0;
   std::vector<Open> open_;
   base::PerSecond told_{kTestimoniesPerSecond};

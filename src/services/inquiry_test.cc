@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services {
 namespace {
@@ -12,7 +12,7 @@ using std::chrono::seconds;
 using What = MemberChange::What;
 using Source = Evidence::Source;
 
-class InquiryTest : public tests::RoomFixture {
+class InquiryTest : public tests::ComponentFixture {
  protected:
   InquiryTest() {
     for (std::uint8_t last = 2; last <= 5; ++last) add(last);
@@ -33,8 +33,8 @@ class InquiryTest : public tests::RoomFixture {
     history.add(now(), change(what, member, source, std::move(accuser)));
   }
   void ask(std::string member) {
-    auto now_step = step();
-    room.on_command(now_step, Why{CommandId{7}, std::move(member)}, {});
+    auto now_context = context();
+    inquiry.on_command(now_context, Why{CommandId{7}, std::move(member)}, {});
   }
   void answer(MemberId sender, std::uint32_t number) {
     wire::EvidenceAnswer said;
@@ -48,10 +48,10 @@ class InquiryTest : public tests::RoomFixture {
     said.nacks = 3;
     said.accuser = "n2";
     said.helpers = {"n3", "n4"};
-    auto now_step = step();
-    room.on_message(now_step, sender, said);
+    auto now_context = context();
+    inquiry.on_message(now_context, sender, said);
   }
-  // The explanation that lies in the outbox, which is then emptied.
+  // The explanation in the outbox, which is then emptied.
   std::optional<Explanation> told() {
     std::optional<Explanation> found;
     for (const auto& item : out->items()) {
@@ -71,7 +71,7 @@ class InquiryTest : public tests::RoomFixture {
   std::vector<Message> messages() {
     std::vector<Message> found;
     for (const auto& item : out->items()) {
-      const auto* datagram = std::get_if<room::Outbox::Datagram>(&item);
+      const auto* datagram = std::get_if<component::Outbox::Datagram>(&item);
       if (datagram == nullptr) continue;
       const auto decoded = wire::decode_datagram_message(out->message(out->part(datagram->first_part)));
       const auto payload = std::get<wire::User>(*decoded).payload;
@@ -84,8 +84,8 @@ class InquiryTest : public tests::RoomFixture {
     return found;
   }
 
-  members::History history{256u << 10};
-  Inquiry room{history};
+  table::History history{256u << 10};
+  Inquiry inquiry{history};
 
  private:
   std::vector<std::unique_ptr<MemberChange>> changes_;
@@ -126,13 +126,13 @@ TEST_F(InquiryTest, a_hearsay_accuser_is_asked_once_and_what_it_says_is_told) {
   EXPECT_EQ(describe(Notice{now(), *explanation}),
             "why n5: n2 says suspected inc=4 age=1.500s by own_probe accuser=n2 probes=2+3 helpers=n3,n4 nacks=3 "
             "health=0");
-  EXPECT_EQ(room.next_deadline(), kNever);
+  EXPECT_EQ(inquiry.next_deadline(), kNever);
   answer(id("n2"), number);
   EXPECT_EQ(told(), std::nullopt) << "only once";
 }
 
 // n4 is a hearsay node that knows more than the first accuser.
-TEST_F(InquiryTest, whoever_declared_a_member_failed_is_asked_first_for_what_its_machine_said) {
+TEST_F(InquiryTest, a_member_that_declared_a_member_failed_is_asked_first_for_what_its_machine_said) {
   table->heard_extension(id("n4"), true, true);
   remember(What::suspected, "n5", Source::gossip, "n2");
   remember(What::failed, "n5", Source::gossip, "n4");
@@ -146,8 +146,8 @@ TEST_F(InquiryTest, whoever_declared_a_member_failed_is_asked_first_for_what_its
   said.finding = wire::EvidenceAnswer::Finding::refused;
   said.accuser = "n4";
   said.helpers = {"n2", "n3"};
-  auto now_step = step();
-  room.on_message(now_step, id("n4"), said);
+  auto now_context = context();
+  inquiry.on_message(now_context, id("n4"), said);
   const auto explanation = told();
   ASSERT_TRUE(explanation && explanation->testimony);
   EXPECT_EQ(explanation->testimony->witness, "n4");
@@ -166,20 +166,20 @@ TEST_F(InquiryTest, when_it_has_heard_nothing_of_the_machine_the_first_accuser_i
   auto explanation = told();
   ASSERT_TRUE(explanation && explanation->testimony);
   EXPECT_EQ(explanation->testimony->witness, "n2");
-  // Nor does it help to stay silent.
+  // If it does not answer, the result is the same.
   ask("n5");
-  steady = room.next_deadline();
-  auto late = step();
-  room.on_time(late);
+  steady = inquiry.next_deadline();
+  auto late = context();
+  inquiry.on_time(late);
   EXPECT_EQ(told(), std::nullopt);
   answer(id("n2"), 4);
   explanation = told();
   ASSERT_TRUE(explanation && explanation->testimony);
   EXPECT_EQ(explanation->testimony->missing, "");
-  EXPECT_EQ(room.next_deadline(), kNever);
+  EXPECT_EQ(inquiry.next_deadline(), kNever);
 }
 
-TEST_F(InquiryTest, whoever_only_heard_of_it_names_the_next_to_ask) {
+TEST_F(InquiryTest, a_member_that_only_heard_of_it_names_the_next_to_ask) {
   for (const char* name : {"n3", "n4"}) table->heard_extension(id(name), true, true);
   remember(What::suspected, "n5", Source::own_probe, "self");
   remember(What::failed, "n5", Source::gossip, "n4");
@@ -191,8 +191,8 @@ TEST_F(InquiryTest, whoever_only_heard_of_it_names_the_next_to_ask) {
     said.what = wire::EvidenceAnswer::What::failed;
     said.source = wire::EvidenceAnswer::Source::gossip;
     said.accuser = accuser;
-    auto now_step = step();
-    room.on_message(now_step, id(from), said);
+    auto now_context = context();
+    inquiry.on_message(now_context, id(from), said);
   };
   hears("n4", "n3", 1);
   EXPECT_EQ(messages<wire::EvidenceRequest>().size(), 1u);
@@ -203,7 +203,7 @@ TEST_F(InquiryTest, whoever_only_heard_of_it_names_the_next_to_ask) {
   EXPECT_FALSE(explanation->testimony) << "it was this node that accused it first";
 }
 
-TEST_F(InquiryTest, who_cannot_be_asked_is_named_with_the_reason) {
+TEST_F(InquiryTest, a_member_that_cannot_be_asked_is_named_with_the_reason) {
   remember(What::suspected, "n5", Source::gossip, "n4");
   ask("n5");
   EXPECT_EQ(missing(), "a Serf agent, or not known to be a hearsay node yet");
@@ -213,25 +213,25 @@ TEST_F(InquiryTest, who_cannot_be_asked_is_named_with_the_reason) {
   remember(What::suspected, "n3", Source::gossip, "n9");
   ask("n3");
   EXPECT_EQ(missing(), "it is not known (any more)");
-  submit(members::SuspectClaim{"n2", {1}, "n3"});
-  submit(members::DeadClaim{"n2", {1}, "n3"});
+  submit(table::SuspectClaim{"n2", {1}, "n3"});
+  submit(table::DeadClaim{"n2", {1}, "n3"});
   remember(What::failed, "n9", Source::gossip, "n2");
   ask("n9");
   EXPECT_EQ(missing(), "it is failed");
   EXPECT_EQ(counters[Count::evidence_asked], 0u);
 }
 
-TEST_F(InquiryTest, who_stays_silent_is_waited_for_one_probe_interval) {
+TEST_F(InquiryTest, a_member_that_stays_silent_is_waited_for_one_probe_interval) {
   remember(What::suspected, "n5", Source::gossip, "n2");
   ask("n5");
   steady += seconds(1) - milliseconds(1);
-  auto early = step();
-  room.on_time(early);
+  auto early = context();
+  inquiry.on_time(early);
   EXPECT_EQ(told(), std::nullopt);
-  EXPECT_EQ(room.next_deadline(), steady + milliseconds(1));
-  steady = room.next_deadline();
-  auto late = step();
-  room.on_time(late);
+  EXPECT_EQ(inquiry.next_deadline(), steady + milliseconds(1));
+  steady = inquiry.next_deadline();
+  auto late = context();
+  inquiry.on_time(late);
   EXPECT_EQ(missing(), "it did not answer");
 }
 
@@ -276,9 +276,9 @@ TEST_F(InquiryTest, our_own_probes_are_the_evidence_that_others_want) {
   history.add(now(), own);
   steady += seconds(2);
   remember(What::failed, "n5", Source::gossip, "n3");
-  auto now_step = step();
-  room.on_message(now_step, id("n2"), wire::EvidenceRequest{9, "n2", "n5"});
-  room.on_message(now_step, id("n2"), wire::EvidenceRequest{10, "n2", "n4"});
+  auto now_context = context();
+  inquiry.on_message(now_context, id("n2"), wire::EvidenceRequest{9, "n2", "n5"});
+  inquiry.on_message(now_context, id("n2"), wire::EvidenceRequest{10, "n2", "n4"});
   const auto answers = messages<wire::EvidenceAnswer>();
   ASSERT_EQ(answers.size(), 2u);
   EXPECT_EQ(answers[0].number, 9u);
@@ -294,8 +294,8 @@ TEST_F(InquiryTest, our_own_probes_are_the_evidence_that_others_want) {
 TEST_F(InquiryTest, what_a_machine_said_is_better_evidence_unless_it_was_of_an_earlier_trouble) {
   const auto told_to_n2 = [&] {
     out->clear();
-    auto now_step = step();
-    room.on_message(now_step, id("n2"), wire::EvidenceRequest{9, "n2", "n5"});
+    auto now_context = context();
+    inquiry.on_message(now_context, id("n2"), wire::EvidenceRequest{9, "n2", "n5"});
     return messages<wire::EvidenceAnswer>().at(0);
   };
   auto& found = change(What::failed, "n5", Source::unreachable, "self");
@@ -313,27 +313,27 @@ TEST_F(InquiryTest, what_a_machine_said_is_better_evidence_unless_it_was_of_an_e
 
 TEST_F(InquiryTest, answers_are_limited) {
   for (unsigned i = 0; i < kTestimoniesPerSecond + 5; ++i) {
-    auto now_step = step();
-    room.on_message(now_step, id("n2"), wire::EvidenceRequest{i, "n2", "n5"});
+    auto now_context = context();
+    inquiry.on_message(now_context, id("n2"), wire::EvidenceRequest{i, "n2", "n5"});
   }
   EXPECT_EQ(out->items().size(), kTestimoniesPerSecond);
   EXPECT_EQ(counters[Count::dropped_output_limit], 5u);
   steady += seconds(1);
-  auto now_step = step();
-  room.on_message(now_step, id("n2"), wire::EvidenceRequest{1, "n2", "n5"});
+  auto now_context = context();
+  inquiry.on_message(now_context, id("n2"), wire::EvidenceRequest{1, "n2", "n5"});
   EXPECT_EQ(counters[Count::evidence_told], kTestimoniesPerSecond + 1);
 }
 
 TEST_F(InquiryTest, the_last_probes_of_a_member_are_told_and_old_ones_make_room) {
   const auto report = [&](std::string_view name, OwnProbe::Answer answer) {
-    room::ProbeReport probe;
+    component::ProbeReport probe;
     probe.member = id(name);
     probe.began = steady;
     steady += milliseconds(10);
     probe.ended = steady;
     probe.answer = answer;
     if (answer == OwnProbe::Answer::relayed) probe.through = id("n4");
-    room.on_probe(probe);
+    inquiry.on_probe(probe);
   };
   report("n5", OwnProbe::Answer::direct);
   for (std::size_t i = 0; i < kProbesKept; ++i) report("n3", OwnProbe::Answer::direct);

@@ -1,4 +1,4 @@
-// When each node wants to be woken next, and which one is first.
+// The time at which each node wants to be woken, and the earliest of them.
 #pragma once
 
 #include <cstddef>
@@ -9,19 +9,18 @@
 
 namespace hearsay::sim {
 
-// One time for each of N nodes, which changes with nearly every input. A tournament: each inner place holds the
-// earlier time of the two below it, so a change costs log2 N steps, without jumps. Of equal times, that of the
-// lowest node is first.
+// The time changes with nearly every input, so it is kept in a tournament tree: each inner entry has the earlier
+// time of the two below it, and a change takes log2 N steps. Of equal times, the one of the lowest node is first.
 class Alarms {
  public:
-  // One more node, which waits for nothing.
+  // Adds a node that waits for nothing.
   void add() {
     if (++nodes_ <= leaves()) return;
     std::vector<Time> old = std::exchange(times_, std::vector<Time>(4 * leaves(), kNever));
     const std::size_t count = old.size() / 2;
     for (std::size_t node = 0; node < count; ++node) set(node, old[count + node]);
   }
-  // kNever: it waits for nothing. REQUIRES: node was added.
+  // kNever: it waits for nothing. REQUIRES: the node was added.
   void set(std::size_t node, Time at) {
     std::size_t place = leaves() + node;
     times_[place] = at;
@@ -31,9 +30,9 @@ class Alarms {
       times_[place] = at;
     }
   }
-  // kNever when nobody waits.
+  // kNever if no node waits.
   Time earliest() const { return times_[1]; }
-  // Whose that is. REQUIRES: somebody waits.
+  // The node with the earliest time. REQUIRES: a node waits.
   std::size_t first() const {
     std::size_t place = 1;
     while (place < leaves()) place = 2 * place + (times_[2 * place] == times_[1] ? 0 : 1);

@@ -5,10 +5,10 @@
 #include "base/hash.h"
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/checker.h"
+#include "sim/fault_injector.h"
 #include "sim/islands.h"
 #include "sim/measure.h"
-#include "sim/stage.h"
-#include "sim/tape.h"
+#include "sim/recorder.h"
 #include "sim/traffic.h"
 
 namespace hearsay::sim {
@@ -21,46 +21,50 @@ std::uint64_t nanoseconds(Duration duration) { return static_cast<std::uint64_t>
 class Run {
  public:
   Run(const ClusterPlan& plan, const Watch& watch)
-      : plan_(plan), watch_(watch), recorder_(nodes_in_all(plan)), stage_(plan, recorder_), world_(stage_.world()) {
-    if (plan.taped) world_.record(*plan.taped, &tape_);
-    stage_.on_start = [this](Place place) {
+      : plan_(plan),
+        watch_(watch),
+        measurements_(nodes_in_all(plan)),
+        injector_(plan, measurements_),
+        cluster_(injector_.cluster()) {
+    if (plan.taped) cluster_.record(*plan.taped, &recorder_);
+    injector_.on_start = [this](Place place) {
       for (const auto& checker : checkers_) checker->on_start(place);
     };
-    stage_.on_crash = [this](Place place) {
-      traffic_.take(world_, place);
-      play_tape(place);
+    injector_.on_crash = [this](Place place) {
+      traffic_.take(cluster_, place);
+      play_recording(place);
       for (const auto& checker : checkers_) checker->on_end(place);
     };
-    stage_.on_fault = [this](const std::string& what) {
-      if (watch_.fault) watch_.fault(stage_.clock(), what);
+    injector_.on_fault = [this](const std::string& what) {
+      if (watch_.fault) watch_.fault(injector_.clock(), what);
     };
-    stage_.on_healed = [this] { note_contacts(); };
-    stage_.on_written = [this](Place writer, const std::string& key, const KvVersion& version) {
-      recorder_.on_write(writer, world_.elapsed(), [this, key, version](Place place) {
-        const auto history = world_.node(place).read(ReadKvHistory{key});
+    injector_.on_healed = [this] { note_contacts(); };
+    injector_.on_written = [this](Place writer, const std::string& key, const KvVersion& version) {
+      measurements_.on_write(writer, cluster_.elapsed(), [this, key, version](Place place) {
+        const auto history = cluster_.node(place).read(ReadKvHistory{key});
         return !history.empty() && history.front().version >= version;
       });
     };
-    world_.on_disk = [this](Place place, const KvToKeep* kept) {
+    cluster_.on_disk = [this](Place place, const KvToKeep* kept) {
       for (const auto& checker : checkers_) {
         if (const auto wrong = checker->on_disk(place, kept); !wrong.empty()) found(*checker, place, wrong);
       }
     };
-    world_.on_notice = [this](Place place, const Notice& notice) { heard(place, notice); };
-    world_.on_input = [this](Place observer) {
-      if (recorder_.seeks_returned()) seek_returned(observer);
-      if (recorder_.seeks_writes()) recorder_.seek_writes(observer, world_.elapsed());
+    cluster_.on_notice = [this](Place place, const Notice& notice) { heard(place, notice); };
+    cluster_.on_input = [this](Place observer) {
+      if (measurements_.seeks_returned()) seek_returned(observer);
+      if (measurements_.seeks_writes()) measurements_.seek_writes(observer, cluster_.elapsed());
     };
-    world_.on_sent = [this](Place from, Place to, ByteView bytes, bool lost) {
-      trace_.add(nanoseconds(world_.elapsed()));
+    cluster_.on_sent = [this](Place from, Place to, ByteView bytes, bool lost) {
+      trace_.add(nanoseconds(cluster_.elapsed()));
       trace_.add(from << 33 | to << 1 | (lost ? 1 : 0));
       trace_.add(base::quick_hash(bytes));
-      if (watch_.datagram) watch_.datagram(stage_.clock(), joining_, from, to, bytes, lost);
+      if (watch_.datagram) watch_.datagram(injector_.clock(), joining_, from, to, bytes, lost);
     };
   }
 
   ClusterReport run(const std::function<bool(double)>& go_on) {
-    stage_.start();
+    injector_.start();
     settle(go_on);
     measure(go_on);
     wait_for_agreement();
@@ -71,7 +75,7 @@ class Run {
  private:
   bool complete() {
     for (Place place = 0; place < plan_.nodes; ++place) {
-      const auto info = world_.node(place).info();
+      const auto info = cluster_.node(place).info();
       if (info.members[static_cast<std::size_t>(Status::alive)] != plan_.nodes) return false;
     }
     return true;
@@ -80,21 +84,21 @@ class Run {
   void settle(const std::function<bool(double)>& go_on) {
     constexpr Duration kLook = std::chrono::milliseconds(100);
     Place look_at = 0;
-    while (world_.elapsed() < plan_.settle_max) {
-      world_.run_for(kLook);
+    while (cluster_.elapsed() < plan_.settle_max) {
+      cluster_.run_for(kLook);
       if (!go_on(0)) {
         report_.interrupted = true;
         return;
       }
-      // One that is not complete yet spares a look at all others.
-      const auto& info = world_.node(look_at % plan_.nodes).info();
+      // If one node is not complete yet, the others need no check.
+      const auto& info = cluster_.node(look_at % plan_.nodes).info();
       if (info.members[static_cast<std::size_t>(Status::alive)] != plan_.nodes) continue;
       ++look_at;
       if (complete()) {
         report_.settled = true;
-        report_.settle_time = world_.elapsed();
-        // The rumors of the join are still being told; what is measured is a cluster at rest.
-        world_.run_for(10 * kSecond);
+        report_.settle_time = cluster_.elapsed();
+        // The rumors of the join are still being sent, but a cluster at rest is to be measured.
+        cluster_.run_for(10 * kSecond);
         return;
       }
     }
@@ -102,22 +106,22 @@ class Run {
 
   void measure(const std::function<bool(double)>& go_on) {
     if (!report_.interrupted && !go_on(0)) report_.interrupted = true;
-    stage_.begin();
+    injector_.begin();
     joining_ = false;
-    recorder_.begin(world_.elapsed());
-    traffic_.begin(world_);
+    measurements_.begin(cluster_.elapsed());
+    traffic_.begin(cluster_);
     Duration done{};
     while (done < plan_.duration && !report_.interrupted) {
       const Duration next = std::min(plan_.duration, (done / kSecond + 1) * kSecond);
-      stage_.run_until(next);
+      injector_.run_until(next);
       done = next;
-      traffic_.sample(world_, done);
+      traffic_.sample(cluster_, done);
       if (done == plan_.count_from) {
-        traffic_.count_from(world_);
-        recorder_.count_from(world_.elapsed());
+        traffic_.count_from(cluster_);
+        measurements_.count_from(cluster_.elapsed());
       } else if (done == plan_.count_until) {
-        traffic_.count_until(world_);
-        recorder_.count_until(world_.elapsed());
+        traffic_.count_until(cluster_);
+        measurements_.count_until(cluster_.elapsed());
       }
       if (done / kSecond % 10 == 0) look();
       const double share = static_cast<double>(done.count()) / static_cast<double>(plan_.duration.count());
@@ -129,68 +133,68 @@ class Run {
   }
 
   void finish() {
-    traffic_.end(world_, report_);
-    recorder_.end(world_.elapsed(), report_);
-    report_.datagrams = world_.network().datagrams();
-    report_.network = world_.network().counts();
-    report_.simulated = world_.elapsed();
+    traffic_.end(cluster_, report_);
+    measurements_.end(cluster_.elapsed(), report_);
+    report_.datagrams = cluster_.network().datagrams();
+    report_.network = cluster_.network().counts();
+    report_.simulated = cluster_.elapsed();
     look();
-    if (plan_.taped && world_.is_up(*plan_.taped)) play_tape(*plan_.taped);
-    if (judged_at_ != world_.elapsed()) judge_agreement();
+    if (plan_.taped && cluster_.is_up(*plan_.taped)) play_recording(*plan_.taped);
+    if (judged_at_ != cluster_.elapsed()) judge_agreement();
     report_.violations = findings_.all();
     report_.trace_hash = trace_.value();
   }
 
-  bool runs(Place place) const { return stage_.runs(place); }
+  bool runs(Place place) const { return injector_.runs(place); }
 
   void wait_for_agreement() {
     const Duration end = plan_.duration + plan_.patience;
-    while (!report_.interrupted && stage_.clock() < end) {
+    while (!report_.interrupted && injector_.clock() < end) {
       judge_agreement();
       if (report_.avoidable.empty()) return;
-      stage_.run_until(stage_.clock() + kSecond);
+      injector_.run_until(injector_.clock() + kSecond);
     }
   }
 
   void judge_agreement() {
-    judged_at_ = world_.elapsed();
+    judged_at_ = cluster_.elapsed();
     report_.disagreement.clear();
     report_.avoidable.clear();
-    std::vector<std::optional<Member>> claims(world_.size());
-    std::vector<std::optional<NodeState>> states(world_.size());
-    for (Place place = 0; place < world_.size(); ++place) {
+    std::vector<std::optional<Member>> claims(cluster_.size());
+    std::vector<std::optional<NodeState>> states(cluster_.size());
+    for (Place place = 0; place < cluster_.size(); ++place) {
       if (!runs(place)) continue;
-      claims[place] = world_.node(place).info().self;
-      states[place] = world_.node(place).read(ReadState{claims[place]->name});
+      claims[place] = cluster_.node(place).info().self;
+      states[place] = cluster_.node(place).read(ReadState{claims[place]->name});
     }
     const bool any_state = std::ranges::any_of(states, [](const auto& state) { return state.has_value(); });
-    const auto place_of = [this](std::string_view name) { return stage_.place_of(name); };
+    const auto place_of = [this](std::string_view name) { return injector_.place_of(name); };
     note_contacts();
-    for (Place place = 0; place < world_.size(); ++place) {
+    for (Place place = 0; place < cluster_.size(); ++place) {
       if (!runs(place)) continue;
-      const auto& config = world_.config(place);
+      const auto& config = cluster_.config(place);
       const bool majority = config.family == Family::heartbeat && config.heartbeat.verdict == VerdictRule::majority;
-      const View view{place, world_.node(place).members(), majority};
+      const View view{place, cluster_.node(place).members(), majority};
       const auto wrong = disagreement_of(view, claims, place_of);
       if (report_.disagreement.empty()) report_.disagreement = wrong;
       if (!report_.avoidable.empty()) continue;
-      // Whom it knows, it has a contact to: who agrees with all agrees with its island.
+      // A node can contact every node that it knows. So if it agrees with all, it agrees with its island.
       if (!wrong.empty()) report_.avoidable = disagreement_of(view, claims_on_island(claims, place), place_of);
       if (report_.avoidable.empty()) report_.avoidable = difference_to_first(place);
-      if (!any_state && world_.node(place).info().of<StateFigures>().members == 0) continue;
-      for (Place owner = 0; owner < world_.size() && report_.avoidable.empty(); ++owner) {
+      if (!any_state && cluster_.node(place).info().of<StateFigures>().members == 0) continue;
+      for (Place owner = 0; owner < cluster_.size() && report_.avoidable.empty(); ++owner) {
         if (!claims[owner] || !islands_.share(place, owner)) continue;
         report_.avoidable =
-            disagreement_of(place, world_.node(place).read(ReadState{claims[owner]->name}), states[owner]);
+            disagreement_of(place, cluster_.node(place).read(ReadState{claims[owner]->name}), states[owner]);
       }
     }
     report_.agreed = report_.disagreement.empty();
   }
 
-  // Against the first one on its island.
+  // Compared with the first node on its island.
   std::string difference_to_first(Place place) const {
-    const auto events_of = [this](Place who) { return world_.node(who).read(ReadEvents{}); };
-    const auto entries_of = [this](Place who) { return world_.node(who).read(ListKv{.values = false}); };
+    const auto events_of = [this](Place who) { return cluster_.node(who).read(ReadEvents{}); };
+    const auto entries_of = [this](Place who) { return cluster_.node(who).read(ListKv{.values = false}); };
     Place first = 0;
     while (first < place && !(runs(first) && islands_.share(first, place))) ++first;
     if (first == place) return {};
@@ -200,77 +204,77 @@ class Run {
 
   std::vector<std::optional<Member>> claims_on_island(std::vector<std::optional<Member>> claims,
                                                       Place place) const {
-    for (Place other = 0; other < world_.size(); ++other) {
+    for (Place other = 0; other < cluster_.size(); ++other) {
       if (!islands_.share(place, other)) claims[other] = std::nullopt;
     }
     return claims;
   }
 
-  // Who could turn to whom now: members that have not left, a seed, whoever it tries to join.
+  // Notes which nodes could contact each other now: members that have not left, a seed, a peer to join.
   void note_contacts() {
     const auto meet = [this](Place one, Place other) {
       if (runs(one) && runs(other)) islands_.meet(one, other);
     };
-    for (Place place = 0; place < world_.size(); ++place) {
-      if (islands_.are_one(world_.size())) return;
+    for (Place place = 0; place < cluster_.size(); ++place) {
+      if (islands_.are_one(cluster_.size())) return;
       if (!runs(place)) continue;
-      for (const Place contact : stage_.contacts(place)) meet(place, contact);
-      for (const Member& member : world_.node(place).members()) {
-        const auto known = member.status == Status::left ? std::nullopt : stage_.place_of(member.name);
+      for (const Place contact : injector_.contacts(place)) meet(place, contact);
+      for (const Member& member : cluster_.node(place).members()) {
+        const auto known = member.status == Status::left ? std::nullopt : injector_.place_of(member.name);
         if (known) meet(place, *known);
       }
     }
   }
 
-  // A life of the node on tape is over.
-  void play_tape(Place place) {
+  // A run of the recorded node is over.
+  void play_recording(Place place) {
     if (!plan_.taped || place != *plan_.taped) return;
-    if (const auto wrong = tape_.replay(&world_.node(place)); !wrong.empty()) {
-      findings_.add(moment() + world_.config(place).name + ": checkpoint and replay equal the original: " + wrong);
+    if (const auto wrong = recorder_.replay(&cluster_.node(place)); !wrong.empty()) {
+      findings_.add(moment() + cluster_.config(place).name +
+                    ": checkpoint and replay equal the original: " + wrong);
     }
   }
 
-  // Every checker looks at every node.
   void look() {
-    for (Place place = 0; place < world_.size(); ++place) {
-      if (!world_.is_up(place)) continue;
+    for (Place place = 0; place < cluster_.size(); ++place) {
+      if (!cluster_.is_up(place)) continue;
       for (const auto& checker : checkers_) {
-        if (const auto wrong = checker->look(world_, place); !wrong.empty()) found(*checker, place, wrong);
+        if (const auto wrong = checker->look(cluster_, place); !wrong.empty()) found(*checker, place, wrong);
       }
     }
   }
 
-  // On the plan's clock, as in `hearsay sim replay`.
+  // In the plan's time, as for `hearsay sim replay`.
   std::string moment() const {
-    const auto ms = stage_.clock() / std::chrono::milliseconds(1);
+    const auto ms = injector_.clock() / std::chrono::milliseconds(1);
     return std::to_string(ms) + (joining_ ? " ms, joining: " : " ms: ");
   }
 
   void found(const Checker& checker, Place place, const std::string& what) {
-    findings_.add(moment() + world_.config(place).name + ": " + checker.name() + ": " + what);
+    findings_.add(moment() + cluster_.config(place).name + ": " + checker.name() + ": " + what);
   }
 
   void seek_returned(Place observer) {
-    const Node& node = world_.node(observer);
-    seen_version_.resize(world_.size());
+    const Node& node = cluster_.node(observer);
+    seen_version_.resize(cluster_.size());
     if (std::exchange(seen_version_[observer], node.members_version()) == node.members_version()) return;
-    recorder_.seek_returned(observer, world_.elapsed(), [&](Place subject) -> std::optional<Incarnation> {
-      const auto member = node.member(world_.config(subject).name);
+    measurements_.seek_returned(observer, cluster_.elapsed(), [&](Place subject) -> std::optional<Incarnation> {
+      const auto member = node.member(cluster_.config(subject).name);
       return member ? std::optional(member->incarnation) : std::nullopt;
     });
   }
 
   void heard(Place observer, const Notice& notice) {
-    trace_.add(nanoseconds(world_.elapsed()));
+    trace_.add(nanoseconds(cluster_.elapsed()));
     trace_.add(observer);
     trace_.add(describe(notice));
-    if (watch_.notice) watch_.notice(stage_.clock(), joining_, observer, notice);
-    stage_.heard(observer, notice);
+    if (watch_.notice) watch_.notice(injector_.clock(), joining_, observer, notice);
+    injector_.heard(observer, notice);
     if (const auto* defunct = std::get_if<Defunct>(&notice.body)) {
-      findings_.add(moment() + world_.config(observer).name + ": defunct: " + defunct->why);
+      findings_.add(moment() + cluster_.config(observer).name + ": defunct: " + defunct->why);
     }
     if (const auto* changed = notice.as<StateChanged>()) {
-      const auto state = world_.node(observer).read(ReadState{changed->member});
+      const auto state = cluster_.node(observer).read(ReadState{changed->member});
       if (!state) return;
       for (const auto& checker : checkers_) {
         if (const auto wrong = checker->on_state(observer, *state); !wrong.empty())
@@ -289,24 +293,24 @@ class Run {
       const auto wrong = checker->on_change(observer, *change);
       if (!wrong.empty()) found(*checker, observer, wrong + ", says: " + describe(notice));
     }
-    const auto subject = stage_.place_of(change->member.name);
-    if (subject) recorder_.on_change(observer, *subject, *change, world_.elapsed());
+    const auto subject = injector_.place_of(change->member.name);
+    if (subject) measurements_.on_change(observer, *subject, *change, cluster_.elapsed());
   }
 
   const ClusterPlan& plan_;
   const Watch& watch_;
-  Tape tape_;
-  bool joining_ = true;
   Recorder recorder_;
-  Stage stage_;
-  World& world_;
+  bool joining_ = true;
+  Measurements measurements_;
+  FaultInjector injector_;
+  SimulatedCluster& cluster_;
   TrafficMeter traffic_;
   base::Hasher trace_;
   std::vector<std::unique_ptr<Checker>> checkers_ = all_checkers(plan_.config.family);
   Findings findings_;
   Islands islands_;
   Duration judged_at_{-1};
-  std::vector<std::uint64_t> seen_version_;  // of each node's members, when it was last asked who is back
+  std::vector<std::uint64_t> seen_version_;  // of each node's members, at the last check for restarted nodes
   ClusterReport report_;
 };
 

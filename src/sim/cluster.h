@@ -1,8 +1,8 @@
-// A whole cluster under virtual time, with faults at given moments, and what came of it.
+// Runs a whole cluster under virtual time, with faults at given times, and reports the results.
 //
-// All nodes join node 0. When their views are complete (or settle_max is over) the clock of the plan starts at
-// zero: faults happen, traffic and mistakes are counted, until `duration` is over. Everything derives from the
-// seed, so the same plan gives the same report and the same trace hash.
+// All nodes join node 0. When all know each other (or settle_max is over), the plan's clock starts at zero. Then
+// faults happen, and traffic and mistakes are counted, until `duration` is over. Everything derives from the seed,
+// so the same plan gives the same report and the same trace hash.
 #pragma once
 
 #include <functional>
@@ -14,12 +14,11 @@
 
 namespace hearsay::sim {
 
-// Runs it. REQUIRES: faults_of(plan) is empty. `go_on` is asked with the share that is done: with 0 while the nodes
-// join and when the plan's clock starts, then after each virtual second, with 1 at the end. False ends the run, and
-// the report says so.
+// Runs the plan. REQUIRES: faults_of(plan) is empty. `go_on` is called with the share that is done: 0 while the
+// nodes join and when the plan's clock starts, then after each virtual second, 1 at the end. If it returns false,
+// the run ends, and the report says so.
 //
-// `watch` hears all that happens; times are those of the plan's clock, and while the nodes still join, since the
-// start.
+// `watch` is told everything that happens. Times are on the plan's clock, or since the start while nodes join.
 struct Watch {
   std::function<void(Duration at, bool joining, Place, const Notice&)> notice{};
   std::function<void(Duration at, bool joining, Place from, Place to, ByteView, bool lost)> datagram{};

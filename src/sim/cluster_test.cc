@@ -27,8 +27,8 @@ TEST(Cluster, a_silence_is_known_to_all_within_the_longest_suspicion) {
   const Detection& detection = report.detections[0];
   EXPECT_EQ(detection.observers, 19u);
   EXPECT_EQ(detection.times.size(), 19u);
-  // One to two probe intervals until the first probe fails; suspicion of 4 log10(20) s at least and six times that
-  // at most; some gossip.
+  // It takes one to two probe intervals until the first probe fails, then a suspicion of 4 log10(20) s to six
+  // times that, and some gossip.
   EXPECT_GT(detection.times.front(), seconds(5));
   EXPECT_LT(detection.times.back(), seconds(3 + 32));
   EXPECT_EQ(report.false_deaths, 0u);
@@ -87,7 +87,7 @@ TEST(Cluster, the_heartbeat_family_finds_a_crash_bears_loss_and_heals_a_partitio
   }
 }
 
-// Who is only asked must be asked from the beginning, however many were there before.
+// In pull mode nodes must be asked for news, from the beginning and however many were there before.
 TEST(Cluster, newcomers_of_the_heartbeat_family_are_not_silent) {
   auto plan = plan_of(60, seconds(40), {});
   plan.config.family = Family::heartbeat;
@@ -98,7 +98,7 @@ TEST(Cluster, newcomers_of_the_heartbeat_family_are_not_silent) {
   EXPECT_EQ(report.counters[Count::suspicions], 0u);
 }
 
-// Small packets make a small cluster as large for digest as some hundred members are for usual ones.
+// With small packets, a small cluster has the same problem with digests as one of some hundred members usually.
 TEST(Cluster, a_digest_that_holds_a_slice_of_the_members_accuses_nobody) {
   for (const bool joined : {true, false}) {
     auto plan = plan_of(150, seconds(60), {{.what = Fault::What::crash, .at = seconds(10), .place = 7}});
@@ -195,7 +195,7 @@ TEST(Cluster, an_interrupted_run_says_how_far_it_came) {
 
 TEST(Cluster, an_interrupt_is_heard_while_the_nodes_still_join) {
   auto plan = plan_of(4, seconds(30), {});
-  plan.network.latency = seconds(60);  // nobody joins anybody in time
+  plan.network.latency = seconds(60);  // no join succeeds in time
   int asked = 0;
   const auto report = run_cluster(plan, [&](double) { return ++asked < 3; });
   EXPECT_TRUE(report.interrupted);

@@ -1,11 +1,11 @@
-// With latencies that are known, all nodes soon know how far any two of them are from each other.
+// With known latencies, every node soon knows the distance between any two nodes.
 #include "hearsay/coordinates.h"
 
 #include <gtest/gtest.h>
 
 #include <cmath>
 
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {
@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 constexpr Place kAll = 12;
 
-// Two places, 30 ms apart; within each it takes 2 ms from node to node.
+// Two sites, 30 ms apart. Within each, it takes 2 ms from node to node.
 Network::Options two_places() {
   Network::Options options;
   options.latency = milliseconds(2);
@@ -27,33 +27,33 @@ Network::Options two_places() {
   return options;
 }
 
-std::unique_ptr<World> run_apart(Config config, Duration after) {
-  auto world = std::make_unique<World>(World::Options{1, two_places()});
+std::unique_ptr<SimulatedCluster> run_apart(Config config, Duration after) {
+  auto cluster = std::make_unique<SimulatedCluster>(SimulatedCluster::Options{1, two_places()});
   const auto known = members_of(config, kAll);
   for (Place place = 0; place < kAll; ++place) {
     config.name = name_of(place);
-    world->add(config, known);
+    cluster->add(config, known);
   }
-  world->run_for(after);
-  return world;
+  cluster->run_for(after);
+  return cluster;
 }
 
 TEST(Coordinates, estimates_come_near_the_truth) {
-  const auto world = run_apart(Config::of(Profile::lan), std::chrono::minutes(10));
+  const auto cluster = run_apart(Config::of(Profile::lan), std::chrono::minutes(10));
   for (const Place at : {Place{0}, kAll - 1}) {
     double wrong = 0;
     int pairs = 0;
     for (Place a = 0; a < kAll; ++a) {
       for (Place b = a + 1; b < kAll; ++b) {
         const double truth = (a < kAll / 2) == (b < kAll / 2) ? 4 : 60;
-        const auto said = world->node(at).read(ReadRoundTrip{name_of(a), name_of(b)});
+        const auto said = cluster->node(at).read(ReadRoundTrip{name_of(a), name_of(b)});
         ASSERT_TRUE(said) << name_of(a) << " " << name_of(b);
         wrong += std::abs(static_cast<double>(said->count()) / 1e6 - truth) / truth;
         ++pairs;
       }
     }
     EXPECT_LT(wrong / pairs, 0.05) << "as " << name_of(at) << " sees it";
-    const auto nearest = world->node(at).read(ReadNearest{});
+    const auto nearest = cluster->node(at).read(ReadNearest{});
     ASSERT_EQ(nearest.size(), kAll - 1);
     EXPECT_LT(nearest[kAll / 2 - 2].round_trip, milliseconds(10)) << "those of our own place come first";
     EXPECT_GT(nearest[kAll / 2 - 1].round_trip, milliseconds(50));
@@ -65,9 +65,9 @@ TEST(Coordinates, switched_off_nothing_is_known_nor_told) {
     Config config = Config::of(Profile::lan);
     config.coordinates = by_family;
     if (by_family) config.family = Family::heartbeat;
-    const auto world = run_apart(config, seconds(20));
-    EXPECT_FALSE(world->node(0).read(ReadCoordinate{}).has_value());
-    EXPECT_EQ(world->node(0).counters()[Count::dropped_coordinates], 0u);
+    const auto cluster = run_apart(config, seconds(20));
+    EXPECT_FALSE(cluster->node(0).read(ReadCoordinate{}).has_value());
+    EXPECT_EQ(cluster->node(0).counters()[Count::dropped_coordinates], 0u);
   }
 }
 

@@ -44,7 +44,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
 constexpr std::size_t kTurnsMax = 100'000;  // of one flapping cut
 constexpr std::size_t kLinksMax = 250'000;  // that one swizzle cuts
 constexpr std::size_t kNewcomersMax = 10'000;
-constexpr std::int64_t kDriftMax = 100'000;  // millionths: ten per cent, far beyond any quartz
+constexpr std::int64_t kDriftMax = 100'000;  // millionths: ten per cent, far more than any real clock
 
 std::string text(Duration duration) { return std::to_string(duration / std::chrono::seconds(1)) + " s"; }
 

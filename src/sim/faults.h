@@ -1,5 +1,4 @@
-// What can go wrong in a simulated cluster, and when: the catalogue of faults. What each does to the nodes and the
-// network is in sim/stage.
+// The faults that can happen in a simulated cluster. sim/fault_injector applies them to the nodes and the network.
 #pragma once
 
 #include <cstdint>
@@ -13,36 +12,36 @@
 
 namespace hearsay::sim {
 
-// One thing that goes wrong, at a moment of the plan's clock.
+// One fault, at a time of the plan's clock.
 struct Fault {
   enum class What : std::uint8_t {
-    crash,         // the process of `place` is gone, for ever
-    restart,       // it crashes and is back after `lasts`; what it kept on disk is there
-    wipe,          // as restart, but its disk is lost
+    crash,         // the process of `place` ends forever
+    restart,       // it crashes and is back after `lasts`, with what its disk has kept
+    wipe,          // like restart, but its disk is lost
     pause,         // SIGSTOP for `lasts`
     cut,           // the nodes `other` .. `place` and all others cannot reach each other for `lasts`
     one_way,       // what `place` sends to `other` is lost for `lasts`
     leave,         // it leaves, and its process ends
     tags,          // it publishes another tag
     loss,          // this share of all datagrams is lost for `lasts`
-    flap,          // as cut, but cut and healed by turns, each for `amount`
+    flap,          // like cut, but cut and healed in turn, each for `amount`
     swizzle,       // the links between `other` .. `place` and all others are cut one after another, then healed in
                    // another order; all is over after `lasts`
     slow,          // each input of `place` takes `amount`, for `lasts`
     jump,          // the wall clock of `place` is set forward by `amount` (back: negative)
     drift,         // the clocks of `place` run fast by `ppm` millionths (slow: negative) for `lasts`
     corrupt,       // in this share of all datagrams a bit is flipped, for `lasts`
-    mass_restart,  // this share of the nodes end in order at moments within `amount`, and each is back after
+    mass_restart,  // this share of the nodes ends in order at moments within `amount`, and each is back after
                    // `lasts`
     join_storm,    // `count` new nodes join at once
-    lose_disk,     // what `place` kept on disk is gone: it will miss it when it starts the next time
-    write,         // it writes its own state: sets, deletes, lets a key live for a while, one or several at once
-    power_off,     // the machine of `place` loses its power, for ever or for `lasts`; its disk is there afterwards
-    dump,          // it crashes, and `amount` passes until its memory is gone: so long its kernel accepts
-    reject,        // a firewall around the nodes `other` .. `place` refuses all that would pass, for `lasts`
-    event,         // it fires a user event, now and then one that is larger than a packet
+    lose_disk,     // what `place` kept on disk is gone, and it will miss it at its next start
+    write,         // it writes its own state: sets, deletes, lets a key expire, one or several at once
+    power_off,     // the machine of `place` loses its power, forever or for `lasts`; its disk survives
+    dump,          // it crashes, and its memory is gone only after `amount`: until then its kernel accepts streams
+    reject,        // a firewall around the nodes `other` .. `place` refuses everything, for `lasts`
+    event,         // it sends a user event, now and then one that is larger than a packet
     query,         // it asks all members something, or one of them
-    kv,            // it writes the shared configuration: as `write`, now and then a value larger than a packet
+    kv,            // it writes the shared configuration: like `write`, now and then a value larger than a packet
   };
   What what = What::crash;
   Duration at{};
@@ -56,7 +55,7 @@ struct Fault {
 };
 inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::kv) + 1;
 
-// What must be known of a fault of some kind, and its name in command lines, files and logs.
+// What a kind of fault needs, and its name in command lines, files and logs.
 struct FaultKind {
   enum class Subject : std::uint8_t {
     node,   // `place`
@@ -66,8 +65,8 @@ struct FaultKind {
     count,  // `count`
   };
   enum class Lasts : std::uint8_t { no, may, must };
-  // What else it needs: `amount` as the length of a turn, of an input, of a leap (may be negative) or of the window
-  // in which it happens; or `ppm`.
+  // What else it needs. `amount` is a turn, the time for an input, a jump (may be negative), or the window in
+  // which it happens; or `ppm`.
   enum class Extra : std::uint8_t { none, period, takes, by, window, ppm };
   const char* name;
   Subject subject;
@@ -86,7 +85,7 @@ struct FaultComplaint {
   std::string cause;
   std::string cure;
 };
-// All that is wrong with it in a cluster of so many nodes that is watched for so long.
+// All that is wrong with the fault in a cluster of this size and a plan of this duration.
 std::vector<FaultComplaint> complaints_of(const Fault& fault, std::size_t nodes, Duration duration);
 
 }  // namespace hearsay::sim

@@ -1,10 +1,9 @@
-// A stranger floods a cluster without keys with invented members: it stays what it is, and goes on as if nobody
-// were there.
+// A stranger floods a cluster without keys with invented members. The cluster goes on as if nothing happened.
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {
@@ -38,18 +37,18 @@ Bytes alive_of(const std::string& name, std::uint8_t last) {
 
 class Flood : public testing::Test {
  protected:
-  Flood() : world({}) {
+  Flood() : cluster({}) {
     for (Place place = 0; place < kFloodNodes; ++place) add();
-    world.run_for(seconds(20));
+    cluster.run_for(seconds(20));
   }
   Place add() {
     Config config = Config::of(Profile::lan);
-    config.name = "n" + std::to_string(world.size());
-    const Place place = world.add(config);
-    if (place > 0) world.command(place, Join{CommandId{}, {"10.0.0.1"}});
+    config.name = "n" + std::to_string(cluster.size());
+    const Place place = cluster.add(config);
+    if (place > 0) cluster.command(place, Join{CommandId{}, {"10.0.0.1"}});
     return place;
   }
-  // A thousand invented members in each second, told to every node in packets of ten.
+  // Tells every node of a thousand invented members per second, in packets of ten.
   void flood(Duration duration) {
     const Address stranger = *parse_address("192.0.2.1", 4000);
     for (Duration passed{}; passed < duration; passed += milliseconds(10)) {
@@ -63,65 +62,65 @@ class Flood : public testing::Test {
         bodies.insert(bodies.end(), alive.begin(), alive.end());
       }
       packet.insert(packet.end(), bodies.begin(), bodies.end());
-      for (Place place = 0; place < world.size(); ++place) {
-        if (world.is_up(place)) world.intrude(place, stranger, packet);
+      for (Place place = 0; place < cluster.size(); ++place) {
+        if (cluster.is_up(place)) cluster.intrude(place, stranger, packet);
       }
-      world.run_for(milliseconds(10));
+      cluster.run_for(milliseconds(10));
     }
   }
   Status status(Place at, Place of) {
-    for (const auto& member : world.node(at).members()) {
-      if (member.name == world.config(of).name) return member.status;
+    for (const auto& member : cluster.node(at).members()) {
+      if (member.name == cluster.config(of).name) return member.status;
     }
     ADD_FAILURE() << "node " << at << " does not know " << of;
     return Status::failed;
   }
   std::uint64_t total(Count count) {
     std::uint64_t sum = 0;
-    for (Place place = 0; place < world.size(); ++place) {
-      if (world.is_up(place)) sum += world.node(place).info().counters[count];
+    for (Place place = 0; place < cluster.size(); ++place) {
+      if (cluster.is_up(place)) sum += cluster.node(place).info().counters[count];
     }
     return sum;
   }
 
-  World world;
+  SimulatedCluster cluster;
   int invented = 0;
 };
 
 TEST_F(Flood, of_invented_members_none_gets_in_and_true_news_spread_as_ever) {
   flood(seconds(10));
-  world.command(0, SetTags{CommandId{}, {{"role", "attacked"}}});
+  cluster.command(0, SetTags{CommandId{}, {{"role", "attacked"}}});
   const Place newcomer = add();
   flood(seconds(3));
-  for (Place place = 0; place < world.size(); ++place) {
-    EXPECT_EQ(world.node(place).members().size(), kFloodNodes + 1);
+  for (Place place = 0; place < cluster.size(); ++place) {
+    EXPECT_EQ(cluster.node(place).members().size(), kFloodNodes + 1);
     EXPECT_EQ(status(place, newcomer), Status::alive);
-    const auto members = world.node(place).members();
+    const auto members = cluster.node(place).members();
     const auto first = std::ranges::find(members, "n0", &Member::name);
     ASSERT_NE(first, members.end());
     EXPECT_EQ(first->tags.at("role"), "attacked");
   }
-  world.command(newcomer, Leave{CommandId{}});
+  cluster.command(newcomer, Leave{CommandId{}});
   flood(seconds(5));
-  world.crash(1);
+  cluster.crash(1);
   flood(seconds(12));
   for (const Place place : {Place{0}, Place{2}, Place{3}, Place{4}}) {
-    EXPECT_EQ(world.node(place).members().size(), kFloodNodes + 1);
+    EXPECT_EQ(cluster.node(place).members().size(), kFloodNodes + 1);
     EXPECT_EQ(status(place, newcomer), Status::left);
     EXPECT_EQ(status(place, 1), Status::failed);
   }
   EXPECT_GT(total(Count::dropped_newcomers), 50'000u);
 }
 
-TEST_F(Flood, of_invented_members_makes_nobody_send_much_to_where_they_are_said_to_be) {
+TEST_F(Flood, of_invented_members_causes_little_traffic_to_their_addresses) {
   const std::uint64_t before = total(Count::datagrams_out);
-  world.run_for(seconds(60));
+  cluster.run_for(seconds(60));
   const std::uint64_t at_rest = total(Count::datagrams_out) - before;
   flood(seconds(60));
   const std::uint64_t flooded = total(Count::datagrams_out) - before - at_rest;
   EXPECT_GT(flooded, at_rest);
-  // Two pings for each newcomer that the stranger's budget allows (512 and then 8 in a second), while 60,000 were
-  // told of at each node.
+  // Two pings for each newcomer that the stranger's budget allows (512, and then 8 per second), although 60,000
+  // were announced to each node.
   EXPECT_LE(flooded, at_rest + kFloodNodes * 2 * (512 + 60 * 9));
 }
 

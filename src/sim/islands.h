@@ -1,5 +1,5 @@
-// Who can ever meet whom: nodes that are joined by contacts, however many lie between them, are on one island. What
-// no running node remembers nobody can heal.
+// Which nodes can ever meet again. Nodes that are connected by contacts, directly or through others, are on one
+// island. If no running node remembers a contact, nobody can heal the partition.
 #pragma once
 
 #include <cstddef>
@@ -11,15 +11,14 @@ namespace hearsay::sim {
 
 class Islands {
  public:
-  // One has a contact to the other; either way is enough, for who is contacted learns of who contacts.
+  // One node can contact the other. One direction is enough, because the contacted node learns of the other.
   void meet(Place one, Place other);
   bool share(Place one, Place other) const { return root(one) == root(other); }
-  // All of the first so many are on one.
   bool are_one(std::size_t places) const;
 
  private:
   Place root(Place place) const;
-  std::vector<Place> above_;  // towards the root of its island; none: itself
+  std::vector<Place> above_;  // parent in the tree of its island; the root is its own
 };
 
 }  // namespace hearsay::sim

@@ -5,7 +5,7 @@
 namespace hearsay::sim {
 namespace {
 
-TEST(Islands, contacts_join_whoever_lies_at_their_ends) {
+TEST(Islands, contacts_join_the_nodes_at_their_ends) {
   Islands islands;
   EXPECT_TRUE(islands.share(3, 3));
   EXPECT_FALSE(islands.share(0, 3));

@@ -1,5 +1,5 @@
-// The shared configuration reaches all members, whatever is lost, cut, crashed or away for long: in the end all
-// hold the same, the latest write of each key counts, and nothing that was deleted comes back.
+// The shared configuration reaches all members, in spite of lost packets, partitions, crashes and long absences.
+// In the end all hold the same, the latest write of each key counts, and no deleted key comes back.
 #include <gtest/gtest.h>
 
 #include <iostream>
@@ -16,7 +16,7 @@ namespace {
 class BothFamilies : public SharedConfiguration, public testing::WithParamInterface<Family> {};
 
 TEST_P(BothFamilies, a_write_is_everywhere_within_two_seconds_and_a_large_one_soon) {
-  World& world = build(60, GetParam());
+  SimulatedCluster& cluster = build(60, GetParam());
   put(3, "app/limit", "250");
   EXPECT_LT(until_equal(seconds(10)), seconds(2));
   EXPECT_EQ(get(59, "app/limit"), "250");
@@ -28,7 +28,7 @@ TEST_P(BothFamilies, a_write_is_everywhere_within_two_seconds_and_a_large_one_so
   EXPECT_EQ(get(0, "app/limit"), "300");
   EXPECT_EQ(get(0, "app/table"), "-");
   EXPECT_EQ(written_, 3);
-  world.run_for(minutes(2));
+  cluster.run_for(minutes(2));
   EXPECT_EQ(figures(7).entries, 1u);
 }
 
@@ -36,12 +36,12 @@ TEST_P(BothFamilies, a_large_value_comes_about_once_to_each) {
   base::Rng rng(1);
   std::string value(300'000, ' ');
   for (const Place nodes : {20u, 100u}) {
-    World& world = build(nodes, GetParam());
+    SimulatedCluster& cluster = build(nodes, GetParam());
     put(1, "small", "1");
     until_equal(seconds(30));
     const auto received = [&] {
       std::uint64_t bytes = 0;
-      for (Place at = 0; at < nodes; ++at) bytes += world.node(at).info().counters[Count::stream_bytes_in];
+      for (Place at = 0; at < nodes; ++at) bytes += cluster.node(at).info().counters[Count::stream_bytes_in];
       return bytes;
     };
     const std::uint64_t before = received();
@@ -49,7 +49,7 @@ TEST_P(BothFamilies, a_large_value_comes_about_once_to_each) {
       for (char& byte : value) byte = static_cast<char>(rng.bounded(256));  // nothing to compress
       put(4, "app/table", value);
       until_equal(seconds(30));
-      world.run_for(seconds(10));
+      cluster.run_for(seconds(10));
     }
     const double copies =
         static_cast<double>(received() - before) / static_cast<double>(5 * value.size() * (nodes - 1));
@@ -61,19 +61,19 @@ TEST_P(BothFamilies, a_large_value_comes_about_once_to_each) {
 TEST_P(BothFamilies, sides_of_a_partition_write_on_and_are_equal_after_it) {
   Network::Options lossy;
   lossy.loss = 0.1;
-  World& world = build(20, GetParam(), lossy);
+  SimulatedCluster& cluster = build(20, GetParam(), lossy);
   put(0, "shared", "old");
   put(0, "gone", "here");
   until_equal(seconds(20));
   cut([](Place place) { return place % 2 == 0; });
   put(2, "shared", "even");
   put(4, "gone", std::nullopt);
-  world.run_for(seconds(30));
+  cluster.run_for(seconds(30));
   put(3, "shared", "odd");
   for (int i = 0; i < 50; ++i) put(static_cast<Place>(i % 20), "key" + std::to_string(i), std::to_string(i));
-  world.run_for(minutes(1));
+  cluster.run_for(minutes(1));
   EXPECT_FALSE(all_equal());
-  world.network().heal();
+  cluster.network().heal();
   EXPECT_LT(until_equal(minutes(2)), seconds(60));
   EXPECT_EQ(get(0, "shared"), "odd") << "the later one";
   EXPECT_EQ(get(1, "gone"), "-");
@@ -82,37 +82,37 @@ TEST_P(BothFamilies, sides_of_a_partition_write_on_and_are_equal_after_it) {
 
 TEST_P(BothFamilies, what_half_of_the_members_still_hold_is_gone_soon_though_nobody_remembers_the_deletion) {
   tombstone_age_ = minutes(1);
-  World& world = build(10, GetParam());
+  SimulatedCluster& cluster = build(10, GetParam());
   for (int i = 0; i < 20; ++i) put(0, "dead" + std::to_string(i), "old");
   put(1, "kept", "here");
   until_equal(seconds(10));
   cut([](Place place) { return place % 2 == 0; });
   for (int i = 0; i < 20; ++i) put(1, "dead" + std::to_string(i), std::nullopt);
-  world.run_for(minutes(5));
+  cluster.run_for(minutes(5));
   EXPECT_EQ(figures(1).deleted, 0u) << "forgotten";
   EXPECT_EQ(figures(0).entries, 21u);
-  world.network().heal();
-  while (world.node(0).info().members[static_cast<std::size_t>(Status::alive)] < 10) world.run_for(seconds(1));
+  cluster.network().heal();
+  while (cluster.node(0).info().members[static_cast<std::size_t>(Status::alive)] < 10) cluster.run_for(seconds(1));
   EXPECT_LT(until_equal(minutes(2)), seconds(20));
   EXPECT_EQ(figures(0).entries, 1u);
   EXPECT_EQ(get(0, "kept"), "here");
-  // Then it is over.
-  world.run_for(seconds(30));
+  // Then there are no more repairs.
+  cluster.run_for(seconds(30));
   const std::uint64_t repairs = figures(0).repairs;
-  world.run_for(minutes(2));
+  cluster.run_for(minutes(2));
   EXPECT_EQ(figures(0).repairs, repairs);
 }
 
 INSTANTIATE_TEST_SUITE_P(families, BothFamilies, testing::Values(Family::swim, Family::heartbeat));
 
-TEST_F(SharedConfiguration, who_joins_takes_everything_and_says_how_far_it_is) {
-  World& world = build(5);
+TEST_F(SharedConfiguration, a_member_that_joins_takes_everything_and_says_how_far_it_is) {
+  SimulatedCluster& cluster = build(5);
   for (int i = 0; i < 200; ++i) {
     std::vector<KvChange> changes;
     for (int j = 0; j < 100; ++j)
       changes.push_back({"key" + std::to_string(i * 100 + j), std::string(300, 'v'), {}, {}});
     write(0, std::move(changes));
-    world.run_for(milliseconds(20));
+    cluster.run_for(milliseconds(20));
   }
   until_equal(minutes(2));
   ASSERT_EQ(figures(1).entries, 20'000u);
@@ -120,20 +120,20 @@ TEST_F(SharedConfiguration, who_joins_takes_everything_and_says_how_far_it_is) {
   join(newcomer);
   std::set<int> progress;
   for (int i = 0; i < 2000 && !all_equal(); ++i) {
-    world.run_for(milliseconds(4));
+    cluster.run_for(milliseconds(4));
     progress.insert(figures(newcomer).progress);
   }
   EXPECT_TRUE(all_equal());
   EXPECT_GE(progress.size(), 3u);
   // Differences of a few entries cost a few hashes.
   for (Place place = 0; place < 6; ++place) {
-    if (place != 2) world.network().block(2, place), world.network().block(place, 2);
+    if (place != 2) cluster.network().block(2, place), cluster.network().block(place, 2);
   }
   for (int i = 0; i < 10; ++i) put(0, "key" + std::to_string(i * 1700), "other");
-  world.run_for(seconds(10));
-  world.network().heal();
-  world.command(2, Ask(CommandId{5}, RepairKv{"n0"}));
-  world.run_for(seconds(2));
+  cluster.run_for(seconds(10));
+  cluster.network().heal();
+  cluster.command(2, Ask(CommandId{5}, RepairKv{"n0"}));
+  cluster.run_for(seconds(2));
   ASSERT_FALSE(repairs_.empty());
   EXPECT_EQ(repairs_.back().received, 10u);
   EXPECT_LT(repairs_.back().bytes, 20'000u);
@@ -142,41 +142,41 @@ TEST_F(SharedConfiguration, who_joins_takes_everything_and_says_how_far_it_is) {
 
 TEST_F(SharedConfiguration, a_comparison_with_a_member_that_hangs_ends_soon_and_the_next_is_with_another) {
   for (const bool hangs : {true, false}) {
-    World& world = build(3);
+    SimulatedCluster& cluster = build(3);
     put(0, "a", "1");
     until_equal(seconds(10));
     refused_.clear();
     repairs_.clear();
     if (hangs) {
-      world.pause(2);
+      cluster.pause(2);
     } else {
-      world.power_off(2);
+      cluster.power_off(2);
     }
-    world.command(0, Ask(CommandId{5}, RepairKv{"n2"}));
-    world.run_for(seconds(1));
-    world.command(0, Ask(CommandId{6}, RepairKv{"n1"}));
+    cluster.command(0, Ask(CommandId{5}, RepairKv{"n2"}));
+    cluster.run_for(seconds(1));
+    cluster.command(0, Ask(CommandId{6}, RepairKv{"n1"}));
     ASSERT_EQ(refused_.size(), 1u);
     EXPECT_EQ(refused_[0].cause, "entries are being compared with n2 already");
-    world.run_for(milliseconds(2100));
+    cluster.run_for(milliseconds(2100));
     ASSERT_EQ(refused_.size(), 2u);
     EXPECT_EQ(refused_[1].cause, "the comparison with n2 has ended: no answer in time");
-    world.command(0, Ask(CommandId{7}, RepairKv{}));
-    world.run_for(seconds(1));
+    cluster.command(0, Ask(CommandId{7}, RepairKv{}));
+    cluster.run_for(seconds(1));
     ASSERT_EQ(repairs_.size(), 1u);
     EXPECT_EQ(repairs_[0].peer, "n1");
   }
 }
 
-TEST_F(SharedConfiguration, who_asks_for_a_comparison_does_not_wait_for_one_that_a_member_began_by_itself) {
-  World& world = build(3);
+TEST_F(SharedConfiguration, a_requested_comparison_does_not_wait_for_one_that_a_member_began_by_itself) {
+  SimulatedCluster& cluster = build(3);
   put(0, "a", "1");
   until_equal(seconds(10));
-  // n0 hears that n2 has something else, and does not reach it.
-  world.network().block(0, 2);
+  // n0 hears that n2 has other values, but cannot reach it.
+  cluster.network().block(0, 2);
   put(2, "table", std::string(100'000, 'x'));
-  world.run_for(milliseconds(500));
-  world.command(0, Ask(CommandId{5}, RepairKv{"n1"}));
-  world.run_for(milliseconds(500));
+  cluster.run_for(milliseconds(500));
+  cluster.command(0, Ask(CommandId{5}, RepairKv{"n1"}));
+  cluster.run_for(milliseconds(500));
   EXPECT_EQ(refused_.size(), 0u);
   ASSERT_EQ(repairs_.size(), 1u);
   EXPECT_EQ(repairs_[0].peer, "n1");
@@ -184,7 +184,7 @@ TEST_F(SharedConfiguration, who_asks_for_a_comparison_does_not_wait_for_one_that
 }
 
 TEST_F(SharedConfiguration, entries_that_nobody_has_signed_are_counted_where_they_are_not_taken) {
-  World& world = build(2);
+  SimulatedCluster& cluster = build(2);
   put(0, "app/a", "1");
   put(0, "app/b", "2");
   put(0, "other", "3");
@@ -192,11 +192,11 @@ TEST_F(SharedConfiguration, entries_that_nobody_has_signed_are_counted_where_the
   config_.kv.signers = {{"app/", {std::string(43, 'A') + "="}}};
   const Place newcomer = add();
   join(newcomer);
-  world.run_for(seconds(10));
+  cluster.run_for(seconds(10));
   EXPECT_EQ(figures(newcomer).entries, 1u);
   for (const char* peer : {"n0", "n1"}) {
-    world.command(newcomer, Ask(CommandId{5}, RepairKv{peer}));
-    world.run_for(seconds(1));
+    cluster.command(newcomer, Ask(CommandId{5}, RepairKv{peer}));
+    cluster.run_for(seconds(1));
     ASSERT_FALSE(repairs_.empty());
     EXPECT_EQ(repairs_.back().peer, peer);
     EXPECT_EQ(repairs_.back().not_signed, 2u);
@@ -207,18 +207,18 @@ TEST_F(SharedConfiguration, entries_that_nobody_has_signed_are_counted_where_the
 TEST_F(SharedConfiguration,
        what_was_deleted_does_not_come_back_with_who_was_away_for_longer_than_anybody_remembers) {
   tombstone_age_ = minutes(1);
-  World& world = build(6);
+  SimulatedCluster& cluster = build(6);
   put(1, "dead", "old");
   put(1, "kept", "here");
   until_equal(seconds(10));
   cut([](Place place) { return place == 5; });
-  world.run_for(seconds(5));
+  cluster.run_for(seconds(5));
   put(2, "dead", std::nullopt);
   put(5, "written-alone", "yes");
-  world.run_for(minutes(10));
+  cluster.run_for(minutes(10));
   EXPECT_EQ(figures(2).deleted, 0u) << "forgotten";
   EXPECT_EQ(get(5, "dead"), "old");
-  world.network().heal();
+  cluster.network().heal();
   until_equal(minutes(1));
   EXPECT_TRUE(all_equal());
   for (Place place = 0; place < 6; ++place) {
@@ -228,18 +228,18 @@ TEST_F(SharedConfiguration,
   }
 }
 
-TEST_F(SharedConfiguration, who_was_alone_for_long_is_believed_in_the_end) {
+TEST_F(SharedConfiguration, a_member_that_was_alone_for_long_is_believed_in_the_end) {
   tombstone_age_ = minutes(5);
-  World& world = build(4);
+  SimulatedCluster& cluster = build(4);
   put(1, "dead", "old");
   until_equal(seconds(10));
   cut([](Place place) { return place == 0; });
   put(0, "dead", std::nullopt);
-  world.run_for(minutes(6));
-  world.network().heal();
-  world.run_for(minutes(1));
+  cluster.run_for(minutes(6));
+  cluster.network().heal();
+  cluster.run_for(minutes(1));
   const std::uint64_t repairs = figures(2).repairs;
-  world.run_for(minutes(2));
+  cluster.run_for(minutes(2));
   EXPECT_EQ(get(2, "dead"), "old") << "one member may be wrong";
   EXPECT_EQ(figures(2).repairs, repairs) << "it does not ask and tell all the time";
   EXPECT_LT(until_equal(minutes(10)), minutes(5));
@@ -247,23 +247,23 @@ TEST_F(SharedConfiguration, who_was_alone_for_long_is_believed_in_the_end) {
 }
 
 TEST_F(SharedConfiguration, a_crash_loses_no_write_that_was_answered_and_a_lost_disk_is_filled_again) {
-  World& world = build(4);
+  SimulatedCluster& cluster = build(4);
   put(1, "a", "1");
   until_equal(seconds(5));
   put(1, "b", "2");
   put(1, "c", "3");
-  world.run_for(milliseconds(6));  // the first of them is on the disk
+  cluster.run_for(milliseconds(6));  // the first of them is on the disk
   const int written = written_;
-  world.crash(1);
-  world.run_for(minutes(1));
+  cluster.crash(1);
+  cluster.run_for(minutes(1));
   restart(1);
   EXPECT_EQ(get(1, "a"), "1");
   EXPECT_EQ(get(1, "b") == "2", written >= 2);
   join(1);
   until_equal(seconds(30));
-  world.crash(1);
-  world.lose_disk(1);
-  world.run_for(seconds(40));
+  cluster.crash(1);
+  cluster.lose_disk(1);
+  cluster.run_for(seconds(40));
   restart(1);
   EXPECT_EQ(get(1, "a"), "-");
   join(1);
@@ -276,10 +276,10 @@ TEST_F(SharedConfiguration, a_crash_loses_no_write_that_was_answered_and_a_lost_
 
 TEST_F(SharedConfiguration, what_keys_were_is_known_after_a_restart_and_forgotten_in_the_same_order) {
   config_.kv.history_bytes_max = 20 * (2 + kKvEntryBytes);
-  World& world = build(3);
+  SimulatedCluster& cluster = build(3);
   const auto history = [&](Place at) {
     std::string text;
-    for (const auto& [key, values] : world.node(at).read(ListKvHistory{}).keys) {
+    for (const auto& [key, values] : cluster.node(at).read(ListKvHistory{}).keys) {
       text += key + ":";
       for (const KvUpdate& one : values) text += "\n  " + one.value.value_or("-") + " " + to_string(one.version);
     }
@@ -287,30 +287,30 @@ TEST_F(SharedConfiguration, what_keys_were_is_known_after_a_restart_and_forgotte
   };
   for (int i = 0; i < 60; ++i) {
     put(static_cast<Place>(i) % 3, std::string(1, static_cast<char>('a' + i % 7)), std::to_string(i % 10));
-    world.run_for(milliseconds(40 * (i % 5)));
+    cluster.run_for(milliseconds(40 * (i % 5)));
   }
   until_equal(seconds(10));
   for (const Place at : {1u, 2u}) {
     const std::string before = history(at);
     EXPECT_EQ(std::ranges::count(before, '@'), 7 + 20);
-    world.crash(at);
-    world.run_for(seconds(1));
+    cluster.crash(at);
+    cluster.run_for(seconds(1));
     restart(at);
     EXPECT_EQ(history(at), before);
     put(at, "a", "1");
-    world.run_for(seconds(3));
+    cluster.run_for(seconds(3));
     EXPECT_EQ(std::ranges::count(history(at), '@'), 7 + 20);
   }
 }
 
-TEST_F(SharedConfiguration, who_leaves_while_it_writes_and_joins_again_writes_on) {
-  World& world = build(3);
+TEST_F(SharedConfiguration, a_member_that_leaves_while_it_writes_and_joins_again_writes_on) {
+  SimulatedCluster& cluster = build(3);
   put(1, "a", "1");
-  world.command(1, Leave{CommandId{5}});
-  world.run_for(seconds(20));
+  cluster.command(1, Leave{CommandId{5}});
+  cluster.run_for(seconds(20));
   EXPECT_EQ(written_, 1) << "the disk has answered";
   join(1);
-  world.run_for(seconds(2));
+  cluster.run_for(seconds(2));
   put(1, "b", "2");
   until_equal(seconds(30));
   EXPECT_EQ(written_, 2);
@@ -318,39 +318,39 @@ TEST_F(SharedConfiguration, who_leaves_while_it_writes_and_joins_again_writes_on
 }
 
 TEST_F(SharedConfiguration, many_writes_leave_room_for_other_news) {
-  World& world = build(5);
+  SimulatedCluster& cluster = build(5);
   for (int i = 0; i < 6000; ++i) {
     put(1, "key" + std::to_string(i), "1");
-    if (i % 10 == 0) world.run_for(milliseconds(2));
+    if (i % 10 == 0) cluster.run_for(milliseconds(2));
   }
-  world.command(1, Ask(CommandId{7}, FireEvent{"deploy"}));
-  world.run_for(seconds(1));
+  cluster.command(1, Ask(CommandId{7}, FireEvent{"deploy"}));
+  cluster.run_for(seconds(1));
   EXPECT_EQ(refused_.size(), 0u);
   EXPECT_LT(until_equal(seconds(10)), seconds(3));
 }
 
 TEST_F(SharedConfiguration, what_has_ended_while_a_node_was_away_is_not_there_for_a_moment) {
-  World& world = build(2);
+  SimulatedCluster& cluster = build(2);
   put(1, "flag", "on", seconds(5));
   until_equal(seconds(5));
-  world.crash(1);
-  world.run_for(seconds(10));
+  cluster.crash(1);
+  cluster.run_for(seconds(10));
   restart(1);
   EXPECT_EQ(get(1, "flag"), "-");
-  EXPECT_EQ(world.node(1).read(ReadKvHistory{"flag"}).size(), 2u);
+  EXPECT_EQ(cluster.node(1).read(ReadKvHistory{"flag"}).size(), 2u);
 }
 
 TEST_F(SharedConfiguration, a_clock_that_is_wrong_by_hours_wins_and_loses_nothing) {
-  World& world = build(7);
-  world.jump_wall(1, hours(30));
-  world.jump_wall(2, -hours(3));
+  SimulatedCluster& cluster = build(7);
+  cluster.jump_wall(1, hours(30));
+  cluster.jump_wall(2, -hours(3));
   put(0, "x", "0");
   until_equal(seconds(10));
-  world.run_for(minutes(1));
+  cluster.run_for(minutes(1));
   put(1, "x", "1");
-  world.run_for(seconds(5));
+  cluster.run_for(seconds(5));
   put(3, "x", "3");
-  world.run_for(seconds(5));
+  cluster.run_for(seconds(5));
   put(2, "x", "2");
   until_equal(seconds(10));
   EXPECT_EQ(get(6, "x"), "2");
@@ -359,25 +359,25 @@ TEST_F(SharedConfiguration, a_clock_that_is_wrong_by_hours_wins_and_loses_nothin
 }
 
 TEST_F(SharedConfiguration, watches_tell_what_is_there_and_each_change_once) {
-  World& world = build(3);
+  SimulatedCluster& cluster = build(3);
   write(0, {{"app/a", "1", {}, {}}, {"app/b", "2", {}, {}}, {"other", "3", {}, {}}});
   until_equal(seconds(5));
-  world.command(2, Ask(CommandId{9}, WatchKv{"app/"}));
+  cluster.command(2, Ask(CommandId{9}, WatchKv{"app/"}));
   ASSERT_EQ(updates_.size(), 1u);
   EXPECT_EQ(updates_[0].updates.size(), 2u);
   EXPECT_TRUE(updates_[0].present && updates_[0].last);
   write(1, {{"app/a", std::nullopt, {}, {}}, {"app/b", "4", {}, {}}});
   put(1, "other", "5");
-  world.run_for(seconds(3));
+  cluster.run_for(seconds(3));
   ASSERT_EQ(updates_.size(), 2u);
   ASSERT_EQ(updates_[1].updates.size(), 2u) << "what was written together comes together";
   EXPECT_FALSE(updates_[1].updates[0].value);
   EXPECT_EQ(updates_[1].updates[1].value, "4");
-  world.command(2, Withdraw{CommandId{10}, CommandId{9}});
+  cluster.command(2, Withdraw{CommandId{10}, CommandId{9}});
   put(1, "app/a", "6", seconds(5));
-  world.run_for(seconds(2));
+  cluster.run_for(seconds(2));
   EXPECT_EQ(get(0, "app/a"), "6");
-  world.run_for(seconds(10));
+  cluster.run_for(seconds(10));
   EXPECT_EQ(get(0, "app/a"), "-") << "its time is over";
   EXPECT_TRUE(all_equal());
   EXPECT_EQ(updates_.size(), 2u);
@@ -385,19 +385,19 @@ TEST_F(SharedConfiguration, watches_tell_what_is_there_and_each_change_once) {
 
 TEST_F(SharedConfiguration, values_written_apart_stay_side_by_side_until_one_replaces_them) {
   config_.kv.siblings = {"notes/"};
-  World& world = build(6);
+  SimulatedCluster& cluster = build(6);
   put(0, "notes/x", "first");
   until_equal(seconds(10));
   cut([](Place place) { return place % 2 == 0; });
   put(0, "notes/x", "even");
   put(1, "notes/x", "odd");
-  world.run_for(minutes(1));
+  cluster.run_for(minutes(1));
   EXPECT_EQ(values(2, "notes/x"), std::set<std::string>{"even"});
-  world.network().heal();
+  cluster.network().heal();
   until_equal(minutes(1));
   EXPECT_EQ(values(3, "notes/x"), (std::set<std::string>{"even", "odd"}));
   EXPECT_EQ(get(3, "notes/x"), "odd") << "the latest";
-  const auto entries = world.node(3).read(ListKv{"notes/"});
+  const auto entries = cluster.node(3).read(ListKv{"notes/"});
   ASSERT_EQ(entries.size(), 1u);
   EXPECT_EQ(entries[0].siblings, 1u);
   put(3, "notes/x", "both");
@@ -406,20 +406,20 @@ TEST_F(SharedConfiguration, values_written_apart_stay_side_by_side_until_one_rep
   put(4, "notes/x", std::nullopt);
   until_equal(seconds(10));
   EXPECT_EQ(get(0, "notes/x"), "-");
-  // A value that another one replaced was not deleted by anybody.
+  // A value that was replaced was not deleted.
   std::vector<std::string> former;
-  for (const KvUpdate& one : world.node(0).read(ReadKvHistory{"notes/x"}))
+  for (const KvUpdate& one : cluster.node(0).read(ReadKvHistory{"notes/x"}))
     former.push_back(one.value.value_or("-"));
   EXPECT_EQ(former, (std::vector<std::string>{"-", "both", "odd", "even", "first"}));
-  // Who names one version has read no other.
+  // A write that names one version has read no other.
   put(0, "notes/y", "1");
   until_equal(seconds(10));
   cut([](Place place) { return place % 2 == 0; });
   put(0, "notes/y", "2");
   put(1, "notes/y", "3");
-  world.run_for(minutes(1));
-  const std::string read = to_string(world.node(1).read(ReadKv{"notes/y"})->version);
-  world.network().heal();
+  cluster.run_for(minutes(1));
+  const std::string read = to_string(cluster.node(1).read(ReadKv{"notes/y"})->version);
+  cluster.network().heal();
   until_equal(minutes(1));
   write(1, {{"notes/y", "4", {}, read}});
   until_equal(seconds(10));
@@ -432,16 +432,16 @@ TEST_F(SharedConfiguration, no_value_is_lost_that_no_writer_had_read) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE(seed);
     base::Rng rng(seed);
-    World& world = build(4);
-    std::map<std::string, std::set<std::string>> expected;  // by key: all values but for those that were replaced
+    SimulatedCluster& cluster = build(4);
+    std::map<std::string, std::set<std::string>> expected;  // by key: all values that were not replaced
     std::map<std::string, std::set<std::string>> replaced;
     for (int i = 0; i < 60; ++i) {
       if (rng.chance(0.1)) cut([side = rng.bounded(4)](Place place) { return place <= side; });
-      if (rng.chance(0.1)) world.network().heal();
+      if (rng.chance(0.1)) cluster.network().heal();
       const auto at = static_cast<Place>(rng.bounded(4));
       const std::string key = rng.chance(0.5) ? "a" : "b";
       KvChange change{key, std::to_string(i)};
-      const auto held = world.node(at).read(ReadKvSiblings{key});
+      const auto held = cluster.node(at).read(ReadKvSiblings{key});
       if (rng.chance(0.3)) change.replaces.emplace();
       for (const KvEntry& one : held) {
         if (change.replaces && rng.chance(0.5)) continue;
@@ -450,9 +450,9 @@ TEST_F(SharedConfiguration, no_value_is_lost_that_no_writer_had_read) {
       }
       write(at, {change});
       expected[key].insert(*change.value);
-      world.run_for(milliseconds(10 + rng.bounded(3000)));
+      cluster.run_for(milliseconds(10 + rng.bounded(3000)));
     }
-    world.network().heal();
+    cluster.network().heal();
     EXPECT_LT(until_equal(minutes(2)), minutes(2));
     for (auto& [key, all] : expected) {
       for (const std::string& one : replaced[key]) all.erase(one);
@@ -463,7 +463,7 @@ TEST_F(SharedConfiguration, no_value_is_lost_that_no_writer_had_read) {
 }
 
 TEST_F(SharedConfiguration, what_a_key_was_is_remembered_also_what_lost_to_a_later_write) {
-  World& world = build(4);
+  SimulatedCluster& cluster = build(4);
   put(0, "a", "1");
   until_equal(seconds(10));
   put(3, "a", "lost");
@@ -473,7 +473,7 @@ TEST_F(SharedConfiguration, what_a_key_was_is_remembered_also_what_lost_to_a_lat
   until_equal(seconds(10));
   const auto history = [&](Place at) {
     std::vector<std::string> former;
-    for (const KvUpdate& one : world.node(at).read(ReadKvHistory{"a"})) former.push_back(one.value.value_or("-"));
+    for (const KvUpdate& one : cluster.node(at).read(ReadKvHistory{"a"})) former.push_back(one.value.value_or("-"));
     return former;
   };
   for (Place at = 0; at < 4; ++at) {
@@ -483,7 +483,7 @@ TEST_F(SharedConfiguration, what_a_key_was_is_remembered_also_what_lost_to_a_lat
   }
   for (int i = 0; i < 100; ++i) {
     put(1, "a", std::to_string(i));
-    world.run_for(milliseconds(10));
+    cluster.run_for(milliseconds(10));
   }
   EXPECT_EQ(history(1).size(), kKvHistoryMax);
   EXPECT_EQ(history(1).front(), "99");
@@ -492,12 +492,12 @@ TEST_F(SharedConfiguration, what_a_key_was_is_remembered_also_what_lost_to_a_lat
 TEST_F(SharedConfiguration, writes_that_cannot_be_are_refused_and_change_nothing) {
   build(1);
   put(0, "a", "1");
-  world_->run_for(seconds(1));
-  const auto version = to_string(world_->node(0).read(ReadKv{"a"})->version);
+  cluster_->run_for(seconds(1));
+  const auto version = to_string(cluster_->node(0).read(ReadKv{"a"})->version);
   const auto refuses = [&](std::vector<KvChange> changes, Errc code) {
     refused_.clear();
     write(0, std::move(changes));
-    world_->run_for(seconds(1));
+    cluster_->run_for(seconds(1));
     return refused_.size() == 1 && refused_[0].code == code && !refused_[0].cause.empty();
   };
   EXPECT_TRUE(refuses({}, Errc::invalid_argument));
@@ -509,7 +509,7 @@ TEST_F(SharedConfiguration, writes_that_cannot_be_are_refused_and_change_nothing
   EXPECT_TRUE(refuses({{"b", std::string(kKvValueBytesMax + 1, 'x'), {}, {}}}, Errc::too_large));
   EXPECT_EQ(get(0, "a") + get(0, "b"), "1-");
   write(0, {{"a", "2", {}, version}});
-  world_->run_for(seconds(1));
+  cluster_->run_for(seconds(1));
   EXPECT_EQ(get(0, "a"), "2");
 }
 

@@ -8,11 +8,11 @@ namespace {
 std::uint8_t code_of(Status status) { return static_cast<std::uint8_t>(status); }
 }  // namespace
 
-Recorder::Recorder(std::size_t nodes) {
+Measurements::Measurements(std::size_t nodes) {
   if (nodes > 0) make_room(nodes - 1);
 }
 
-void Recorder::make_room(Place place) {
+void Measurements::make_room(Place place) {
   const std::size_t nodes = place + 1;
   if (nodes <= truths_.size()) return;
   truths_.resize(nodes);
@@ -27,13 +27,13 @@ void Recorder::make_room(Place place) {
   for (auto& story : found_.stories) story.shown.resize(nodes, Story::kUnknown);
 }
 
-bool Recorder::is_wrong(Level level, std::uint8_t shown) {
+bool Measurements::is_wrong(Level level, std::uint8_t shown) {
   return shown == code_of(Status::failed) || (level == suspecting && shown == code_of(Status::suspect));
 }
 
 // ---- the truth ----
 
-void Recorder::set_truth(Place place, Duration now, bool up, bool paused, bool leaves) {
+void Measurements::set_truth(Place place, Duration now, bool up, bool paused, bool leaves) {
   Truth& truth = truths_[place];
   pair_seconds_ += seconds_of(now - counted_to_) * static_cast<double>(running_) *
                    static_cast<double>(running_ > 0 ? running_ - 1 : 0);
@@ -50,7 +50,7 @@ void Recorder::set_truth(Place place, Duration now, bool up, bool paused, bool l
   if (runs == ran) return;
   runs ? ++running_ : --running_;
   for (auto& mistakes : mistakes_) {
-    // Nobody is mistaken about one that stopped, and one that stopped is not asked.
+    // There are no mistakes about a stopped node, and none by it.
     if (!runs) {
       for (auto& [observer, pair] : mistakes.by_subject[place])
         end_mistake(static_cast<Level>(&mistakes - mistakes_), pair, now);
@@ -64,7 +64,7 @@ void Recorder::set_truth(Place place, Duration now, bool up, bool paused, bool l
   }
 }
 
-void Recorder::on_start(Place place, Duration now, Incarnation incarnation, Incarnation held) {
+void Measurements::on_start(Place place, Duration now, Incarnation incarnation, Incarnation held) {
   make_room(place);
   if (truths_[place].up) return;
   truths_[place].crashed = false;
@@ -83,11 +83,11 @@ void Recorder::on_start(Place place, Duration now, Incarnation incarnation, Inca
   }
 }
 
-void Recorder::on_crash(Place place, Duration now, bool for_ever) {
+void Measurements::on_crash(Place place, Duration now, bool for_ever) {
   if (!truths_[place].up) return;
   if (measuring_) maybe_tell(place, now, kStoriesMax);
   set_truth(place, now, false, false, false);
-  // Its memory is gone, and with it its mistakes.
+  // Its memory is gone, and its mistakes with it.
   for (Place subject = 0; subject < truths_.size(); ++subject) {
     std::uint8_t& shows = shown(place, subject);
     if (shows != Story::kUnknown) on_shown(place, subject, shows, Story::kUnknown, now);
@@ -109,19 +109,19 @@ void Recorder::on_crash(Place place, Duration now, bool for_ever) {
   }
 }
 
-void Recorder::on_pause(Place place, Duration now) {
+void Measurements::on_pause(Place place, Duration now) {
   const Truth& truth = truths_[place];
   if (!truth.up || truth.paused) return;
   if (measuring_) maybe_tell(place, now, kStoriesMax);
   set_truth(place, now, true, true, truth.leaves);
 }
 
-void Recorder::on_go_on(Place place, Duration now) {
+void Measurements::on_go_on(Place place, Duration now) {
   const Truth& truth = truths_[place];
   if (truth.up && truth.paused) set_truth(place, now, true, false, truth.leaves);
 }
 
-void Recorder::on_leave(Place place, Duration now) {
+void Measurements::on_leave(Place place, Duration now) {
   const Truth& truth = truths_[place];
   if (!truth.up || truth.leaves) return;
   set_truth(place, now, true, truth.paused, true);
@@ -130,12 +130,12 @@ void Recorder::on_leave(Place place, Duration now) {
   follow(Dissemination::What::leave, place, now);
 }
 
-void Recorder::on_tags(Place place, Duration now, const Tags& tags) {
+void Measurements::on_tags(Place place, Duration now, const Tags& tags) {
   if (!measuring_) return;
   if (News* news = follow(Dissemination::What::tags, place, now)) news->tags = tags;
 }
 
-void Recorder::on_joined(std::size_t nodes) {
+void Measurements::on_joined(std::size_t nodes) {
   for (Place observer = 0; observer < nodes; ++observer) {
     for (Place subject = 0; subject < nodes; ++subject) shown(observer, subject) = code_of(Status::alive);
   }
@@ -143,7 +143,7 @@ void Recorder::on_joined(std::size_t nodes) {
 
 // ---- what is followed ----
 
-void Recorder::on_write(Place place, Duration now, std::function<bool(Place)> holds) {
+void Measurements::on_write(Place place, Duration now, std::function<bool(Place)> holds) {
   if (!measuring_) return;
   News* news = follow(Dissemination::What::kv, place, now);
   if (news == nullptr) return;
@@ -152,7 +152,7 @@ void Recorder::on_write(Place place, Duration now, std::function<bool(Place)> ho
   writes_.push_back(static_cast<std::size_t>(news - news_.data()));
 }
 
-void Recorder::seek_writes(Place observer, Duration now) {
+void Measurements::seek_writes(Place observer, Duration now) {
   std::erase_if(writes_, [&](std::size_t index) {
     const News& news = news_[index];
     return news.lacking == 0 || clock(now) - news.dissemination.at > kWriteSeekMax;
@@ -167,7 +167,7 @@ void Recorder::seek_writes(Place observer, Duration now) {
   }
 }
 
-bool Recorder::may_follow() {
+bool Measurements::may_follow() {
   if (followed_ + truths_.size() > kFollowedMax) {
     ++found_.untold;
     return false;
@@ -176,7 +176,7 @@ bool Recorder::may_follow() {
   return true;
 }
 
-Recorder::News* Recorder::follow(Dissemination::What what, Place place, Duration now) {
+Measurements::News* Measurements::follow(Dissemination::What what, Place place, Duration now) {
   if (!may_follow()) return nullptr;
   news_of_[place].push_back(news_.size());
   News& news = news_.emplace_back();
@@ -187,7 +187,7 @@ Recorder::News* Recorder::follow(Dissemination::What what, Place place, Duration
   return &news;
 }
 
-void Recorder::maybe_tell(Place subject, Duration now, std::size_t stories_max) {
+void Measurements::maybe_tell(Place subject, Duration now, std::size_t stories_max) {
   if (found_.stories.size() >= stories_max || story_of_.contains(subject)) return;
   story_of_[subject] = found_.stories.size();
   Story& story = found_.stories.emplace_back();
@@ -196,11 +196,11 @@ void Recorder::maybe_tell(Place subject, Duration now, std::size_t stories_max) 
   for (Place observer = 0; observer < truths_.size(); ++observer) story.shown.push_back(shown(observer, subject));
 }
 
-void Recorder::seek_returned(Place observer, Duration now,
-                             const std::function<std::optional<Incarnation>(Place)>& life_of) {
+void Measurements::seek_returned(Place observer, Duration now,
+                                 const std::function<std::optional<Incarnation>(Place)>& life_of) {
   std::erase_if(returned_,
                 [&](std::size_t index) { return clock(now) - news_[index].dissemination.at > kSeekMax; });
-  if (observer >= truths_.size()) return;  // a newcomer that is just starting
+  if (observer >= truths_.size()) return;  // a newcomer that has just started
   for (const std::size_t index : returned_) {
     News& news = news_[index];
     const Place subject = news.dissemination.place;
@@ -213,7 +213,7 @@ void Recorder::seek_returned(Place observer, Duration now,
 
 // ---- what is shown ----
 
-void Recorder::on_change(Place observer, Place subject, const MemberChange& change, Duration now) {
+void Measurements::on_change(Place observer, Place subject, const MemberChange& change, Duration now) {
   const std::uint8_t after =
       change.what == MemberChange::What::forgotten ? Story::kUnknown : code_of(change.member.status);
   std::uint8_t& shows = shown(observer, subject);
@@ -239,14 +239,14 @@ void Recorder::on_change(Place observer, Place subject, const MemberChange& chan
   shows = after;
 }
 
-bool Recorder::takes_death_back(Place observer, Place subject, std::uint8_t after) {
+bool Measurements::takes_death_back(Place observer, Place subject, std::uint8_t after) {
   if (after == code_of(Status::failed) && truths_[subject].up) buried_[subject].insert(observer);
   if (after != code_of(Status::alive)) return false;
   const auto found = buried_.find(subject);
   return found != buried_.end() && found->second.erase(observer) > 0;
 }
 
-void Recorder::on_shown(Place observer, Place subject, std::uint8_t before, std::uint8_t after, Duration now) {
+void Measurements::on_shown(Place observer, Place subject, std::uint8_t before, std::uint8_t after, Duration now) {
   if (!measuring_) return;
   for (const Level level : {suspecting, failing}) {
     const bool was_wrong = is_wrong(level, before);
@@ -263,7 +263,7 @@ void Recorder::on_shown(Place observer, Place subject, std::uint8_t before, std:
       Followed& crash = crashes_[index];
       const Duration after_crash = clock(now) - crash.detection.at;
       const auto note = [&](Level level, Duration& since) {
-        // Who forgets the dead has not changed its mind.
+        // An observer that forgets a dead member has not changed its mind.
         if (!is_wrong(level, after) && after != Story::kUnknown) since = kNo;
         if (is_wrong(level, after) && !is_wrong(level, before)) since = after_crash;
       };
@@ -281,7 +281,7 @@ void Recorder::on_shown(Place observer, Place subject, std::uint8_t before, std:
   }
 }
 
-void Recorder::learn(Place observer, Place subject, const MemberChange& change, Duration now) {
+void Measurements::learn(Place observer, Place subject, const MemberChange& change, Duration now) {
   const auto found = news_of_.find(subject);
   if (found == news_of_.end() || observer == subject) return;
   const Member& member = change.member;
@@ -310,7 +310,7 @@ void Recorder::learn(Place observer, Place subject, const MemberChange& change, 
 
 // ---- mistakes ----
 
-void Recorder::begin_mistake(Level level, Place observer, Place subject, Duration now) {
+void Measurements::begin_mistake(Level level, Place observer, Place subject, Duration now) {
   Quality& quality = mistakes_[level].quality;
   Pair& pair = mistakes_[level].by_subject[subject][observer];
   ++quality.mistakes;
@@ -320,12 +320,12 @@ void Recorder::begin_mistake(Level level, Place observer, Place subject, Duratio
   pair = {now, is_running(observer) ? now : kNo, {}, true};
 }
 
-void Recorder::halt_mistake(Pair& pair, Duration now) const {
+void Measurements::halt_mistake(Pair& pair, Duration now) const {
   if (pair.since != kNo) pair.lasted += now - pair.since;
   pair.since = kNo;
 }
 
-void Recorder::end_mistake(Level level, Pair& pair, Duration now) {
+void Measurements::end_mistake(Level level, Pair& pair, Duration now) {
   if (!pair.open) return;
   halt_mistake(pair, now);
   pair.open = false;
@@ -336,7 +336,7 @@ void Recorder::end_mistake(Level level, Pair& pair, Duration now) {
 
 // ---- begin and end ----
 
-void Recorder::begin(Duration now) {
+void Measurements::begin(Duration now) {
   zero_ = now;
   measuring_ = true;
   counted_to_ = now;
@@ -344,14 +344,14 @@ void Recorder::begin(Duration now) {
   count_from(now);
 }
 
-void Recorder::count_from(Duration now) {
+void Measurements::count_from(Duration now) {
   for (Truth& truth : truths_) {
     truth.up_since = now;
     truth.up_for = {};
   }
 }
 
-void Recorder::count_until(Duration now) {
+void Measurements::count_until(Duration now) {
   if (counted_) return;
   counted_ = true;
   for (const Truth& truth : truths_) {
@@ -360,13 +360,13 @@ void Recorder::count_until(Duration now) {
   }
 }
 
-bool Recorder::is_observer(Place place, Place subject, Duration since) const {
+bool Measurements::is_observer(Place place, Place subject, Duration since) const {
   const Truth& truth = truths_[place];
   return place != subject && truth.is_running() && truth.steady_since <= zero_ + since;
 }
 
-std::vector<Duration> Recorder::times_of(const std::vector<Duration>& by_observer, Place subject,
-                                         Duration since) const {
+std::vector<Duration> Measurements::times_of(const std::vector<Duration>& by_observer, Place subject,
+                                             Duration since) const {
   std::vector<Duration> times;
   for (Place observer = 0; observer < by_observer.size(); ++observer) {
     if (by_observer[observer] != kNo && is_observer(observer, subject, since))
@@ -376,7 +376,7 @@ std::vector<Duration> Recorder::times_of(const std::vector<Duration>& by_observe
   return times;
 }
 
-void Recorder::end(Duration now, ClusterReport& report) {
+void Measurements::end(Duration now, ClusterReport& report) {
   const auto observers = [&](Place subject, Duration since) {
     std::size_t count = 0;
     for (Place place = 0; place < truths_.size(); ++place) {
@@ -398,7 +398,7 @@ void Recorder::end(Duration now, ClusterReport& report) {
     report.disseminations.push_back(std::move(dissemination));
   }
   if (truths_.empty()) return;
-  set_truth(0, now, truths_[0].up, truths_[0].paused, truths_[0].leaves);  // counts the pairs up to now
+  set_truth(0, now, truths_[0].up, truths_[0].paused, truths_[0].leaves);  // to count the pairs up to now
   for (Mistakes& mistakes : mistakes_) {
     Quality& quality = mistakes.quality;
     quality.pair_seconds = pair_seconds_;

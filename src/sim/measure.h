@@ -1,7 +1,7 @@
-// Measures a run: it is told the truth (who runs, who was stopped, who published what) and hears what every node
-// shows, and compares the two. It knows nothing of how the run is driven.
+// Measures a run. It is told the truth (which nodes run, which were stopped, what was published), sees what every
+// node shows, and compares the two. It does not know how the run is driven.
 //
-// The views of all pairs are kept, a byte each: 1/64 of what the nodes' own tables take.
+// It stores how each node sees each other one, in one byte per pair: 1/64 of the nodes' own tables.
 #pragma once
 
 #include <functional>
@@ -15,22 +15,22 @@
 
 namespace hearsay::sim {
 
-class Recorder {
+class Measurements {
  public:
-  // Observers that are followed, over all crashes and changes; and turns, over all stories.
+  // How many observers are followed, over all crashes and changes; and how many turns, over all stories.
   static constexpr std::size_t kFollowedMax = 8'000'000;
   static constexpr std::size_t kStoriesMax = 12;
-  static constexpr std::size_t kAccusedMax = 4;  // of these, about members that no fault touched
+  static constexpr std::size_t kAccusedMax = 4;  // of these stories, the ones about members without a fault
   static constexpr std::size_t kTurnsMax = 500'000;
-  // So long after its start somebody looks who knows of it, if nobody has missed it.
+  // If nobody has missed a restarted node, its return is looked for during this time.
   static constexpr Duration kSeekMax = std::chrono::minutes(1);
   static constexpr Duration kWriteSeekMax = std::chrono::minutes(10);
 
-  explicit Recorder(std::size_t nodes);
+  explicit Measurements(std::size_t nodes);
 
-  // The truth. A place beyond `nodes` is a newcomer. `now` never goes back. A call for what is the case already
-  // does nothing. A process starts with an empty memory; after a crash, at this incarnation, and `held` is what it
-  // had claimed before.
+  // The truth. A place beyond `nodes` is a newcomer. `now` never goes back. A call that changes nothing has no
+  // effect. A process starts with empty memory; after a crash it starts at `incarnation`, and had claimed `held`
+  // before.
   void on_start(Place place, Duration now, Incarnation incarnation = Incarnation{1}, Incarnation held = {});
   void on_crash(Place place, Duration now, bool for_ever);
   void on_pause(Place place, Duration now);
@@ -38,29 +38,27 @@ class Recorder {
   void on_leave(Place place, Duration now);
   void on_tags(Place place, Duration now, const Tags& tags);
 
-  // The first so many show each other as alive.
+  // The first `nodes` nodes show each other as alive.
   void on_joined(std::size_t nodes);
-  // What an observer comes to show.
   void on_change(Place observer, Place subject, const MemberChange& change, Duration now);
-  // Who was back before an observer missed it shows no change: somebody has to look whether its new life is known.
-  // True: for some node that may be so now.
+  // If a node was back before an observer missed it, the observer shows no change. Then one has to check whether
+  // it knows the new run. Returns true if that may be so for some node now.
   bool seeks_returned() const { return !returned_.empty(); }
-  // `life_of`: the incarnation that this observer knows of a node; none: it does not know it.
+  // `life_of`: the incarnation of a node that this observer knows; none: it does not know the node.
   void seek_returned(Place observer, Duration now, const std::function<std::optional<Incarnation>(Place)>& life_of);
 
-  // It has written the shared configuration. Whether a node `holds` that is asked after each of its inputs until it
-  // does, for at most kWriteSeekMax.
+  // The node has written the shared configuration. After each input of another node, `holds` is asked whether that
+  // one has the write, for at most kWriteSeekMax.
   void on_write(Place place, Duration now, std::function<bool(Place)> holds);
   bool seeks_writes() const { return !writes_.empty(); }
   void seek_writes(Place observer, Duration now);
 
-  // The clock of the plan starts: all that is reported counts from here.
+  // The plan's clock starts. All reported values count from here.
   void begin(Duration now);
-  // The time that nodes run (ClusterReport::node_milliseconds) counts between these two; without them, from `begin`
-  // to `end`.
+  // The times between which ClusterReport::node_milliseconds counts; by default from `begin` to `end`.
   void count_from(Duration now);
   void count_until(Duration now);
-  // Ends the measuring and puts what was found into the report.
+  // Ends the measurement and writes the results into the report.
   void end(Duration now, ClusterReport& report);
 
   // Up, not paused, and not about to leave.
@@ -72,7 +70,7 @@ class Recorder {
     bool up = false;
     bool paused = false;
     bool leaves = false;
-    bool crashed = false;     // for ever
+    bool crashed = false;     // forever
     Duration steady_since{};  // up and not paused
     Duration up_since{};
     Duration up_for{};
@@ -80,11 +78,11 @@ class Recorder {
     bool is_steady() const { return up && !paused; }
     bool stands_still() const { return up && paused && !leaves; }
   };
-  // The mistakes of one observer about one subject.
+  // The wrong views of one observer about one subject.
   struct Pair {
-    Duration began = kNo;  // the last mistake
-    Duration since = kNo;  // it lasts and both run, since then
-    Duration lasted{};     // before that
+    Duration began = kNo;  // start of the last mistake
+    Duration since = kNo;  // since when it has lasted while both ran
+    Duration lasted{};     // time before `since`
     bool open = false;
   };
   enum Level { suspecting, failing };
@@ -93,9 +91,9 @@ class Recorder {
     std::vector<std::map<Place, Pair>> by_subject;
     Quality quality;
   };
-  struct Followed {  // a crash
+  struct Followed {  // one crash
     Detection detection;
-    std::vector<Duration> suspected;  // by observer; kNo: does not
+    std::vector<Duration> suspected;  // by observer; kNo: not suspected
     std::vector<Duration> failed;
     bool over = false;  // it runs again
   };
@@ -103,7 +101,7 @@ class Recorder {
     Dissemination dissemination;
     Tags tags;
     Incarnation incarnation;
-    std::vector<Duration> known;  // by observer; kNo: does not
+    std::vector<Duration> known;  // by observer; kNo: not known
     std::function<bool(Place)> holds{};
     std::size_t lacking = 0;
   };
@@ -119,11 +117,11 @@ class Recorder {
   bool may_follow();
   News* follow(Dissemination::What what, Place place, Duration now);
   void maybe_tell(Place subject, Duration now, std::size_t stories_max);
-  // It called a process failed that lives on, and no longer does.
+  // The observer had declared a running process failed, and takes that back now.
   bool takes_death_back(Place observer, Place subject, std::uint8_t after);
   void on_shown(Place observer, Place subject, std::uint8_t before, std::uint8_t after, Duration now);
   void learn(Place observer, Place subject, const MemberChange& change, Duration now);
-  // Ran without a stop from then to the end.
+  // It ran without a stop from `since` to the end.
   bool is_observer(Place place, Place subject, Duration since) const;
   std::vector<Duration> times_of(const std::vector<Duration>& by_observer, Place subject, Duration since) const;
 
@@ -140,13 +138,13 @@ class Recorder {
   std::vector<News> news_;
   std::map<Place, std::vector<std::size_t>> crashes_of_;  // by subject
   std::map<Place, std::vector<std::size_t>> news_of_;
-  std::map<Place, std::set<Place>> buried_;  // who is up, by whom it is called failed
-  std::vector<std::size_t> returned_;        // news of lives that began lately
-  std::vector<std::size_t> writes_;          // news of the shared configuration that somebody may not hold
+  std::map<Place, std::set<Place>> buried_;  // by member that is up: the observers that show it as failed
+  std::vector<std::size_t> returned_;        // indexes in news_ of runs that began lately
+  std::vector<std::size_t> writes_;          // indexes in news_ of writes that some node may lack
   std::map<Place, std::size_t> story_of_;
   std::size_t turns_ = 0;
-  bool counted_ = false;  // the time that nodes run
-  ClusterReport found_;   // what is counted on the way
+  bool counted_ = false;  // the time that nodes run has been counted
+  ClusterReport found_;   // the values that are counted during the run
 };
 
 }  // namespace hearsay::sim

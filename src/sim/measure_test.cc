@@ -12,15 +12,15 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using What = MemberChange::What;
 
-// Three or more nodes that all run and know each other; the clock of the plan starts at 100 s.
+// Three or more running nodes that know each other. The plan's clock starts at 100 s.
 class MeasureTest : public testing::Test {
  protected:
-  explicit MeasureTest(std::size_t nodes = 4) : recorder_(nodes) {
-    for (Place place = 0; place < nodes; ++place) recorder_.on_start(place, {});
+  explicit MeasureTest(std::size_t nodes = 4) : measurements_(nodes) {
+    for (Place place = 0; place < nodes; ++place) measurements_.on_start(place, {});
     for (Place observer = 0; observer < nodes; ++observer) {
       for (Place subject = 0; subject < nodes; ++subject) show(0, observer, subject, What::joined, Status::alive);
     }
-    recorder_.begin(at(0));
+    measurements_.begin(at(0));
   }
 
   static Duration at(double second) { return seconds(100) + Duration(static_cast<Duration::rep>(second * 1e9)); }
@@ -33,7 +33,7 @@ class MeasureTest : public testing::Test {
     change.member.tags = std::move(tags);
     change.member.incarnation = Incarnation{incarnation};
     change.evidence.source = source;
-    recorder_.on_change(observer, subject, change, at(second));
+    measurements_.on_change(observer, subject, change, at(second));
   }
   void suspect(double second, Place observer, Place subject) {
     show(second, observer, subject, What::suspected, Status::suspect);
@@ -46,11 +46,11 @@ class MeasureTest : public testing::Test {
   }
   ClusterReport end(double second) {
     ClusterReport report;
-    recorder_.end(at(second), report);
+    measurements_.end(at(second), report);
     return report;
   }
 
-  Recorder recorder_;
+  Measurements measurements_;
 };
 
 std::vector<double> in_seconds(const std::vector<Duration>& times) {
@@ -60,11 +60,11 @@ std::vector<double> in_seconds(const std::vector<Duration>& times) {
 }
 
 TEST_F(MeasureTest, detection_counts_from_the_crash_for_each_observer) {
-  recorder_.on_crash(3, at(10), true);
+  measurements_.on_crash(3, at(10), true);
   suspect(11, 0, 3);
   suspect(12, 1, 3);
   fail(16, 0, 3);
-  fail(17, 2, 3);  // learned of no suspicion before
+  fail(17, 2, 3);  // it had not heard of a suspicion before
   fail(15, 1, 3);
   const auto report = end(60);
   ASSERT_EQ(report.detections.size(), 1u);
@@ -77,8 +77,8 @@ TEST_F(MeasureTest, detection_counts_from_the_crash_for_each_observer) {
 }
 
 TEST_F(MeasureTest, only_the_suspicion_that_lasts_is_the_detection) {
-  suspect(5, 1, 3);  // wrong then, right from the crash on
-  recorder_.on_crash(3, at(10), true);
+  suspect(5, 1, 3);  // wrong at first, right from the crash on
+  measurements_.on_crash(3, at(10), true);
   suspect(11, 0, 3);
   refute(12, 0, 3);  // old news
   suspect(20, 0, 3);
@@ -90,13 +90,13 @@ TEST_F(MeasureTest, only_the_suspicion_that_lasts_is_the_detection) {
   EXPECT_EQ(report.detections[0].observers, 3u) << "two of them never found out";
 }
 
-TEST_F(MeasureTest, who_did_not_run_all_the_while_is_no_observer) {
-  recorder_.on_crash(3, at(10), true);
+TEST_F(MeasureTest, a_member_that_did_not_run_all_the_while_is_no_observer) {
+  measurements_.on_crash(3, at(10), true);
   for (const Place observer : {Place{0}, Place{1}, Place{2}}) fail(15, observer, 3);
-  recorder_.on_crash(0, at(20), false);
-  recorder_.on_start(0, at(21));
-  recorder_.on_pause(1, at(20));
-  recorder_.on_go_on(1, at(30));
+  measurements_.on_crash(0, at(20), false);
+  measurements_.on_start(0, at(21));
+  measurements_.on_pause(1, at(20));
+  measurements_.on_go_on(1, at(30));
   const auto report = end(60);
   EXPECT_EQ(report.detections[0].observers, 1u);
   EXPECT_THAT(in_seconds(report.detections[0].times), ElementsAre(5));
@@ -126,10 +126,10 @@ TEST_F(MeasureTest, a_mistake_lasts_until_it_is_taken_back) {
 }
 
 TEST_F(MeasureTest, a_member_that_stands_still_is_called_failed_wrongly) {
-  recorder_.on_pause(1, at(10));
+  measurements_.on_pause(1, at(10));
   fail(12, 0, 1);
   fail(13, 2, 1);
-  recorder_.on_crash(1, at(20), true);
+  measurements_.on_crash(1, at(20), true);
   fail(21, 3, 1);
   const auto report = end(60);
   EXPECT_EQ(report.paused_deaths, 2u) << "the last one was right";
@@ -137,12 +137,12 @@ TEST_F(MeasureTest, a_member_that_stands_still_is_called_failed_wrongly) {
 }
 
 TEST_F(MeasureTest, a_paused_member_is_suspected_rightly) {
-  recorder_.on_pause(1, at(10));
+  measurements_.on_pause(1, at(10));
   suspect(12, 0, 1);
   suspect(12, 2, 1);
-  recorder_.on_go_on(1, at(20));
+  measurements_.on_go_on(1, at(20));
   refute(21, 0, 1);
-  suspect(22, 3, 1);  // the rumor comes late: now it is wrong
+  suspect(22, 3, 1);  // the rumor comes late, when it is wrong
   refute(23, 3, 1);
   const auto report = end(60);
   EXPECT_EQ(report.suspecting.mistakes, 1u);
@@ -152,12 +152,12 @@ TEST_F(MeasureTest, a_paused_member_is_suspected_rightly) {
 
 TEST_F(MeasureTest, a_mistake_ends_with_either_of_the_two_and_waits_for_a_paused_observer) {
   suspect(10, 0, 1);
-  recorder_.on_crash(1, at(13), true);  // from now on it is right
+  measurements_.on_crash(1, at(13), true);  // from now on the suspicion is right
   suspect(20, 2, 3);
-  recorder_.on_crash(2, at(24), false);
+  measurements_.on_crash(2, at(24), false);
   suspect(30, 0, 3);
-  recorder_.on_pause(0, at(32));
-  recorder_.on_go_on(0, at(42));
+  measurements_.on_pause(0, at(32));
+  measurements_.on_go_on(0, at(42));
   refute(45, 0, 3);
   const auto report = end(60);
   EXPECT_THAT(in_seconds(report.suspecting.durations), ElementsAre(3, 4, 5));
@@ -165,10 +165,10 @@ TEST_F(MeasureTest, a_mistake_ends_with_either_of_the_two_and_waits_for_a_paused
 }
 
 TEST_F(MeasureTest, tags_are_known_when_they_or_later_ones_are_shown) {
-  recorder_.on_tags(0, at(10), {{"version", "1"}});
+  measurements_.on_tags(0, at(10), {{"version", "1"}});
   show(11, 1, 0, What::updated, Status::alive, {{"version", "1"}});
-  recorder_.on_tags(0, at(12), {{"version", "2"}});
-  show(13, 2, 0, What::updated, Status::alive, {{"version", "2"}});  // never saw the first
+  measurements_.on_tags(0, at(12), {{"version", "2"}});
+  show(13, 2, 0, What::updated, Status::alive, {{"version", "2"}});  // it never saw the first tags
   show(15, 1, 0, What::updated, Status::alive, {{"version", "2"}});
   const auto report = end(60);
   ASSERT_EQ(report.disseminations.size(), 2u);
@@ -179,15 +179,15 @@ TEST_F(MeasureTest, tags_are_known_when_they_or_later_ones_are_shown) {
 }
 
 TEST_F(MeasureTest, a_leave_and_a_new_life_are_news) {
-  recorder_.on_leave(3, at(10));
+  measurements_.on_leave(3, at(10));
   show(11, 0, 3, What::leaving, Status::leaving);
   show(12, 0, 3, What::left, Status::left);
   show(12, 1, 3, What::left, Status::left);
-  recorder_.on_crash(2, at(20), false);
+  measurements_.on_crash(2, at(20), false);
   fail(25, 0, 2);
-  recorder_.on_start(2, at(30), Incarnation{17}, Incarnation{1});
+  measurements_.on_start(2, at(30), Incarnation{17}, Incarnation{1});
   show(31, 0, 2, What::joined, Status::alive, {}, 17);
-  show(31, 1, 2, What::updated, Status::alive, {}, 1);  // of its earlier life
+  show(31, 1, 2, What::updated, Status::alive, {}, 1);  // of its earlier run
   show(34, 1, 2, What::updated, Status::alive, {}, 17);
   const auto report = end(60);
   ASSERT_EQ(report.disseminations.size(), 2u);
@@ -197,10 +197,10 @@ TEST_F(MeasureTest, a_leave_and_a_new_life_are_news) {
   EXPECT_THAT(in_seconds(report.disseminations[1].times), ElementsAre(1, 4));
 }
 
-TEST_F(MeasureTest, a_new_life_without_a_disk_is_no_news_to_who_missed_the_crash) {
-  recorder_.on_crash(2, at(20), false);
+TEST_F(MeasureTest, a_new_life_without_a_disk_is_no_news_to_a_member_that_missed_the_crash) {
+  measurements_.on_crash(2, at(20), false);
   fail(25, 0, 2);
-  recorder_.on_start(2, at(30), Incarnation{1}, Incarnation{5});
+  measurements_.on_start(2, at(30), Incarnation{1}, Incarnation{5});
   show(33, 0, 2, What::joined, Status::alive, {}, 6);
   EXPECT_THAT(in_seconds(end(60).disseminations[0].times), ElementsAre(0, 0, 3))
       << "nodes 1 and 3 had nothing to learn";
@@ -210,7 +210,7 @@ TEST_F(MeasureTest, own_accusations_and_what_is_taken_back_are_counted) {
   show(10, 0, 1, What::suspected, Status::suspect, {}, 1, Evidence::Source::own_probe);
   suspect(11, 2, 1);  // relayed
   refute(12, 0, 1);
-  recorder_.on_crash(3, at(20), true);
+  measurements_.on_crash(3, at(20), true);
   show(21, 0, 3, What::suspected, Status::suspect, {}, 1, Evidence::Source::own_probe);
   const auto report = end(30);
   EXPECT_EQ(report.suspicions, 2u);
@@ -220,46 +220,46 @@ TEST_F(MeasureTest, own_accusations_and_what_is_taken_back_are_counted) {
 }
 
 TEST_F(MeasureTest, a_death_that_is_taken_back_is_a_refutation_and_a_return_is_none) {
-  recorder_.on_pause(1, at(10));
+  measurements_.on_pause(1, at(10));
   fail(20, 0, 1);
   fail(20, 2, 1);
-  recorder_.on_go_on(1, at(21));
+  measurements_.on_go_on(1, at(21));
   show(22, 0, 1, What::joined, Status::alive, {}, 2);
-  recorder_.on_crash(3, at(30), false);
+  measurements_.on_crash(3, at(30), false);
   fail(40, 0, 3);
-  recorder_.on_start(3, at(41), Incarnation{5}, Incarnation{1});
+  measurements_.on_start(3, at(41), Incarnation{5}, Incarnation{1});
   show(42, 0, 3, What::joined, Status::alive, {}, 5);
   EXPECT_EQ(end(60).refutations, 1u);
 }
 
-TEST_F(MeasureTest, who_forgets_the_dead_has_still_detected_the_crash) {
-  recorder_.on_crash(1, at(10), true);
+TEST_F(MeasureTest, a_member_that_forgets_the_dead_has_still_detected_the_crash) {
+  measurements_.on_crash(1, at(10), true);
   fail(15, 0, 1);
   show(40, 0, 1, What::forgotten, Status::failed);
   const auto report = end(60);
   EXPECT_THAT(in_seconds(report.detections[0].times), ElementsAre(5));
 }
 
-TEST_F(MeasureTest, somebody_looks_who_knows_a_life_that_began_before_the_former_was_missed) {
-  recorder_.on_crash(2, at(20), false);
-  EXPECT_FALSE(recorder_.seeks_returned());
-  recorder_.on_start(2, at(21), Incarnation{7}, Incarnation{1});
-  EXPECT_TRUE(recorder_.seeks_returned());
+TEST_F(MeasureTest, a_restart_that_nobody_noticed_is_looked_for) {
+  measurements_.on_crash(2, at(20), false);
+  EXPECT_FALSE(measurements_.seeks_returned());
+  measurements_.on_start(2, at(21), Incarnation{7}, Incarnation{1});
+  EXPECT_TRUE(measurements_.seeks_returned());
   Incarnation life{1};
   const auto life_of = [&](Place) { return std::optional(life); };
-  recorder_.seek_returned(0, at(22), life_of);
+  measurements_.seek_returned(0, at(22), life_of);
   life = Incarnation{7};
-  recorder_.seek_returned(0, at(23), life_of);
-  recorder_.seek_returned(1, at(25), life_of);
-  recorder_.seek_returned(1, at(26), life_of);
-  recorder_.seek_returned(99, at(27), life_of);  // not heard of yet
-  recorder_.seek_returned(3, at(90), life_of);
-  EXPECT_FALSE(recorder_.seeks_returned()) << "not for ever";
+  measurements_.seek_returned(0, at(23), life_of);
+  measurements_.seek_returned(1, at(25), life_of);
+  measurements_.seek_returned(1, at(26), life_of);
+  measurements_.seek_returned(99, at(27), life_of);  // not known yet
+  measurements_.seek_returned(3, at(90), life_of);
+  EXPECT_FALSE(measurements_.seeks_returned()) << "not for ever";
   EXPECT_THAT(in_seconds(end(100).disseminations[0].times), ElementsAre(2, 4));
 }
 
 TEST_F(MeasureTest, a_story_tells_what_every_node_came_to_show) {
-  recorder_.on_pause(1, at(10));
+  measurements_.on_pause(1, at(10));
   suspect(12, 0, 1);
   refute(15, 0, 1);
   const auto report = end(30);
@@ -276,12 +276,12 @@ TEST_F(MeasureTest, a_story_tells_what_every_node_came_to_show) {
 }
 
 TEST_F(MeasureTest, a_newcomer_is_news_and_an_observer_of_what_follows) {
-  recorder_.on_start(4, at(10), Incarnation{1});
+  measurements_.on_start(4, at(10), Incarnation{1});
   for (const Place observer : {Place{0}, Place{1}, Place{2}, Place{3}}) {
     show(11 + static_cast<double>(observer), observer, 4, What::joined, Status::alive);
     show(11, 4, observer, What::joined, Status::alive);
   }
-  recorder_.on_crash(3, at(20), true);
+  measurements_.on_crash(3, at(20), true);
   fail(25, 4, 3);
   const auto report = end(40);
   EXPECT_THAT(in_seconds(report.disseminations[0].times), ElementsAre(1, 2, 3)) << "node 3 is gone";
@@ -291,16 +291,16 @@ TEST_F(MeasureTest, a_newcomer_is_news_and_an_observer_of_what_follows) {
 }
 
 TEST_F(MeasureTest, what_came_before_the_clock_is_not_counted) {
-  Recorder recorder(2);
-  recorder.on_start(0, {});
-  recorder.on_start(1, {});
+  Measurements measurements(2);
+  measurements.on_start(0, {});
+  measurements.on_start(1, {});
   MemberChange change;
   change.what = What::failed;
   change.member.status = Status::failed;
-  recorder.on_change(0, 1, change, seconds(5));
-  recorder.begin(seconds(10));
+  measurements.on_change(0, 1, change, seconds(5));
+  measurements.begin(seconds(10));
   ClusterReport report;
-  recorder.end(seconds(20), report);
+  measurements.end(seconds(20), report);
   EXPECT_EQ(report.false_deaths, 0u);
   EXPECT_EQ(report.failing.mistakes, 0u);
   EXPECT_DOUBLE_EQ(report.failing.pair_seconds, 2 * 10);

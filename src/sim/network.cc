@@ -43,7 +43,7 @@ const Path& Network::path(Place from, Place to) const {
 Duration Network::latency(const Path& path) {
   Duration latency = path.latency;
   if (path.sigma > 0) {
-    constexpr double kMost = 20;  // sigmas of 3 would otherwise reach beyond a year
+    constexpr double kMost = 20;  // a sigma of 3 could otherwise give more than a year
     const double stretch = base::exponential(std::clamp(path.sigma * normal(extra_), -kMost, kMost));
     const double stretched = std::min(static_cast<double>(latency.count()) * stretch, 3.6e12);  // an hour
     latency = Duration(static_cast<Duration::rep>(stretched));

@@ -1,18 +1,18 @@
-// The modelled network: which packet arrives, when, and as what. All chance comes from the seed.
+// The modelled network: decides which packet arrives, when, and in what state. All randomness comes from the seed.
 //
-// A packet's way, in this order; each step may end it, and counts what it ended:
-//   blocked    a cut or one-way link, or a firewall, which says so
-//   lost       by chance, by the share of its path
+// The steps for each packet. A step that drops it also counts it.
+//   blocked    by a partition, a one-way link, or a firewall, which tells the sender
+//   lost       at random, by the loss of its path
 //   too long   over the MTU (nothing is fragmented)
-//   queued     behind the sender's earlier packets where a bandwidth is set; a full queue drops it
-//   corrupted  one bit of it is flipped
-//   delayed    latency + uniform jitter, the latency log-normal where sigma is set
-//   reordered  a share is delayed by more, so that later ones overtake it
-//   doubled    a share arrives twice, each with a delay of its own
-// Streams know no loss: their bytes arrive late instead; some are refused, reset in the middle, or stall.
+//   queued     after the sender's earlier packets, if a bandwidth is set; a full queue drops it
+//   corrupted  one bit is flipped
+//   delayed    latency + uniform jitter; the latency is log-normal if sigma is set
+//   reordered  a share is delayed by more, so that later packets overtake it
+//   doubled    a share arrives twice, each copy with a delay of its own
+// Streams lose nothing; their bytes arrive late instead. Some streams are refused, reset in the middle, or stall.
 //
-// A plan that uses only latency, jitter and loss draws the same numbers as if nothing else existed: everything else
-// has a random stream of its own.
+// A plan that uses only latency, jitter and loss draws the same numbers whether or not the other faults exist,
+// because those have random streams of their own.
 #pragma once
 
 #include <cstdint>
@@ -26,12 +26,11 @@
 
 namespace hearsay::sim {
 
-// A node of the world, by its number from 0.
+// A node of the cluster, by its number from 0.
 using Place = std::size_t;
 
-// One way from a node to another.
 struct Path {
-  Duration latency = std::chrono::microseconds(500);  // the median, where sigma is set
+  Duration latency = std::chrono::microseconds(500);  // the median if sigma is set
   Duration jitter{};                                  // added, uniform in 0 .. jitter
   double sigma = 0;  // of the logarithm of the latency: 0 constant, 0.25 a good WAN, 1 a bad one; 0 .. 3
   double loss = 0;   // of datagrams, 0 .. 1
@@ -39,7 +38,7 @@ struct Path {
 
 class Network {
  public:
-  // Between these groups of nodes, from the first to the second; both ranges with their ends.
+  // From the first group of nodes to the second. Both ranges include their ends.
   struct Special {
     Place from_first = 0;
     Place from_last = 0;
@@ -47,7 +46,7 @@ class Network {
     Place to_last = 0;
     Path path;
   };
-  struct Options : Path {            // the path between two nodes of which nothing special is said
+  struct Options : Path {            // the path between two nodes for which no other is given
     std::vector<Special> special{};  // a later one wins; at most kSpecialMax
     double duplicate = 0;            // share of datagrams that arrive twice
     double reorder = 0;              // share of datagrams that are delayed by up to reorder_by more
@@ -57,8 +56,8 @@ class Network {
     std::uint64_t queue_bytes = 262144;  // of a node, waiting to be sent
     std::uint32_t mtu_bytes = 65507;     // longer datagrams are dropped
     double refuse = 0;                   // share of streams that are refused
-    double reset = 0;                    // share of streams that break in the middle of what is first written
-    double stall = 0;                    // share of streams on which nothing arrives any more after half of that
+    double reset = 0;                    // share of streams that break in the middle of the first write
+    double stall = 0;  // share of streams on which nothing arrives any more after half of the first write
   };
   static constexpr std::size_t kSpecialMax = 4096;
 
@@ -67,8 +66,8 @@ class Network {
     std::uint64_t lost = 0;        // by chance
     std::uint64_t blocked = 0;     // by a cut or a firewall
     std::uint64_t too_long = 0;    // over the MTU
-    std::uint64_t queue_full = 0;  // no room at the sender
-    std::uint64_t overrun = 0;     // no room at a slow receiver
+    std::uint64_t queue_full = 0;  // no space at the sender
+    std::uint64_t overrun = 0;     // no space at a slow receiver
     std::uint64_t duplicated = 0;
     std::uint64_t reordered = 0;
     std::uint64_t corrupted = 0;
@@ -78,27 +77,26 @@ class Network {
     Duration queued_longest{};  // the longest wait at a sender
   };
 
-  // What becomes of one datagram.
   struct Fate {
     bool lost = false;
-    bool rejected = false;  // lost, and the sender may hear of it
+    bool rejected = false;  // lost, and the sender may be told
     Duration delay{};
     std::optional<Duration> again;         // a second copy arrives after this
-    std::optional<std::uint64_t> flipped;  // this bit, from 0
+    std::optional<std::uint64_t> flipped;  // the number of this bit, from 0
   };
   enum class StreamFate : std::uint8_t { well, refused, reset, stall };
 
   Network(base::Rng rng, const Options& options);
 
-  // For a while: this loss on all paths; none: as planned. This share of corruption; none: as planned.
+  // Overrides the loss of all paths, or the share of corrupted datagrams; none: as planned.
   void set_loss(std::optional<double> loss) { loss_ = loss; }
   void set_corrupt(std::optional<double> share) { corrupt_ = share; }
-  // Nothing goes from `from` to `to` any more (one way).
+  // Nothing gets from `from` to `to` any more (one way).
   void block(Place from, Place to) { blocked_.insert({from, to}); }
   void unblock(Place from, Place to) { blocked_.erase({from, to}); }
-  // Datagrams alone, as a firewall that lets TCP through.
+  // Only datagrams, like a firewall that lets TCP through.
   void block_datagrams(Place from, Place to) { blocked_datagrams_.insert({from, to}); }
-  // A firewall on this way that answers what it does not let through: as if nobody listened there.
+  // A firewall on this way refuses everything, as if nobody listened there.
   void reject(Place from, Place to) { rejected_.insert({from, to}); }
   void let_through(Place from, Place to) { rejected_.erase({from, to}); }
   void heal() {
@@ -109,19 +107,18 @@ class Network {
   bool is_blocked(Place from, Place to) const { return blocked_.contains({from, to}); }
   bool is_rejected(Place from, Place to) const { return rejected_.contains({from, to}); }
 
-  // Loses exactly the datagram with this number (from 0, in the order of sending), beside all other loss.
+  // Loses exactly the datagram with this number (from 0, in the order of sending), in addition to all other loss.
   void lose_number(std::uint64_t number) { lose_number_ = number; }
   std::uint64_t datagrams() const { return counts_.datagrams; }
   const Counts& counts() const { return counts_; }
   void count_overrun() { ++counts_.overrun; }
 
-  // A datagram is sent now. REQUIRES: bytes > 0.
+  // Sends a datagram now. REQUIRES: bytes > 0.
   Fate carry(Place from, Place to, std::size_t bytes, Time now);
-  // How long a kernel's word takes that a datagram found nobody; none: it is lost.
+  // How long the message takes that nobody listens there; none: it is lost.
   std::optional<Duration> carry_refusal(Place from, Place to);
-  // How long a part of a stream takes; it waits behind what the node has sent before.
+  // How long a part of a stream takes. It waits for what the node has sent before.
   Duration delay(Place from, Place to, std::size_t bytes, Time now);
-  // What becomes of a stream that is being opened.
   StreamFate open(Place from, Place to);
 
  private:
@@ -131,7 +128,7 @@ class Network {
   std::optional<Duration> depart(Place from, std::size_t bytes, Time now, bool may_drop);
 
   base::Rng rng_;
-  base::Rng extra_;  // of everything but latency, jitter and loss
+  base::Rng extra_;  // for everything except latency, jitter and loss
   base::Rng streams_;
   base::Rng refusals_;
   Options options_;
@@ -140,7 +137,7 @@ class Network {
   std::set<std::pair<Place, Place>> blocked_;
   std::set<std::pair<Place, Place>> blocked_datagrams_;
   std::set<std::pair<Place, Place>> rejected_;
-  std::vector<Time> busy_until_;  // of each node's way out
+  std::vector<Time> busy_until_;  // for each node's uplink
   Counts counts_;
   std::uint64_t lose_number_ = UINT64_MAX;
 };

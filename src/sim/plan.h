@@ -1,5 +1,5 @@
-// One experiment with a whole cluster: the only description of it that there is. Command lines, scenario files, the
-// swarm and sweeps make plans; sim/cluster runs them.
+// An experiment with a whole cluster. Command lines, scenario files, the swarm and sweeps make plans; sim/cluster
+// runs them.
 #pragma once
 
 #include <optional>
@@ -14,32 +14,31 @@ namespace hearsay::sim {
 
 struct ClusterPlan {
   std::size_t nodes = 10;                    // 2 .. kClusterNodesMax
-  bool joined = false;                       // they know each other from the first moment; else all join node 0
-  Config config = Config::of(Profile::lan);  // of every node; name and address are given by its number
+  bool joined = false;                       // they know each other from the start; otherwise all join node 0
+  Config config = Config::of(Profile::lan);  // of every node; its number gives name and address
   Network::Options network;
   std::uint64_t seed = 1;
   Duration duration = std::chrono::seconds(60);  // after the cluster has settled
   Duration settle_max = std::chrono::seconds(120);
-  // How much longer the run may go on when the nodes disagree at its end: on a bad network somebody is suspected
-  // and refutes again and again, and one moment is as good as another.
+  // How much longer the run may take if the nodes disagree at its end. On a bad network some member is suspected
+  // and refutes again and again, so the end may come at a bad moment.
   Duration patience{};
   std::vector<Fault> faults;
-  // Traffic and counters count between these two moments of the plan's clock, whole seconds both; no end: until the
-  // end.
+  // Traffic and counters are counted between these two times of the plan's clock, both in whole seconds. No end:
+  // until the end of the run.
   Duration count_from{};
   std::optional<Duration> count_until{};
-  // The inputs of this node are recorded; a fresh node that is fed with them must do the same
-  // (sim/tape).
+  // The inputs of this node are recorded. A new node that gets them must do the same (sim/recorder).
   std::optional<Place> taped{};
 };
-// Somebody writes the shared configuration, so all nodes keep it on their disks.
+// Some fault writes the shared configuration, so all nodes keep it on disk.
 bool writes_kv(const ClusterPlan& plan);
-// Those of the start and all that join later.
+// The first nodes, and those that join later.
 std::size_t nodes_in_all(const ClusterPlan& plan);
 inline constexpr std::size_t kClusterNodesMax = 20000;
 
-// All that is wrong with a plan; empty: it can run. Keys are those of plan files: "cluster.nodes", "fault[2].at",
-// and those of the agent's configuration.
+// All that is wrong with a plan; empty: it can run. Keys are those of plan files, such as "cluster.nodes" and
+// "fault[2].at", and those of the agent's configuration.
 std::vector<ConfigFault> faults_of(const ClusterPlan& plan);
 
 }  // namespace hearsay::sim

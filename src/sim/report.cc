@@ -19,8 +19,7 @@ class Figures {
  public:
   void add(std::string name, std::optional<double> value) { all_.push_back({std::move(name), value}); }
   void count(std::string name, std::uint64_t value) { add(std::move(name), static_cast<double>(value)); }
-  // Several crashes or changes as one: the earliest first, the latest last. `all` only when all observers came to
-  // it.
+  // Several crashes or changes together: the earliest first, the latest last. `all` only if all observers noticed.
   template <class Items>
   void add_times(const std::string& name, const Items& items, const char* by) {
     std::vector<Duration> times;

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <map>
 
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 #include "wire/describe.h"
 
 namespace hearsay::sim {
@@ -61,7 +61,7 @@ std::string stamp(Duration elapsed) {
   return text;
 }
 
-// Knobs of `set`. Few on purpose: scenarios tell stories, sweeps turn knobs.
+// The settings that `set` knows. They are few on purpose: scenarios tell stories, sweeps vary settings.
 bool set_knob(Config& config, const std::string& key, const std::string& value) {
   const auto duration = read_duration(value);
   const auto number = read_number<std::uint8_t>(value);
@@ -87,7 +87,7 @@ bool set_knob(Config& config, const std::string& key, const std::string& value) 
   return true;
 }
 
-// 32 bytes, the name again and again.
+// 32 bytes: the name repeated.
 Bytes key_of(std::string_view name) {
   Bytes key(32);
   for (std::size_t i = 0; i < key.size() && !name.empty(); ++i)
@@ -104,10 +104,10 @@ class Runner {
       line_ = &line;
       if (!execute(line.words)) complain("cannot be understood");
     }
-    if (world_) {
-      result_.datagrams = world_->network().datagrams();
-      for (Place place = 0; place < world_->size(); ++place) {
-        if (world_->is_up(place) && world_->node(place).info().defunct) complain(name(place) + " is defunct");
+    if (cluster_) {
+      result_.datagrams = cluster_->network().datagrams();
+      for (Place place = 0; place < cluster_->size(); ++place) {
+        if (cluster_->is_up(place) && cluster_->node(place).info().defunct) complain(name(place) + " is defunct");
       }
     }
     return std::move(result_);
@@ -120,20 +120,22 @@ class Runner {
     result_.failures.push_back("line " + std::to_string(line_->number) + ": " + words + ": " + what);
   }
 
-  World& world() {
-    if (world_) return *world_;
-    world_.emplace(options_);
-    if (lose_) world_->network().lose_number(*lose_);
-    world_->on_notice = [this](Place place, const Notice& notice) { trace(name(place) + " " + describe(notice)); };
-    world_->on_sent = [this](Place from, Place to, ByteView bytes, bool lost) {
+  SimulatedCluster& cluster() {
+    if (cluster_) return *cluster_;
+    cluster_.emplace(options_);
+    if (lose_) cluster_->network().lose_number(*lose_);
+    cluster_->on_notice = [this](Place place, const Notice& notice) {
+      trace(name(place) + " " + describe(notice));
+    };
+    cluster_->on_sent = [this](Place from, Place to, ByteView bytes, bool lost) {
       if (!messages_) return;
       trace(name(from) + " -> " + name(to) + (lost ? " LOST " : " ") + wire::describe_datagram(bytes));
     };
-    return *world_;
+    return *cluster_;
   }
 
-  void trace(const std::string& text) { result_.trace += stamp(world_->elapsed()) + " " + text + "\n"; }
-  const std::string& name(Place place) const { return world_->config(place).name; }
+  void trace(const std::string& text) { result_.trace += stamp(cluster_->elapsed()) + " " + text + "\n"; }
+  const std::string& name(Place place) const { return cluster_->config(place).name; }
 
   std::optional<Place> place_of(const std::string& name) {
     const auto found = places_.find(name);
@@ -179,7 +181,7 @@ class Runner {
 
   bool seed(const std::vector<std::string>& words) {
     const auto value = words.size() == 2 ? read_number<std::uint64_t>(words[1]) : std::nullopt;
-    if (!value || world_) return false;
+    if (!value || cluster_) return false;
     options_.seed = *value;
     return true;
   }
@@ -194,13 +196,13 @@ class Runner {
   }
   bool latency(const std::vector<std::string>& words) {
     const auto value = words.size() == 2 ? read_duration(words[1]) : std::nullopt;
-    if (!value || world_) return false;
+    if (!value || cluster_) return false;
     options_.network.latency = *value;
     return true;
   }
   bool jitter(const std::vector<std::string>& words) {
     const auto value = words.size() == 2 ? read_duration(words[1]) : std::nullopt;
-    if (!value || world_) return false;
+    if (!value || cluster_) return false;
     options_.network.jitter = *value;
     return true;
   }
@@ -210,11 +212,11 @@ class Runner {
   bool nodes(const std::vector<std::string>& words) {
     for (std::size_t i = 1; i < words.size(); ++i) {
       config_.name = words[i];
-      places_[words[i]] = world().size();
-      const Place place = world_->size();
-      // The node speaks while it starts; its name must be known by then.
-      world_->name_host(words[i], place);
-      world_->add(config_);
+      places_[words[i]] = cluster().size();
+      const Place place = cluster_->size();
+      // The node gives notices while it starts, so its name must be known before.
+      cluster_->name_host(words[i], place);
+      cluster_->add(config_);
     }
     return words.size() > 1;
   }
@@ -227,19 +229,19 @@ class Runner {
       if (equals == std::string::npos) return false;
       command.tags[words[i].substr(0, equals)] = words[i].substr(equals + 1);
     }
-    world_->command(*place, command);
+    cluster_->command(*place, command);
     return true;
   }
   bool join(const std::vector<std::string>& words) {
     const auto place = words.size() > 2 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
-    world_->command(*place, Join{CommandId{++commands_}, {words.begin() + 2, words.end()}});
+    cluster_->command(*place, Join{CommandId{++commands_}, {words.begin() + 2, words.end()}});
     return true;
   }
   bool leave(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
-    world_->command(*place, Leave{CommandId{++commands_}});
+    cluster_->command(*place, Leave{CommandId{++commands_}});
     return true;
   }
   bool encrypt(const std::vector<std::string>& words) {
@@ -261,7 +263,7 @@ class Runner {
       return true;
     }
     const auto place = place_of(words[1]);
-    if (place) world_->set_crypto(*place, crypto);
+    if (place) cluster_->set_crypto(*place, crypto);
     return place.has_value();
   }
   bool keys(const std::vector<std::string>& words) {
@@ -275,57 +277,57 @@ class Runner {
     }
     if (words[2] != name_of(command.action)) return false;
     if (command.action != KeyAction::list) command.key = key_of(words[3]);
-    world_->command(*place, command);
+    cluster_->command(*place, command);
     return true;
   }
   bool force_leave(const std::vector<std::string>& words) {
     const auto place = words.size() == 3 || words.size() == 4 ? place_of(words[1]) : std::nullopt;
     if (!place || (words.size() == 4 && words[3] != "prune")) return false;
-    world_->command(*place, ForceLeave{CommandId{++commands_}, words[2], words.size() == 4});
+    cluster_->command(*place, ForceLeave{CommandId{++commands_}, words[2], words.size() == 4});
     return true;
   }
   bool advance(const std::vector<std::string>& words) {
     const auto duration = words.size() == 2 ? read_duration(words[1]) : std::nullopt;
-    if (!duration || !world_) return false;
-    world_->run_for(*duration);
+    if (!duration || !cluster_) return false;
+    cluster_->run_for(*duration);
     return true;
   }
   bool crash(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 || words.size() == 3 ? place_of(words[1]) : std::nullopt;
     const auto takes = words.size() == 3 ? read_duration(words[2]) : std::optional<Duration>(0);
-    if (!place || !takes || !world_->is_up(*place)) return false;
+    if (!place || !takes || !cluster_->is_up(*place)) return false;
     trace(words[1] + " crashes");
-    world_->crash(*place, *takes);
+    cluster_->crash(*place, *takes);
     return true;
   }
   bool power_off(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 ? place_of(words[1]) : std::nullopt;
-    if (!place || !world_->is_up(*place)) return false;
+    if (!place || !cluster_->is_up(*place)) return false;
     trace(words[1] + " loses its power");
-    world_->power_off(*place);
+    cluster_->power_off(*place);
     return true;
   }
   bool restart(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 || words.size() == 3 ? place_of(words[1]) : std::nullopt;
     const auto incarnation =
         words.size() == 3 ? read_number<std::uint32_t>(words[2]) : std::optional<std::uint32_t>(1);
-    if (!place || !incarnation || world_->is_up(*place)) return false;
+    if (!place || !incarnation || cluster_->is_up(*place)) return false;
     trace(words[1] + " restarts");
-    world_->restart(*place, Incarnation{*incarnation});
+    cluster_->restart(*place, Incarnation{*incarnation});
     return true;
   }
   bool pause(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
     trace(words[1] + " pauses");
-    world_->pause(*place);
+    cluster_->pause(*place);
     return true;
   }
   bool go_on(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
     trace(words[1] + " continues");
-    world_->go_on(*place);
+    cluster_->go_on(*place);
     return true;
   }
   bool block(const std::vector<std::string>& words) {
@@ -333,26 +335,26 @@ class Runner {
     const auto from = udp || words.size() == 3 ? place_of(words[1]) : std::nullopt;
     const auto to = udp || words.size() == 3 ? place_of(words[2]) : std::nullopt;
     if (!from || !to) return false;
-    udp ? world_->network().block_datagrams(*from, *to) : world_->network().block(*from, *to);
+    udp ? cluster_->network().block_datagrams(*from, *to) : cluster_->network().block(*from, *to);
     return true;
   }
   bool reject(const std::vector<std::string>& words) {
     const auto one = words.size() == 3 ? place_of(words[1]) : std::nullopt;
     const auto other = words.size() == 3 ? place_of(words[2]) : std::nullopt;
     if (!one || !other) return false;
-    world_->network().reject(*one, *other);
-    world_->network().reject(*other, *one);
+    cluster_->network().reject(*one, *other);
+    cluster_->network().reject(*other, *one);
     return true;
   }
   bool heal(const std::vector<std::string>& words) {
-    if (!world_) return false;
-    world_->network().heal();
+    if (!cluster_) return false;
+    cluster_->network().heal();
     return words.size() == 1;
   }
   bool loss(const std::vector<std::string>& words) {
     const auto share = words.size() == 2 ? read_share(words[1]) : std::nullopt;
     if (!share) return false;
-    world().network().set_loss(*share);
+    cluster().network().set_loss(*share);
     return true;
   }
   bool finally(const std::vector<std::string>& words) {
@@ -364,11 +366,11 @@ class Runner {
     messages_ = words[1] == "messages";
     return true;
   }
-  // Is this line to be judged in this run?
+  // Does this line count in this run?
   bool judged() const { return !lose_ || finally_; }
 
   std::string status_at(Place place, const std::string& member) {
-    for (const auto& row : world_->node(place).members()) {
+    for (const auto& row : cluster_->node(place).members()) {
       if (row.name == member) return name_of(row.status);
     }
     return "unknown";
@@ -377,7 +379,7 @@ class Runner {
     const auto place = words.size() == 4 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
     if (!judged()) return true;
-    if (!world_->is_up(*place)) {
+    if (!cluster_->is_up(*place)) {
       complain("it is not running");
     } else if (const std::string status = status_at(*place, words[2]); status != words[3]) {
       complain("it shows " + status);
@@ -386,10 +388,10 @@ class Runner {
   }
   bool expect_link(const std::vector<std::string>& words) {
     const auto place = words.size() == 4 ? place_of(words[1]) : std::nullopt;
-    if (!place || !world_->is_up(*place)) return false;
+    if (!place || !cluster_->is_up(*place)) return false;
     if (!judged()) return true;
     std::string shown = "none";
-    for (const Link& link : world_->node(*place).info().links) {
+    for (const Link& link : cluster_->node(*place).info().links) {
       if (link.member == words[2]) shown = name_of(link.fault);
     }
     if (shown != words[3]) complain("it shows " + shown);
@@ -398,17 +400,17 @@ class Runner {
   bool why(const std::vector<std::string>& words) {
     const auto place = words.size() == 3 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
-    world_->command(*place, Why{CommandId{++commands_}, words[2]});
+    cluster_->command(*place, Why{CommandId{++commands_}, words[2]});
     return true;
   }
   bool agree(const std::vector<std::string>& words) {
-    if (!world_ || words.size() != 1) return false;
+    if (!cluster_ || words.size() != 1) return false;
     if (!judged()) return true;
     std::optional<std::string> first;
-    for (Place place = 0; place < world_->size(); ++place) {
-      if (!world_->is_up(place)) continue;
+    for (Place place = 0; place < cluster_->size(); ++place) {
+      if (!cluster_->is_up(place)) continue;
       std::vector<std::string> rows;
-      for (const auto& row : world_->node(place).members()) {
+      for (const auto& row : cluster_->node(place).members()) {
         rows.push_back(row.name + " " + name_of(row.status) + " " + std::to_string(row.incarnation.value));
       }
       std::ranges::sort(rows);
@@ -423,9 +425,9 @@ class Runner {
   const Scenario& scenario_;
   std::optional<std::uint64_t> lose_;
   const Scenario::Line* line_ = nullptr;
-  World::Options options_;
+  SimulatedCluster::Options options_;
   Config config_ = Config::of(Profile::lan);
-  std::optional<World> world_;
+  std::optional<SimulatedCluster> cluster_;
   std::map<std::string, Place> places_;
   std::uint64_t commands_ = 0;
   bool finally_ = false;

@@ -1,5 +1,5 @@
-// Scenarios: commands above a line of dashes, the recorded trace below it. They read like the papers' stories and
-// are the first tests of every protocol idea.
+// Scenarios: commands above a line of dashes, and the recorded trace below it. They tell a protocol's behaviour as
+// a story, and are the first tests of every protocol idea.
 //
 //   seed 7                         profile local|lan|wan          latency 5ms      jitter 2ms
 //   nodes n1 n2 n3                 tags n1 k=v ...                set swim.indirect_probes 0
@@ -14,10 +14,10 @@
 //   expect n1 n3 failed            agree                          finally
 //   trace messages|notices
 //
-// `encrypt` names the keys that nodes made or restarted later begin with, the one that encrypts first; `plain_in`
-// takes plaintext as well, `plain_out` sends it. `keys N A K`: the command ManageKeys with the key of this name.
+// `encrypt` names the keys of all nodes that are created or restarted later; the first key encrypts. `plain_in`
+// also accepts plaintext, `plain_out` sends it. `keys N A K` is the command ManageKeys with the key of this name.
 // `expect A B S`: node A shows member B with status S (or `unknown`). `agree`: all running nodes show the same
-// statuses and incarnations. What stands behind `finally` must hold even when any one datagram is lost.
+// statuses and incarnations. Everything after `finally` must hold even if any single datagram is lost.
 #pragma once
 
 #include <cstdint>
@@ -45,11 +45,11 @@ Result<Scenario> parse_scenario(std::string_view text);
 
 struct ScenarioRun {
   std::string trace;
-  std::vector<std::string> failures;  // what did not hold, with the line number; empty: all held
+  std::vector<std::string> failures;  // each with its line number; empty: everything held
   std::uint64_t datagrams = 0;        // how many were sent
 };
 
-// Runs it. With `lose`, the datagram of that number is lost, and only what stands behind `finally` is judged.
+// Runs the scenario. With `lose`, this datagram is lost, and only the lines after `finally` are judged.
 ScenarioRun run_scenario(const Scenario& scenario, std::optional<std::uint64_t> lose = {});
 
 }  // namespace hearsay::sim

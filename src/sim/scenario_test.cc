@@ -1,5 +1,5 @@
-// Runs every file of tests/scenarios: its trace must be the recorded one, and what it demands in the end must hold
-// whichever single datagram is lost. HEARSAY_RECORD=1 records the traces anew: read the difference before you
+// Runs every file of tests/scenarios. Its trace must equal the recorded one, and everything after `finally` must
+// hold whichever datagram is lost. HEARSAY_RECORD=1 records the traces again: read the difference before you
 // commit it.
 #include "sim/scenario.h"
 
@@ -55,7 +55,7 @@ TEST_P(Scenarios, the_same_seed_gives_the_same_trace) {
 TEST_P(Scenarios, whichever_datagram_is_lost_the_end_is_the_same) {
   const Scenario scenario = read(GetParam());
   const std::uint64_t datagrams = run_scenario(scenario).datagrams;
-  // All of them in short scenarios, else so many, evenly spread.
+  // Loses each datagram once in short scenarios, otherwise this many, evenly distributed.
   constexpr std::uint64_t kRunsMax = 150;
   const std::uint64_t step = datagrams / kRunsMax + 1;
   for (std::uint64_t lost = 0; lost < datagrams; lost += step) {

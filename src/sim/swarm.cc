@@ -14,7 +14,7 @@ Duration any_of(base::Rng& rng, Duration low, Duration high) {
   return low + milliseconds(rng.bounded(steps));
 }
 
-// Who is cut off from nobody is no fault.
+// At least one node must be outside, or the partition is no fault.
 void leave_somebody_out(Fault& fault, std::size_t nodes) {
   if (kind_of(fault.what).subject != FaultKind::Subject::group || fault.other > 0) return;
   fault.place = std::min(fault.place, nodes - 2);
@@ -22,7 +22,7 @@ void leave_somebody_out(Fault& fault, std::size_t nodes) {
 
 Fault any_fault(base::Rng& rng, std::size_t nodes, Duration until) {
   using What = Fault::What;
-  // Those that a cluster has to bear often stand more often.
+  // Faults that are frequent in real clusters are listed more often.
   static constexpr What kOften[] = {What::crash, What::restart, What::restart, What::wipe,    What::pause,
                                     What::pause, What::cut,     What::cut,     What::one_way, What::loss,
                                     What::tags,  What::tags,    What::leave};
@@ -40,7 +40,7 @@ Fault any_fault(base::Rng& rng, std::size_t nodes, Duration until) {
   return fault;
 }
 
-// The rarer ones, from a random stream of their own.
+// Rarer faults, from a random stream of their own.
 Fault any_rare_fault(base::Rng& rng, std::size_t nodes, Duration until) {
   using What = Fault::What;
   static constexpr What kRare[] = {What::flap,    What::swizzle,      What::slow,       What::jump,     What::drift,
@@ -115,7 +115,7 @@ void choose_heartbeat(base::Rng rng, Config& config) {
   heartbeat.failed_after = std::max(heartbeat.failed_after, 2 * heartbeat.suspect_after);
 }
 
-// Of a random stream of their own, as the rare faults.
+// From a random stream of their own, like the rare faults.
 void choose_writes(base::Rng rng, ClusterPlan& plan, Duration until) {
   if (!rng.chance(0.7)) return;
   if (rng.chance(0.5)) plan.config.state.tombstone_age = any_of(rng, seconds(1), seconds(60));
@@ -139,7 +139,7 @@ void choose_news(base::Rng rng, ClusterPlan& plan, Duration until) {
   }
 }
 
-// How machines and large processes end, and firewalls that answer: of a random stream of their own, too.
+// Power failures, large processes that end, and firewalls that refuse. Also from a random stream of their own.
 void choose_endings(base::Rng rng, ClusterPlan& plan, Duration until) {
   using What = Fault::What;
   for (const What what : {What::power_off, What::dump, What::reject}) {
@@ -157,7 +157,7 @@ void choose_endings(base::Rng rng, ClusterPlan& plan, Duration until) {
   }
 }
 
-// Returns when all is over.
+// Returns the time when all faults are over.
 Duration choose_kv(base::Rng rng, ClusterPlan& plan, Duration until) {
   using What = Fault::What;
   const Duration age = plan.config.kv.tombstone_age = std::chrono::minutes(1);
@@ -171,7 +171,7 @@ Duration choose_kv(base::Rng rng, ClusterPlan& plan, Duration until) {
     leave_somebody_out(away, plan.nodes);
     plan.faults.push_back(away);
   }
-  // Beyond a day ahead nobody believes a clock, and among two members there is no majority that knows better.
+  // A clock more than a day ahead is not believed, and two members have no majority that knows better.
   for (Fault& fault : plan.faults) {
     if (fault.what == What::jump) fault.amount /= 4;
   }
@@ -193,7 +193,7 @@ Duration choose_kv(base::Rng rng, ClusterPlan& plan, Duration until) {
 }
 
 Duration longest_suspicion(const Config& config) {
-  // Moments that the faults led astray are cut at four times the fixed timeout.
+  // Thresholds that the faults have distorted are limited to four times the fixed timeout.
   if (config.family == Family::heartbeat) return 4 * config.heartbeat.failed_after;
   return config.swim.suspicion_mult * config.swim.suspicion_max_mult * config.swim.probe_interval;
 }
@@ -225,7 +225,7 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
   const auto rare_faults = rare.bounded(5);
   for (std::uint64_t i = 0; i < rare_faults; ++i) plan.faults.push_back(any_rare_fault(rare, plan.nodes, chaos));
   choose_writes(base::Rng(seed).fork("state"), plan, chaos);
-  // Who is away for long misses events, and may.
+  // A node that is away for long may miss events.
   if (!kv) choose_news(base::Rng(seed).fork("news"), plan, chaos);
   choose_endings(base::Rng(seed).fork("endings"), plan, chaos);
   if (rare.chance(0.6)) roughen(plan.network, rare, plan.config);
@@ -234,9 +234,9 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
   const Duration quiet = quiet_time(plan.config, nodes_in_all(plan));
   plan.duration = chaos + quiet;
   plan.patience = longest_suspicion(plan.config);
-  // A stream that stalls costs its whole time, and a seed is tried again after the next interval.
+  // A stalled stream takes its whole timeout, and a seed is tried again only after the next interval.
   plan.settle_max = std::max(plan.settle_max, 8 * (swim.stream_timeout + plan.config.contact.reconnect_interval));
-  // What is forgotten is forgotten long after the last fault, when whoever runs has been found again.
+  // Members are forgotten long after the last fault, when all running ones have been found again.
   if (rare.chance(0.3)) {
     plan.config.serf.forget_after = chaos + quiet * 3 / 4;
     plan.config.serf.tombstone_timeout = plan.config.serf.forget_after;
@@ -250,8 +250,8 @@ ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed
 ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }
 
 Duration quiet_time(const Config& config, std::size_t nodes) {
-  // Every pair that lost sight of each other must meet again: reconnects and table exchanges choose one of N at a
-  // time, and a suspicion may run its whole length before the last verdict falls.
+  // Every pair that lost contact must meet again. Reconnects and table exchanges choose one of N nodes at a time,
+  // and a suspicion may take its full time before the last verdict.
   const auto rounds = static_cast<std::int64_t>(8 + nodes);
   return rounds * (config.contact.reconnect_interval + config.swim.push_pull_interval) +
          2 * longest_suspicion(config);

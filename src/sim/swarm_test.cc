@@ -58,21 +58,21 @@ TEST(Swarm, shrinking_leaves_what_a_failure_needs) {
   EXPECT_EQ(least.network.jitter, Duration{});
 }
 
-// What longer runs of the swarm found, and what was at fault.
+// Seeds that failed in longer runs of the swarm, and the cause.
 TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
-      {42, "two tables told each other of a leave and dated it later, until it outbid the member's return"},
-      {499, "at the end a suspicion was about to be refuted, as ever so often on that network"},
-      {531, "a member without its disk joined at an earlier time than others held of it, and never heard of that"},
-      {5648, "all restarted during a partition, and the one seed left: neither part remembered the other"},
-      {5762, "who was started again after it had left was still taken for one that leaves"},
+      {42, "two nodes repeated a leave to each other with later times, until it overrode the member's return"},
+      {499, "the run ended just before a suspicion was refuted, which happens often on that network"},
+      {531, "a member that lost its disk joined at an older Lamport time than others knew, and was not told"},
+      {5648, "all nodes restarted during a partition, and the only seed left: neither part remembered the other"},
+      {5762, "a member that was started again after it had left still counted as leaving"},
       {5927, "the same"},
-      {6009, "a newcomer's one contact crashed before it had told anybody of it"},
-      {11356, "a member without its disk joined at the very time of its last leave"},
-      {61894, "the same, for it had been told of the join of its last life"},
+      {6009, "a newcomer's only contact crashed before it had told others of it"},
+      {11356, "a member that lost its disk joined at the Lamport time of its last leave"},
+      {61894, "the same, because it had been told of the join of its previous run"},
       {12289, "on a network that refuses and stalls streams, two minutes were too short to join"},
       {12757, "the same"},
-      {523, "states rode in pings, which have no checksum, and a bit was flipped"},
+      {523, "states were sent with pings, which have no checksum, and a bit was flipped"},
       {2955, "the same"},
   };
   for (const auto& [seed, why] : kFound) {
@@ -83,8 +83,8 @@ TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
 
 TEST(Swarm, seeds_that_once_lost_shared_configuration_do_so_no_more) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
-      {5008, "a write was earlier than what its member had got by comparing, from a clock that was ahead"},
-      {5286, "one member alone knew that a key was deleted, and nobody believed it"},
+      {5008, "a write was older than an entry that its member had fetched, because another clock was ahead"},
+      {5286, "only one member knew that a key was deleted, and no other believed it"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(kv_swarm_plan(seed)).wrong)
@@ -94,16 +94,18 @@ TEST(Swarm, seeds_that_once_lost_shared_configuration_do_so_no_more) {
 
 TEST(Swarm, seeds_of_the_heartbeat_family_that_once_failed_do_not_fail_again) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
-      {38, "who suspected last found no majority left: all others had declared the member failed already"},
+      {38, "the last node to suspect found no majority: the others had already declared the member failed"},
       {172, "the same"},
-      {883, "the same, and the others had heard that it left"},
-      {67, "alone with its suspicions, a node sought nobody, and the others had forgotten it"},
+      {883, "the same, but the others had heard that it left"},
+      {67, "a node that suspected all others contacted none, and they had forgotten it"},
       {94, "the same"},
-      {520, "it lost its disk after a leave, joined one who had not heard of it, and nobody told it"},
-      {336, "it lost its disk, outbid one former life of its own, and was not told of a higher one"},
+      {520, "a member lost its disk after a leave, joined a node that did not know of it, and was not told"},
+      {336, "a member that lost its disk began above one earlier generation, and was not told of a higher one"},
       {1209, "the same"},
-      {95, "majority: whoever had not heard of a member's last life settled nothing of it"},
-      {467, "who lost its disk got no answer from somebody who knew its former life, and did not admit it"},
+      {95, "majority: nodes that had missed a member's last generation did not settle it"},
+      {467,
+       "a member that lost its disk got no answer from a node that knew its earlier run, and did not accept that "
+       "node"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(swarm_plan(seed, Family::heartbeat)).wrong)

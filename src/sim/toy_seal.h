@@ -1,5 +1,5 @@
-// Encryption for the virtual world: who has not the key reads nothing and forges nothing by accident. It is no
-// secret from anybody who wants to know; what matters here is who can read whom, the same on any machine.
+// Encryption for the simulator: without the key, nothing can be read, and nothing forged by accident. It is not
+// secure. It only decides who can read whom, in the same way on every machine.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// The same plan gives the same trace on every compiler, at every level of optimisation: hashes of a few plans,
-// recorded once. A change here needs a reason: other bytes on the wire, other moments, another order.
+// The same plan gives the same trace with every compiler and every level of optimisation. The hashes of a few
+// plans were recorded once. A change here needs a reason: other bytes on the wire, other times, another order.
 #include <gtest/gtest.h>
 
 #include "sim/cluster.h"
@@ -31,9 +31,9 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 4439789326128212557u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 16536202875937055064u);
-  EXPECT_EQ(hash_of(swarm_plan(27)), 17457061508109052606u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 12240013132462750524u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 1848390006288008191u);
+  EXPECT_EQ(hash_of(swarm_plan(27)), 16433832623054570999u);
 }
 
 }  // namespace

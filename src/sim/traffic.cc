@@ -14,19 +14,19 @@ void TrafficMeter::add_sampled(Counted& sum, const Node& node) {
   sum.sent.add(node.sent());
 }
 
-void TrafficMeter::begin(const World& world) {
-  for (Place place = 0; place < world.size(); ++place) {
+void TrafficMeter::begin(const SimulatedCluster& cluster) {
+  for (Place place = 0; place < cluster.size(); ++place) {
     before_.emplace_back();
-    if (world.is_up(place)) add(before_.back(), world.node(place));
+    if (cluster.is_up(place)) add(before_.back(), cluster.node(place));
     add(before_all_, before_.back().counters, before_.back().sent);
   }
 }
 
-void TrafficMeter::take(const World& world, Place place) {
-  if (before_.size() < world.size()) before_.resize(world.size());
-  add(gone_, world.node(place));
+void TrafficMeter::take(const SimulatedCluster& cluster, Place place) {
+  if (before_.size() < cluster.size()) before_.resize(cluster.size());
+  add(gone_, cluster.node(place));
   subtract(gone_, before_[place]);
-  gone_messages_ += world.node(place).counters()[Count::messages_in];
+  gone_messages_ += cluster.node(place).counters()[Count::messages_in];
   subtract(before_all_, before_[place]);
   before_[place] = {};
 }
@@ -39,25 +39,26 @@ void TrafficMeter::subtract(Counted& sum, const Counted& less) {
   }
 }
 
-TrafficMeter::Counted TrafficMeter::sum(const World& world, void (*add_one)(Counted&, const Node&)) const {
+TrafficMeter::Counted TrafficMeter::sum(const SimulatedCluster& cluster,
+                                        void (*add_one)(Counted&, const Node&)) const {
   Counted sum = gone_;
-  for (Place place = 0; place < world.size(); ++place) {
-    if (world.is_up(place)) add_one(sum, world.node(place));
+  for (Place place = 0; place < cluster.size(); ++place) {
+    if (cluster.is_up(place)) add_one(sum, cluster.node(place));
   }
   subtract(sum, before_all_);
   return sum;
 }
 
-void TrafficMeter::count_from(const World& world) { from_ = sum(world); }
+void TrafficMeter::count_from(const SimulatedCluster& cluster) { from_ = sum(cluster); }
 
-void TrafficMeter::count_until(const World& world) {
-  if (!until_) until_ = sum(world);
+void TrafficMeter::count_until(const SimulatedCluster& cluster) {
+  if (!until_) until_ = sum(cluster);
 }
 
-void TrafficMeter::sample(const World& world, Duration clock) {
-  const Counted all = sum(world, add_sampled);
+void TrafficMeter::sample(const SimulatedCluster& cluster, Duration clock) {
+  const Counted all = sum(cluster, add_sampled);
   std::size_t up = 0;
-  for (Place place = 0; place < world.size(); ++place) up += world.is_up(place) ? std::size_t{1} : 0;
+  for (Place place = 0; place < cluster.size(); ++place) up += cluster.is_up(place) ? std::size_t{1} : 0;
   const auto grown = [&](Count count) { return all.counters[count] - last_.counters[count]; };
   TrafficSample sample;
   sample.to = clock;
@@ -89,14 +90,14 @@ void TrafficMeter::sample(const World& world, Duration clock) {
   in_last_ = 1;
 }
 
-void TrafficMeter::end(const World& world, ClusterReport& report) {
-  count_until(world);
+void TrafficMeter::end(const SimulatedCluster& cluster, ClusterReport& report) {
+  count_until(cluster);
   subtract(*until_, from_);
   report.counters = until_->counters;
   report.sent = until_->sent;
   report.messages = gone_messages_;
-  for (Place place = 0; place < world.size(); ++place) {
-    if (world.is_up(place)) report.messages += world.node(place).counters()[Count::messages_in];
+  for (Place place = 0; place < cluster.size(); ++place) {
+    if (cluster.is_up(place)) report.messages += cluster.node(place).counters()[Count::messages_in];
   }
   report.traffic = std::move(samples_);
 }

@@ -1,5 +1,5 @@
-// News that gossip misses: each rumor is told so often that most updates reach everybody, and those that do not are
-// repaired within a probe or two. Without loss no update may wait for a table exchange.
+// Updates that gossip misses. Rumors are sent so often that most updates reach every node. The others are repaired
+// within a probe or two. Without packet loss, no update may wait for a table exchange.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/rng.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {
@@ -20,41 +20,40 @@ constexpr std::size_t kUpdates = 1000;
 constexpr Duration kEvery = milliseconds(333);
 constexpr Duration kWaitMax = seconds(3);
 
-// A stream of tag updates at random nodes, and how long each took until every node knew it (or a later one of the
-// same node).
+// Publishes tag updates at random nodes, and measures how long each took until all knew it (or a later one).
 class Updates {
  public:
-  Updates() : world_({}) {
-    world_.on_notice = [this](Place at, const Notice& notice) { hear(at, notice); };
+  Updates() : cluster_({}) {
+    cluster_.on_notice = [this](Place at, const Notice& notice) { hear(at, notice); };
     for (Place place = 0; place < kUpdateNodes; ++place) {
       Config config = Config::of(Profile::lan);
       config.name = "n" + std::to_string(place);
       places_[config.name] = place;
-      world_.add(config);
-      if (place > 0) world_.command(place, Join{CommandId{}, {"10.0.0.1"}});
-      world_.run_for(milliseconds(50));
+      cluster_.add(config);
+      if (place > 0) cluster_.command(place, Join{CommandId{}, {"10.0.0.1"}});
+      cluster_.run_for(milliseconds(50));
     }
-    world_.run_for(seconds(60));
+    cluster_.run_for(seconds(60));
   }
 
   void run(std::size_t count) {
     base::Rng rng(7);
     for (std::size_t number = 0; number < count; ++number) {
       const Place place = rng.bounded(kUpdateNodes);
-      const std::uint32_t incarnation = world_.node(place).info().self.incarnation.value + 1;
-      waiting_[{place, incarnation}] = {world_.elapsed(), {}};
-      world_.command(place, SetTags{CommandId{}, {{"update", std::to_string(number)}}});
-      world_.run_for(kEvery);
+      const std::uint32_t incarnation = cluster_.node(place).info().self.incarnation.value + 1;
+      waiting_[{place, incarnation}] = {cluster_.elapsed(), {}};
+      cluster_.command(place, SetTags{CommandId{}, {{"update", std::to_string(number)}}});
+      cluster_.run_for(kEvery);
     }
-    world_.run_for(seconds(60));
+    cluster_.run_for(seconds(60));
   }
   std::uint64_t total(Count count) {
     std::uint64_t sum = 0;
-    for (Place place = 0; place < kUpdateNodes; ++place) sum += world_.node(place).info().counters[count];
+    for (Place place = 0; place < kUpdateNodes; ++place) sum += cluster_.node(place).info().counters[count];
     return sum;
   }
   std::size_t unfinished() const { return waiting_.size(); }
-  World& world() { return world_; }
+  SimulatedCluster& cluster() { return cluster_; }
   std::vector<Duration> took;  // in the order in which they ended
 
  private:
@@ -75,19 +74,19 @@ class Updates {
         ++update;
         continue;
       }
-      took.push_back(world_.elapsed() - update->second.since);
+      took.push_back(cluster_.elapsed() - update->second.since);
       update = waiting_.erase(update);
     }
   }
 
-  World world_;
+  SimulatedCluster cluster_;
   std::map<std::string, Place> places_;
   std::map<std::pair<Place, std::uint32_t>, Waiting> waiting_;
 };
 
 TEST(Updates, of_a_thousand_none_waits_longer_than_three_seconds) {
   Updates updates;
-  const Duration began = updates.world().elapsed();
+  const Duration began = updates.cluster().elapsed();
   const auto bytes = updates.total(Count::datagram_bytes_out);
   const auto stream_bytes = updates.total(Count::stream_bytes_out);
   const auto pulls = updates.total(Count::view_pulls);
@@ -96,11 +95,11 @@ TEST(Updates, of_a_thousand_none_waits_longer_than_three_seconds) {
   ASSERT_EQ(updates.took.size(), kUpdates);
   std::ranges::sort(updates.took);
   const auto ms = [](Duration d) { return std::chrono::duration_cast<milliseconds>(d).count(); };
-  const double node_seconds = static_cast<double>(ms(updates.world().elapsed() - began)) / 1000 * kUpdateNodes;
+  const double node_seconds = static_cast<double>(ms(updates.cluster().elapsed() - began)) / 1000 * kUpdateNodes;
   const auto each = [&](std::uint64_t sum) { return static_cast<double>(sum) / node_seconds; };
   EXPECT_LE(ms(updates.took[kUpdates / 2]), 1000);
   EXPECT_LE(ms(updates.took.back()), ms(kWaitMax));
-  // What views cost that differ all the time, because news take a moment to spread.
+  // The cost of views that always differ, because news takes a moment to spread.
   EXPECT_LE(each(updates.total(Count::view_pulls) - pulls), 1.0);
   EXPECT_LE(each(updates.total(Count::datagram_bytes_out) - bytes), 2500.0);
   EXPECT_LE(each(updates.total(Count::stream_bytes_out) - stream_bytes), 200.0);

@@ -1,4 +1,4 @@
-// Reads fields one after the other; whether all were there and well is asked once, at the end.
+// Reads fields one after the other. The caller checks once, at the end, whether all were there and valid.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace hearsay::wire {
 
-// Reads on until something is missing or wrong; then every read gives zeros, and `fault` says which.
+// After the first missing or invalid field, every read returns zeros, and `fault` keeps the reason.
 class CheckedReader {
  public:
   explicit CheckedReader(ByteView bytes) : in_(bytes) {}
@@ -28,7 +28,7 @@ class CheckedReader {
     require(!name.empty() && name.size() <= kNameBytesMax, Fault::malformed);
     return name;
   }
-  // A count of things that take at least so many bytes each.
+  // Checks a count of items that take at least this many bytes each.
   std::size_t count(std::size_t count, std::size_t bytes_each) {
     require(count <= in_.left() / bytes_each, Fault::truncated);
     return good() ? count : 0;

@@ -1,8 +1,8 @@
-// The last message that was compressed for a stream twice in a row, and what it was compressed to. In a quiet
-// cluster the tables that nodes exchange are equal: ours from one exchange to the next, and ours and a peer's. So
-// most of them need neither be compressed nor inflated.
+// Remembers the last message that was compressed for a stream twice in a row, and the result. In a quiet cluster
+// the tables that nodes exchange are equal: ours from one exchange to the next, and ours and a peer's. So most of
+// them need no compression and no inflation.
 //
-// Its bytes lie in the interner: the nodes of one process hold them once.
+// The bytes are stored in the interner, so the nodes of one process hold them only once.
 #pragma once
 
 #include <algorithm>
@@ -25,16 +25,16 @@ class CompressionMemo {
 
   // Grows with each new message, from 1 on.
   std::uint64_t number() const { return number_; }
-  // The message; empty when there is none. Valid until remember().
+  // The message; empty if there is none. Valid until remember().
   ByteView plain() const { return plain_ != 0 ? interner_->view(plain_) : ByteView(); }
-  // What this message is compressed to, or inflated to; empty when it is not the one. Valid until remember().
+  // The compressed or plain form of this message; empty if it is not the remembered one. Valid until remember().
   ByteView packed_of(ByteView plain) const { return is(plain_, plain) ? interner_->view(packed_) : ByteView(); }
   ByteView plain_of(ByteView packed) const { return is(packed_, packed) ? interner_->view(plain_) : ByteView(); }
 
   void remember(ByteView plain, ByteView packed) {
     base::Hasher hash;
     hash.add(plain);
-    // While news come in, each table is another one.
+    // While news arrives, every table is different.
     if (std::exchange(latest_, hash.value()) != hash.value()) return;
     forget();
     plain_ = interner_->acquire(plain);
@@ -55,7 +55,7 @@ class CompressionMemo {
   base::Interner::Handle plain_ = 0;
   base::Interner::Handle packed_ = 0;
   std::uint64_t number_ = 0;
-  std::uint64_t latest_ = 0;  // hash of the one compressed last
+  std::uint64_t latest_ = 0;  // hash of the message compressed last
 };
 
 }  // namespace hearsay::wire

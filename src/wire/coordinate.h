@@ -7,11 +7,10 @@
 
 namespace hearsay::wire {
 
-// Always as many bytes.
+// The size is always the same.
 inline constexpr std::size_t kCoordinateBytes = 130;
 void encode(base::ByteWriter& out, const Coordinate& coordinate);
-// Any numbers; other dimensions than ours are malformed. Errors: unexpected (another version), truncated,
-// malformed.
+// Accepts any numbers. Errors: unexpected (another version), truncated, malformed (other dimensions than ours).
 Decoded<Coordinate> decode_coordinate(ByteView payload);
 
 }  // namespace hearsay::wire

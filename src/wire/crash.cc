@@ -11,7 +11,7 @@ constexpr std::uint8_t kStays = 1;
 constexpr std::uint8_t kReturns = 1;
 constexpr std::uint8_t kRestarts = 1;
 
-// On a stream a user message says how long it is.
+// On a stream, the length of a user message comes first.
 template <class Fill>
 void on_stream(ByteWriter& out, HearsayType type, Fill fill) {
   Bytes payload{kHearsayUserType, static_cast<std::uint8_t>(type)};
@@ -61,16 +61,16 @@ void encode(ByteWriter& out, const Farewell& message) {
   on_stream(out, HearsayType::farewell, [&](ByteWriter& payload) { payload.u8(message.returns ? kReturns : 0); });
 }
 
-void encode(ByteWriter& out, const WitnessCall& message) {
-  begin_hearsay(out, HearsayType::witness_call);
+void encode(ByteWriter& out, const TcpProbeRequest& message) {
+  begin_hearsay(out, HearsayType::tcp_probe_request);
   out.u32(message.number);
   write_name(out, message.sender);
   write_name(out, message.subject);
   out.u32(message.patience_ms);
 }
 
-void encode(ByteWriter& out, const WitnessAnswer& message) {
-  begin_hearsay(out, HearsayType::witness_answer);
+void encode(ByteWriter& out, const TcpProbeAnswer& message) {
+  begin_hearsay(out, HearsayType::tcp_probe_answer);
   out.u32(message.number);
   write_name(out, message.sender);
   out.u8(static_cast<std::uint8_t>(message.finding));
@@ -78,7 +78,7 @@ void encode(ByteWriter& out, const WitnessAnswer& message) {
 
 void encode(ByteWriter& out, const Excuse& message) {
   begin_hearsay(out, HearsayType::excuse);
-  write_name(out, message.witness);
+  write_name(out, message.prober);
   write_name(out, message.subject);
   out.u32(message.incarnation.value);
   out.u8(message.restarts ? kRestarts : 0);
@@ -86,9 +86,16 @@ void encode(ByteWriter& out, const Excuse& message) {
 
 void encode(ByteWriter& out, const NewLife& message) {
   begin_hearsay(out, HearsayType::new_life);
-  write_name(out, message.witness);
+  write_name(out, message.prober);
   write_name(out, message.subject);
   out.u64(message.began);
+}
+
+void encode(ByteWriter& out, const Doubt& message) {
+  begin_hearsay(out, HearsayType::doubt);
+  write_name(out, message.prober);
+  write_name(out, message.subject);
+  out.u32(message.incarnation.value);
 }
 
 Decoded<Hail> decode_hail(ByteView body) {
@@ -116,9 +123,9 @@ Decoded<Farewell> decode_farewell(ByteView body) {
   return in.result(Farewell{(in.u8() & kReturns) != 0});
 }
 
-Decoded<WitnessCall> decode_witness_call(ByteView body) {
+Decoded<TcpProbeRequest> decode_tcp_probe_request(ByteView body) {
   CheckedReader in(body);
-  WitnessCall message;
+  TcpProbeRequest message;
   message.number = in.u32();
   in.require(message.number != 0, Fault::malformed);
   message.sender = in.name();
@@ -127,9 +134,9 @@ Decoded<WitnessCall> decode_witness_call(ByteView body) {
   return in.result(message);
 }
 
-Decoded<WitnessAnswer> decode_witness_answer(ByteView body) {
+Decoded<TcpProbeAnswer> decode_tcp_probe_answer(ByteView body) {
   CheckedReader in(body);
-  WitnessAnswer message;
+  TcpProbeAnswer message;
   message.number = in.u32();
   message.sender = in.name();
   const std::uint8_t finding = in.u8();
@@ -141,7 +148,7 @@ Decoded<WitnessAnswer> decode_witness_answer(ByteView body) {
 Decoded<Excuse> decode_excuse(ByteView body) {
   CheckedReader in(body);
   Excuse message;
-  message.witness = in.name();
+  message.prober = in.name();
   message.subject = in.name();
   message.incarnation = Incarnation{in.u32()};
   message.restarts = (in.u8() & kRestarts) != 0;
@@ -151,9 +158,18 @@ Decoded<Excuse> decode_excuse(ByteView body) {
 Decoded<NewLife> decode_new_life(ByteView body) {
   CheckedReader in(body);
   NewLife message;
-  message.witness = in.name();
+  message.prober = in.name();
   message.subject = in.name();
   message.began = in.u64();
+  return in.result(message);
+}
+
+Decoded<Doubt> decode_doubt(ByteView body) {
+  CheckedReader in(body);
+  Doubt message;
+  message.prober = in.name();
+  message.subject = in.name();
+  message.incarnation = Incarnation{in.u32()};
   return in.result(message);
 }
 

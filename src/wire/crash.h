@@ -1,5 +1,4 @@
-// Who is gone, who stands still, who is silent (docs/protocol/crash.md): what hearsay nodes tell each other of it,
-// as user messages between them.
+// The messages of the crash detector (docs/protocol/crash.md): user messages between hearsay nodes.
 #pragma once
 
 #include <cstdint>
@@ -11,18 +10,17 @@
 
 namespace hearsay::wire {
 
-// 11, on a stream: "are you there? And if `stays`, let us keep this line: its end will tell me that you are gone."
-// flags u8 (1: stays), sender and node (length u8 each, name).
+// 11, on a stream: "are you there?" With `stays`: "and let us keep this stream open, so that its end tells me that
+// you are gone". flags u8 (1: stays), sender and node (length u8 each, name).
 struct Hail {
   std::string_view sender;
-  std::string_view node;  // who is meant
+  std::string_view node;  // the node that is meant
   bool stays = false;
 };
 
 // 12, its answer. flags u8 (1: stays), sender (length u8, name), then two addresses (length u8: 0, 4 or 16; port
-// u16): the one that the caller has for this node, and the one at which it reached it. Where they are not what the
-// caller knows, something stands between the two. Then u64: when this life of the sender began, in ms since 1970 by
-// its own clock.
+// u16): the caller's as this node sees it, and the one at which it was reached. If the caller knows others, there
+// is a proxy or NAT in between. Then u64: when the sender was started, in ms since 1970 by its own clock.
 struct HailAnswer {
   std::string_view sender;
   bool stays = false;
@@ -31,12 +29,12 @@ struct HailAnswer {
   std::uint64_t began = 0;
 };
 
-// 13, on such a line: "I end now, on purpose." flags u8 (1: returns).
+// 13, on a stream that stays open: "I end now, on purpose." flags u8 (1: returns).
 struct Farewell {
   bool returns = false;
 };
 
-// What somebody found at the place of a member.
+// What a node found at the address of a member.
 enum class Finding : std::uint8_t {
   refused = 0,  // its kernel refuses connections: the process is gone
   silent = 1,   // nothing came back
@@ -45,9 +43,8 @@ enum class Finding : std::uint8_t {
 };
 const char* name_of(Finding finding);
 
-// 14: "what do you find at this member's place?" number u32 (not 0), sender and subject (length u8 each, name),
-// patience in ms u32.
-struct WitnessCall {
+// 14: "what do you find there?" number u32 (not 0), sender and subject (length u8 each, name), patience in ms u32.
+struct TcpProbeRequest {
   std::uint32_t number = 0;
   std::string_view sender;
   std::string_view subject;
@@ -55,52 +52,61 @@ struct WitnessCall {
 };
 
 // 15: number u32, sender (length u8, name), finding u8.
-struct WitnessAnswer {
+struct TcpProbeAnswer {
   std::uint32_t number = 0;
   std::string_view sender;
   Finding finding = Finding::silent;
 };
 
-// 26, told on by all: "be patient with this one." witness and subject (length u8 each, name), incarnation u32, why
-// u8: 0 it stands still, 1 it restarts.
+// 26, a rumor: "be patient with this member." prober and subject (length u8 each, name), incarnation u32, reason
+// u8: 0 it is paused, 1 it restarts.
 struct Excuse {
-  std::string_view witness;
+  std::string_view prober;
   std::string_view subject;
   Incarnation incarnation;
   bool restarts = false;
 };
 
-// 27, told on by all: "this one has restarted." witness and subject (length u8 each, name), u64: when the life of
-// the subject began, as it says itself.
+// 27, a rumor: "this member has restarted." prober and subject (length u8 each, name), u64: when the subject was
+// started, by its own clock.
 struct NewLife {
-  std::string_view witness;
+  std::string_view prober;
   std::string_view subject;
   std::uint64_t began = 0;
 };
 
-// The payload of a user message of a stream: it is one of the first three.
+// 43, a rumor: "the machine of this member refused a connection: leave its services out for a moment." prober and
+// subject (length u8 each, name), incarnation u32.
+struct Doubt {
+  std::string_view prober;
+  std::string_view subject;
+  Incarnation incarnation;
+};
+
+// Is this payload of a user message on a stream one of the first three?
 inline bool is_of_lifeline(ByteView payload) {
   return payload.size() >= 2 && payload[0] == kHearsayUserType &&
          payload[1] >= static_cast<std::uint8_t>(HearsayType::hail) &&
          payload[1] <= static_cast<std::uint8_t>(HearsayType::farewell);
 }
 
-// Writes the whole user message, memberlist's type byte included; the first three for streams.
+// Writes the whole user message, including memberlist's type byte; the first three for streams.
 void encode(ByteWriter& out, const Hail& message);
 void encode(ByteWriter& out, const HailAnswer& message);
 void encode(ByteWriter& out, const Farewell& message);
-void encode(ByteWriter& out, const WitnessCall& message);
-void encode(ByteWriter& out, const WitnessAnswer& message);
+void encode(ByteWriter& out, const TcpProbeRequest& message);
+void encode(ByteWriter& out, const TcpProbeAnswer& message);
 void encode(ByteWriter& out, const Excuse& message);
 void encode(ByteWriter& out, const NewLife& message);
-// The payload of a user message, kHearsayUserType and HearsayType removed. What later versions append is ignored.
-// Errors: truncated, malformed.
+void encode(ByteWriter& out, const Doubt& message);
+// The payload without kHearsayUserType and HearsayType. Appended fields are ignored. Errors: truncated, malformed.
 Decoded<Hail> decode_hail(ByteView body);
 Decoded<HailAnswer> decode_hail_answer(ByteView body);
 Decoded<Farewell> decode_farewell(ByteView body);
-Decoded<WitnessCall> decode_witness_call(ByteView body);
-Decoded<WitnessAnswer> decode_witness_answer(ByteView body);
+Decoded<TcpProbeRequest> decode_tcp_probe_request(ByteView body);
+Decoded<TcpProbeAnswer> decode_tcp_probe_answer(ByteView body);
 Decoded<Excuse> decode_excuse(ByteView body);
 Decoded<NewLife> decode_new_life(ByteView body);
+Decoded<Doubt> decode_doubt(ByteView body);
 
 }  // namespace hearsay::wire

@@ -15,7 +15,7 @@ Bytes whole_bytes(const Message& message) {
   return bytes;
 }
 
-// Behind kHearsayUserType and HearsayType.
+// Without kHearsayUserType and HearsayType.
 template <class Message>
 Bytes in_datagram(const Message& message, HearsayType type) {
   const Bytes bytes = whole_bytes(message);
@@ -83,22 +83,22 @@ TEST(CrashWire, a_farewell_says_whether_its_sender_returns) {
 }
 
 TEST(CrashWire, witnesses_are_called_and_answer) {
-  const Bytes call = in_datagram(WitnessCall{77, "n1", "n9", 2500}, HearsayType::witness_call);
-  const auto asked = decode_witness_call(call);
+  const Bytes call = in_datagram(TcpProbeRequest{77, "n1", "n9", 2500}, HearsayType::tcp_probe_request);
+  const auto asked = decode_tcp_probe_request(call);
   ASSERT_TRUE(asked);
   EXPECT_EQ(asked->number, 77u);
   EXPECT_EQ(asked->sender, "n1");
   EXPECT_EQ(asked->subject, "n9");
   EXPECT_EQ(asked->patience_ms, 2500u);
-  every_truncation_is_refused(call, decode_witness_call);
+  every_truncation_is_refused(call, decode_tcp_probe_request);
   for (const Finding finding : {Finding::refused, Finding::silent, Finding::accepts, Finding::answers}) {
-    const Bytes answer = in_datagram(WitnessAnswer{77, "n2", finding}, HearsayType::witness_answer);
-    const auto told = decode_witness_answer(answer);
+    const Bytes answer = in_datagram(TcpProbeAnswer{77, "n2", finding}, HearsayType::tcp_probe_answer);
+    const auto told = decode_tcp_probe_answer(answer);
     ASSERT_TRUE(told);
     EXPECT_EQ(told->number, 77u);
     EXPECT_EQ(told->sender, "n2");
     EXPECT_EQ(told->finding, finding);
-    every_truncation_is_refused(answer, decode_witness_answer);
+    every_truncation_is_refused(answer, decode_tcp_probe_answer);
   }
 }
 
@@ -106,17 +106,27 @@ TEST(CrashWire, new_lives_read_back) {
   const Bytes body = in_datagram(NewLife{"n1", "n9", 1'700'000'000'123}, HearsayType::new_life);
   const auto back = decode_new_life(body);
   ASSERT_TRUE(back);
-  EXPECT_EQ(back->witness, "n1");
+  EXPECT_EQ(back->prober, "n1");
   EXPECT_EQ(back->subject, "n9");
   EXPECT_EQ(back->began, 1'700'000'000'123u);
   every_truncation_is_refused(body, decode_new_life);
+}
+
+TEST(CrashWire, doubts_read_back) {
+  const Bytes body = in_datagram(Doubt{"n1", "n9", {7}}, HearsayType::doubt);
+  const auto back = decode_doubt(body);
+  ASSERT_TRUE(back);
+  EXPECT_EQ(back->prober, "n1");
+  EXPECT_EQ(back->subject, "n9");
+  EXPECT_EQ(back->incarnation.value, 7u);
+  every_truncation_is_refused(body, decode_doubt);
 }
 
 TEST(CrashWire, excuses_read_back) {
   const Bytes body = in_datagram(Excuse{"n1", "n9", {0x01020304}, true}, HearsayType::excuse);
   const auto back = decode_excuse(body);
   ASSERT_TRUE(back);
-  EXPECT_EQ(back->witness, "n1");
+  EXPECT_EQ(back->prober, "n1");
   EXPECT_EQ(back->subject, "n9");
   EXPECT_EQ(back->incarnation, Incarnation{0x01020304});
   EXPECT_TRUE(back->restarts);
@@ -128,11 +138,11 @@ TEST(CrashWire, what_no_node_writes_is_malformed) {
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{"", "n2", true}, HearsayType::hail))));
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{"n1", "", true}, HearsayType::hail))));
   EXPECT_TRUE(is_malformed(decode_hail(in_stream(Hail{std::string(129, 'n'), "n2", true}, HearsayType::hail))));
-  Bytes answer = in_datagram(WitnessAnswer{77, "n2", Finding::answers}, HearsayType::witness_answer);
+  Bytes answer = in_datagram(TcpProbeAnswer{77, "n2", Finding::answers}, HearsayType::tcp_probe_answer);
   ++answer.back();
-  EXPECT_TRUE(is_malformed(decode_witness_answer(answer))) << "a finding that there is not";
-  EXPECT_TRUE(
-      is_malformed(decode_witness_call(in_datagram(WitnessCall{0, "n1", "n9", 1}, HearsayType::witness_call))))
+  EXPECT_TRUE(is_malformed(decode_tcp_probe_answer(answer))) << "a finding that there is not";
+  EXPECT_TRUE(is_malformed(
+      decode_tcp_probe_request(in_datagram(TcpProbeRequest{0, "n1", "n9", 1}, HearsayType::tcp_probe_request))))
       << "0 stands for the node itself";
   const Bytes odd_address{1, 2, 'n', '2', 5, 1, 2, 3, 4, 5, 0, 1, 0, 0, 0};
   EXPECT_TRUE(is_malformed(decode_hail_answer(odd_address)));
@@ -143,7 +153,7 @@ TEST(CrashWire, only_what_belongs_to_a_lifeline_is_taken_for_it) {
     return is_of_lifeline(Bytes{kHearsayUserType, static_cast<std::uint8_t>(type)});
   };
   EXPECT_TRUE(is(HearsayType::hail) && is(HearsayType::hail_answer) && is(HearsayType::farewell));
-  EXPECT_FALSE(is(HearsayType::cluster) || is(HearsayType::witness_call) || is(HearsayType::look));
+  EXPECT_FALSE(is(HearsayType::cluster) || is(HearsayType::tcp_probe_request) || is(HearsayType::join_request));
   EXPECT_FALSE(is_of_lifeline(Bytes{kHearsayUserType}));
   EXPECT_FALSE(is_of_lifeline(Bytes{8, static_cast<std::uint8_t>(HearsayType::hail)}));
 }

@@ -4,6 +4,7 @@
 
 #include "hearsay/address.h"
 #include "hearsay/config.h"
+#include "wire/aggregation.h"
 #include "wire/crash.h"
 #include "wire/envelope.h"
 #include "wire/events.h"
@@ -13,13 +14,12 @@
 #include "wire/memberlist.h"
 #include "wire/serf.h"
 #include "wire/state.h"
-#include "wire/tally.h"
 
 namespace hearsay::wire {
 
 namespace {
 
-// Words of one line, separated by spaces. What a peer wrote can neither break the line nor make it long.
+// Words of one line, separated by spaces. No text of a peer can break the line or make it long.
 class Line {
  public:
   Line& word(std::string_view text) {
@@ -125,7 +125,7 @@ struct SerfWords {
   }
 };
 
-// Named in one message; the others are counted.
+// Deltas named for one message; the others are counted.
 constexpr std::size_t kDeltasToldMax = 4;
 
 struct Words {
@@ -161,7 +161,6 @@ struct Words {
   }
 
  private:
-  // False: it is none.
   bool heartbeat(ByteView payload) {
     if (payload.size() < 2 || payload[0] != kHearsayUserType) return false;
     Heartbeat m;
@@ -180,7 +179,7 @@ struct Words {
     if (decoded) std::visit(SerfWords{line}, *decoded);
     return decoded.has_value();
   }
-  // Of the services, and of the crash detector.
+  // Messages of the services and of the crash detector.
   bool service(ByteView payload) {
     if (payload.size() < 2 || payload[0] != kHearsayUserType) return false;
     const ByteView body = payload.subspan(2);
@@ -207,14 +206,16 @@ struct Words {
         return told(decode_hail_answer(body));
       case HearsayType::farewell:
         return told(decode_farewell(body));
-      case HearsayType::witness_call:
-        return told(decode_witness_call(body));
-      case HearsayType::witness_answer:
-        return told(decode_witness_answer(body));
+      case HearsayType::tcp_probe_request:
+        return told(decode_tcp_probe_request(body));
+      case HearsayType::tcp_probe_answer:
+        return told(decode_tcp_probe_answer(body));
       case HearsayType::excuse:
         return told(decode_excuse(body));
       case HearsayType::new_life:
         return told(decode_new_life(body));
+      case HearsayType::doubt:
+        return told(decode_doubt(body));
       case HearsayType::event_view:
         return told(decode_event_view(body));
       case HearsayType::event_offer:
@@ -240,7 +241,7 @@ struct Words {
         line.word("straight");
         return serf(body);
       case HearsayType::tally:
-        return told(decode_tally(body));
+        return told(decode_aggregation(body));
       default:
         return false;
     }
@@ -279,7 +280,7 @@ struct Words {
     line.word("event-view").name("", m.sender).number("time=", m.time.value);
     if (m.asks) line.word("asks");
   }
-  void tell(const TallyShare& m) {
+  void tell(const AggregationShare& m) {
     line.word("tally").name("", m.sender).name("of=", m.key).number("ms=", m.left_ms);
     line.number("entries=", m.entries.size());
   }
@@ -330,18 +331,21 @@ struct Words {
     if (m.stays) line.word("stays");
   }
   void tell(const Farewell& m) { line.word("farewell").append(m.returns ? " returns" : ""); }
-  void tell(const WitnessCall& m) {
+  void tell(const TcpProbeRequest& m) {
     line.word("witness-call").name("", m.subject).name("from=", m.sender).number("number=", m.number);
     line.number("ms=", m.patience_ms);
   }
-  void tell(const WitnessAnswer& m) {
+  void tell(const TcpProbeAnswer& m) {
     line.word("witness-answer").name("", m.sender).number("number=", m.number).word(name_of(m.finding));
   }
   void tell(const Excuse& m) {
-    line.word("excuse").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.witness);
+    line.word("excuse").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);
     line.word(m.restarts ? "restarts" : "stands-still");
   }
-  void tell(const NewLife& m) { line.word("new-life").name("", m.subject).name("from=", m.witness); }
+  void tell(const Doubt& m) {
+    line.word("doubt").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);
+  }
+  void tell(const NewLife& m) { line.word("new-life").name("", m.subject).name("from=", m.prober); }
   template <class Message>
   void source(Line& to, const Message& m) {
     if (!m.source_node.empty()) to.name("from=", m.source_node);
@@ -363,7 +367,7 @@ std::string describe_fault(ByteView message, Fault fault) {
   return line.number("bytes=", message.size()).take();
 }
 
-// What is around the messages of an opened datagram, outside in, and how many bytes it came with.
+// The wrappers around the messages of an opened datagram, outside in, and its size.
 std::string describe_wrappers(const Envelope& envelope, ByteView datagram, const OpenedDatagram& opened) {
   Line line;
   ByteView packet = datagram;
@@ -394,7 +398,7 @@ std::string describe_message(ByteView message) {
   Line line;
   const auto stream = decode_stream_message(message, UINT32_MAX, UINT32_MAX);
   const auto datagram = decode_datagram_message(message);
-  // A user message looks different in a stream; there its header says exactly how long it is.
+  // A user message looks different on a stream, where a header gives its exact length.
   const bool in_stream = stream && *stream && (!datagram || std::holds_alternative<User>(**stream));
   if (in_stream) {
     std::visit(Words{line}, **stream);

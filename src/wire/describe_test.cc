@@ -98,8 +98,8 @@ TEST(Describe, what_is_said_of_crashes_has_words) {
   EXPECT_EQ(line_of(HailAnswer{"n2", false, caller, {}}), "hail-answer n2 caller=10.0.0.1:7946");
   EXPECT_EQ(line_of(Farewell{false}), "farewell");
   EXPECT_EQ(line_of(Farewell{true}), "farewell returns");
-  EXPECT_EQ(line_of(WitnessCall{5, "n1", "n7", 2500}), "witness-call n7 from=n1 number=5 ms=2500");
-  EXPECT_EQ(line_of(WitnessAnswer{5, "n2", Finding::refused}), "witness-answer n2 number=5 refused");
+  EXPECT_EQ(line_of(TcpProbeRequest{5, "n1", "n7", 2500}), "witness-call n7 from=n1 number=5 ms=2500");
+  EXPECT_EQ(line_of(TcpProbeAnswer{5, "n2", Finding::refused}), "witness-answer n2 number=5 refused");
   EXPECT_EQ(line_of(Excuse{"n1", "n7", {3}, false}), "excuse n7 inc=3 from=n1 stands-still");
   EXPECT_EQ(line_of(Excuse{"n1", "n7", {3}, true}), "excuse n7 inc=3 from=n1 restarts");
   EXPECT_EQ(line_of(NewLife{"n1", "n7", 5}), "new-life n7 from=n1");

@@ -17,7 +17,7 @@ std::uint32_t checksum(ByteView bytes) {
   return static_cast<std::uint32_t>(crc32(0, bytes.data(), static_cast<uInt>(bytes.size())));
 }
 
-// Takes compounds and compressed messages apart, however they are nested.
+// Unwraps compounds and compressed messages, however they are nested.
 class Unwrapper {
  public:
   Unwrapper(const Envelope& envelope, OpenedDatagram& out)
@@ -37,7 +37,6 @@ class Unwrapper {
     return type == Type::compound ? open_compound(message.subspan(1), depth) : inflate(message.subspan(1), depth);
   }
 
-  // The first fault of a part.
   const std::optional<Fault>& part_fault() const { return part_fault_; }
 
  private:
@@ -51,8 +50,8 @@ class Unwrapper {
     return unwrap(plain, depth + 1);
   }
 
-  // A short table of lengths refuses the compound; a short body loses the parts that are not whole, as in
-  // memberlist's decodeCompoundMessage.
+  // If the table of lengths is too short, the compound is refused. If the body is too short, only its incomplete
+  // parts are lost, as in memberlist's decodeCompoundMessage.
   Decoded<void> open_compound(ByteView body, unsigned depth) {
     base::ByteReader lengths(body);
     const auto count = lengths.u8();
@@ -94,13 +93,14 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
     const auto opened = open_sealed(envelope, packet, as_bytes(envelope.label), out.plain);
     if (opened) {
       out.sealed = true;
+      out.key = *opened;
       packet = out.plain;
     } else if (envelope.verify_incoming) {
       return Failure(looks_sealed(packet) ? opened.error() : Fault::plaintext);
     }
   }
 
-  // A checksum is legal here only: one further in is passed on as a message, and refused as such.
+  // A checksum is allowed only here. Further in it is passed on as a message, which no decoder accepts.
   if (packet.size() >= kCrcHeadBytes && packet[0] == static_cast<std::uint8_t>(Type::crc)) {
     base::ByteReader head(packet.subspan(1));
     const auto expected = head.u32();

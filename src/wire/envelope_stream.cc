@@ -18,7 +18,7 @@ Bytes associated_data(const Envelope& envelope, ByteView frame_head) {
 Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived, const CompressionMemo* memo) {
   if (fault_) return Failure(*fault_);
   if (done_) return ByteView();
-  // A frame of the largest size comes with a label and a frame head.
+  // A frame of the largest size still has a label and a frame head.
   const std::size_t bytes_max = envelope.stream_bytes_max + 2 + envelope.label.size() + kFrameHeadBytes;
   auto result = [&]() -> Decoded<ByteView> {
     if (arrived.size() > bytes_max - raw_.size()) return Failure(Fault::too_large);
@@ -63,9 +63,9 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope, const Compress
   const auto frame = in.raw(*length);
   if (!frame) return ByteView();
   const Bytes associated = associated_data(envelope, inner.first(kFrameHeadBytes));
-  if (const auto opened = open_sealed(envelope, *frame, associated, plain_); !opened) {
-    return Failure(opened.error());
-  }
+  const auto opened = open_sealed(envelope, *frame, associated, plain_);
+  if (!opened) return Failure(opened.error());
+  key_ = *opened;
   sealed_ = true;
   raw_ = Bytes();
   auto message = whole_message(envelope, plain_, envelope.stream_bytes_max, memo);
@@ -108,8 +108,7 @@ bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, S
       payload = compress_message(message, scratch);
       if (memo != nullptr) memo->remember(message, payload);
     }
-    if (payload.size() >= message.size())
-      payload = message;  // LZW makes a third more of what is compressed already
+    if (payload.size() >= message.size()) payload = message;  // LZW makes compressed data a third larger
   }
   const std::size_t before = out.size();
   if (to_acceptor) write_label(envelope, out);

@@ -121,7 +121,7 @@ TEST(Datagram, all_key_sizes_and_both_versions_of_memberlist_0_6_0_are_opened) {
                                   : name.find("aes192") != name.npos ? 24
                                                                      : 32;
     const bool labelled = name.find("my-label") != name.npos;
-    // The row is what stands after the label header.
+    // The row has no label header.
     Wrapping w(labelled ? "my-label" : "", {counting_key(16, 99), counting_key(key_bytes)});
     const Bytes datagram = labelled ? joined({from_hex("f4086d792d6c6162656c"), row}) : row;
     EXPECT_EQ(w.open(datagram), Messages{to_hex(memberlist_rows().at("ping-full"))}) << name;
@@ -193,7 +193,7 @@ TEST(Datagram, a_checksum_is_legal_only_at_the_beginning) {
   Bytes bad = rows().at("crc compound");
   bad.back() = static_cast<std::uint8_t>(bad.back() ^ 1u);
   EXPECT_EQ(w.open(bad).error(), Fault::bad_crc);
-  // Further in it is passed on as a message, which no decoder takes.
+  // Further in, it is passed on as a message, which no decoder accepts.
   const Bytes inner = w.datagram({rows().at("ack")}, false, true);
   EXPECT_EQ(w.open(w.datagram({inner, rows().at("ack")})), (Messages{to_hex(inner), to_hex(rows().at("ack"))}));
   EXPECT_EQ(decode_datagram_message(inner).error(), Fault::unexpected);
@@ -436,7 +436,7 @@ TEST(Stream, every_truncation_asks_for_more) {
 }
 
 TEST(Stream, a_large_push_pull_in_tiny_pieces_is_scanned_once) {
-  // Were each piece to start over, this would take very long.
+  // If each piece started over, this would take very long.
   Wrapping w;
   w.envelope.compression = false;
   PushPull push_pull;

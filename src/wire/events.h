@@ -1,4 +1,4 @@
-// How hearsay nodes compare the user events that they know. The events themselves travel as Serf's (serf.h).
+// How hearsay nodes compare the user events that they know. The events themselves are sent as Serf's (serf.h).
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 
 namespace hearsay::wire {
 
-// 28: "so late is my clock of events, and this is the hash of those that I keep". sender (length u8, name), time
-// u64, hash u64, flags u8 (1: tell me yours). Whoever knows others exchanges lists with the sender (29).
+// 28: "this is the time of my event clock, and the hash of the events that I keep". sender (length u8, name), time
+// u64, hash u64, flags u8 (1: tell me yours). A node with other events exchanges lists with the sender (29).
 struct EventView {
   std::string_view sender;
   LamportTime time;
@@ -18,8 +18,8 @@ struct EventView {
   bool asks = false;
 };
 
-// Names an event that is larger than a packet: time u64, hash of name and payload u64, bytes of both u32. 30: "I
-// hold it". 31, on a stream: "give it to me", answered with a list (29) of this one.
+// Identifies an event that is larger than a packet: time u64, hash of name and payload u64, bytes of both u32. 30:
+// "I have it". 31, on a stream: "send it to me", answered with a list (29) that holds only this event.
 struct EventName {
   LamportTime time;
   std::uint64_t hash = 0;
@@ -27,10 +27,10 @@ struct EventName {
   bool operator==(const EventName&) const = default;
 };
 
-// Writes the whole user message, memberlist's type byte included.
+// Writes the whole user message, including memberlist's type byte.
 void encode(ByteWriter& out, const EventView& message);
 void encode(ByteWriter& out, HearsayType type, const EventName& message);
-// The payload without kHearsayUserType and HearsayType. What later versions append is ignored. Errors: truncated.
+// The payload without kHearsayUserType and HearsayType. Appended fields are ignored. Errors: truncated.
 Decoded<EventView> decode_event_view(ByteView body);
 Decoded<EventName> decode_event_name(ByteView body);
 

@@ -1,8 +1,8 @@
-// What hearsay nodes tell each other beyond memberlist's protocol, without a real Serf or memberlist peer noticing.
+// What hearsay nodes tell each other beyond memberlist's protocol, unnoticed by Serf and memberlist peers.
 //
-// Pings and acks carry one extra key, "Hs", whose value other decoders skip silently. It says, first-hand, that the
-// sender is a hearsay node, and a hash of what it believes. Only nodes known that way are ever sent hearsay's own
-// messages, which travel as user messages of a type that Serf does not use.
+// Pings and acks carry one extra key, "Hs", which other decoders skip. It says that the sender is a hearsay node,
+// and holds a hash of its view. Only nodes that have shown this key are sent hearsay's own messages. These are
+// user messages of a type that Serf does not use.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ inline constexpr std::uint8_t kExtensionVersion = 1;
 struct Extension {
   std::uint8_t version = kExtensionVersion;
   std::uint8_t features = 0;    // what its sender understands beyond view pulls
-  std::uint32_t run_id = 0;     // differs between two lives of one node
+  std::uint32_t run_id = 0;     // differs between two runs of a node
   std::uint64_t view_hash = 0;  // over all members that are up: name and incarnation
 };
 inline constexpr std::size_t kExtensionBytes = 14;
@@ -31,14 +31,13 @@ inline constexpr std::uint8_t kTellsEvidence = 1;   // feature: answers evidence
 inline constexpr std::uint8_t kKeepsState = 2;      // feature: keeps the states of nodes and exchanges them
 inline constexpr std::uint8_t kAnswersQueries = 4;  // feature: answers queries; hearsay 0.1 does not
 void encode(ByteWriter& out, const Extension& extension);
-// A ping that greets (on a stream, before a join) says more of its sender behind the extension: the name of its
-// cluster, length u8 first.
+// Before a join, a ping on a stream also names the sender's cluster, after the extension: length u8, name.
 Bytes greeting(ByteView extension, std::string_view cluster);
-std::string_view cluster_in(ByteView greeting);  // empty: it says none
+std::string_view cluster_in(ByteView greeting);  // empty if it names none
 // Versions above ours are read as ours. Errors: truncated.
 Decoded<Extension> decode_extension(ByteView bytes);
 
-// First byte of the payload of a user message between hearsay nodes; Serf's types end at 9.
+// The first byte of the payload of a user message between hearsay nodes. Serf's types end at 9.
 inline constexpr std::uint8_t kHearsayUserType = 0xe0;
 enum class HearsayType : std::uint8_t {
   view_pull = 1,
@@ -50,39 +49,40 @@ enum class HearsayType : std::uint8_t {
   state_question = 7,
   state_held = 8,
   state_refused = 9,
-  cluster = 10,  // first in a datagram: all of it is from a node of this cluster
-  hail = 11,     // these five, 26 and 27: crash.h
+  cluster = 10,  // first in a datagram: its sender is in this cluster
+  hail = 11,     // these five, 26, 27 and 43: crash.h
   hail_answer = 12,
   farewell = 13,
-  witness_call = 14,
-  witness_answer = 15,
-  // The heartbeat family (heartbeat.h).
-  beats = 16,       // counters, and suspicions
-  pull = 17,        // tell me yours
-  syn = 18,         // a slice of what I know
-  ack = 19,         // what I know better of it, and whose facts I lack; answered with beats
-  want = 20,        // tell me the facts of these
-  echo = 21,        // are you there?
-  echo_reply = 22,  // yes, this is me
-  look = 23,        // on a stream: this is me, may I join?
-  look_reply = 24,  // on a stream: yes, this is everybody
-  refused = 25,     // why you are not believed
+  tcp_probe_request = 14,
+  tcp_probe_answer = 15,
+  // The heartbeat protocol (heartbeat.h).
+  beats = 16,         // counters, and suspicions
+  pull = 17,          // send me yours
+  syn = 18,           // a slice of what I know
+  ack = 19,           // what I know better, and whose facts I lack; answered with beats
+  want = 20,          // send me the facts of these members
+  echo = 21,          // are you there?
+  echo_reply = 22,    // yes, this is me
+  join_request = 23,  // on a stream: this is me, may I join?
+  join_reply = 24,    // on a stream: yes, this is everybody
+  refused = 25,       // why the receiver is not believed
   excuse = 26,
   new_life = 27,
   event_view = 28,   // events.h
   event_list = 29,   // on a stream: a SerfPushPull with clock and events of its sender, and nothing else
   event_offer = 30,  // events.h
   event_wanted = 31,
-  query_ask = 32,     // on a stream, with a Query of Serf: answered with
+  query_ask = 32,     // on a stream, with a Query of Serf; answered with
   query_answer = 33,  // ... a QueryResponse; a stream that begins with one ends with an ack
-  tally = 40,         // tally.h
+  tally = 40,         // aggregation.h
   leader_view = 41,   // leader.h
   leader_news = 42,
+  doubt = 43,    // crash.h
   kv_view = 48,  // these four: kv.h
   kv_news = 49,
   kv_ask = 50,
   kv_answer = 51,
-  // Messages of Serf that a service reads stand here by Serf's type, as if they were ours; none is sent so.
+  // Serf's messages that a service handles, as Serf's type + 0xf0. They are never sent in this form.
   serf_user_event = 0xf3,
   serf_query = 0xf4,
   serf_query_response = 0xf5,
@@ -93,15 +93,15 @@ inline constexpr bool is_heartbeat(HearsayType type) {
   return type >= HearsayType::beats && type <= HearsayType::refused;
 }
 
-// 10: the sender's cluster, as a hash u32 of its name. Only nodes whose cluster has a name say it.
+// 10: the sender's cluster, as a hash u32 of its name. Sent only if the cluster has a name.
 inline constexpr std::size_t kClusterBytes = 7;
 std::uint32_t hash_of_cluster(std::string_view cluster);
 void encode_cluster(ByteWriter& out, std::string_view cluster);
-// The hash that a whole message says; none: it is another message.
+// The hash in a whole message; none if it is another message.
 std::optional<std::uint32_t> cluster_said(ByteView message);
 
-// 1: "our views differ; this is what I have learned lately; tell me what you have learned that is newer".
-// name length u8, name of the sender, count u16, then for each: name hash u32, incarnation u32, verdict u8.
+// 1: "our views differ; these are my recent changes; send me yours that are newer". name length u8, name of the
+// sender, count u16, then for each: name hash u32, incarnation u32, verdict u8.
 struct ViewPull {
   struct Entry {
     std::uint32_t name_hash = 0;
@@ -116,19 +116,19 @@ inline constexpr std::size_t kViewEntriesMax = 128;
 // 2: "you accused this member, or told me of it: why?" number u32, then two names, length u8 first: the sender's,
 // the member's. Only for peers with the feature kTellsEvidence.
 struct EvidenceRequest {
-  std::uint32_t number = 0;  // given back in the answer
+  std::uint32_t number = 0;  // repeated in the answer
   std::string_view sender;
   std::string_view subject;
 };
 
-// 3: what its sender knows. number u32, sender (length u8, name), what u8; nothing follows when it is none. Then
-// source u8, incarnation u32, age in ms u32, direct probes u8, helpers asked u8, nacks u8, TCP ping failed u8 (0 or
-// 1), local health u8, silent for ms u32, accuser (length u8, name), count u8 and names of helpers; then, where
-// there is one, finding u8, and the names are those of members that found the same. Append only.
+// 3: what the sender knows. number u32, sender (length u8, name), what u8; if that is none, nothing follows. Then
+// source u8, incarnation u32, age in ms u32, direct probes u8, helpers asked u8, nacks u8, TCP ping failed u8 (0
+// or 1), local health u8, silent for ms u32, accuser (length u8, name), count u8 and names of helpers. Then, if
+// there is one, finding u8; the names are then those of members that found the same. Append only.
 struct EvidenceAnswer {
   enum class What : std::uint8_t { none = 0, suspected = 1, confirmed = 2, failed = 3 };
   enum class Source : std::uint8_t { own_probe = 0, own_timer = 1, gossip = 2, push_pull = 3 };
-  // What was found at the member's place. Whoever does not read it goes by the source; a later one is none to us.
+  // What was found at the member's address. Older nodes use the source instead. Unknown values are read as none.
   enum class Finding : std::uint8_t { none = 0, refused = 1, unreachable = 2 };
   std::uint32_t number = 0;
   std::string_view sender;
@@ -144,19 +144,19 @@ struct EvidenceAnswer {
   std::uint32_t silent_ms = 0;
   std::string_view accuser;
   Finding finding = Finding::none;
-  std::vector<std::string_view> helpers;  // not more than kHelpersToldMax, so that every answer fits a datagram
+  std::vector<std::string_view> helpers;  // at most kHelpersToldMax, so that every answer fits into a datagram
 };
 inline constexpr std::size_t kHelpersToldMax = 3;
 
-// The beginning of a user message between hearsay nodes, and a text behind its length in a byte.
+// Writes the beginning of a user message between hearsay nodes; and a text after its length in one byte.
 void begin_hearsay(ByteWriter& out, HearsayType type);
 void write_name(ByteWriter& out, std::string_view text);
 
-// Writes the whole user message, memberlist's type byte included. REQUIRES: names of at most kNameBytesMax.
+// Writes the whole user message, including memberlist's type byte. REQUIRES: names of at most kNameBytesMax.
 void encode(ByteWriter& out, const ViewPull& message);
 void encode(ByteWriter& out, const EvidenceRequest& message);
 void encode(ByteWriter& out, const EvidenceAnswer& message);
-// The payload of a user message, kHearsayUserType and HearsayType removed. What later versions append is ignored.
+// The payload without kHearsayUserType and HearsayType. Appended fields are ignored.
 Decoded<ViewPull> decode_view_pull(ByteView body);
 Decoded<EvidenceRequest> decode_evidence_request(ByteView body);
 Decoded<EvidenceAnswer> decode_evidence(ByteView body);

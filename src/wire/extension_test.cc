@@ -186,7 +186,7 @@ TEST(Evidence, a_finding_is_appended_so_that_older_nodes_read_the_rest) {
   EXPECT_EQ(decode_evidence(body)->finding, EvidenceAnswer::Finding::none) << "of a later version";
 }
 
-TEST(Evidence, who_knows_nothing_says_only_that) {
+TEST(Evidence, a_member_that_knows_nothing_says_only_that) {
   EvidenceAnswer nothing;
   nothing.sender = "n2";
   const Bytes body = evidence_body(nothing);

@@ -1,4 +1,4 @@
-// Why bytes did not decode. Whose fault: always the peer's; counted and dropped, never asserted.
+// Why bytes could not be decoded. This is always the peer's fault, so it is counted and never asserted.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +13,13 @@ enum class Fault : std::uint8_t {
   malformed,    // not what the format allows there
   too_deep,     // nested beyond the bound
   too_large,    // over a bound of ours
-  unexpected,   // a known type that does not belong there
-  wrong_label,  // another label, or none, or one where none belongs
+  unexpected,   // a known type in the wrong place
+  wrong_label,  // another label, none, or one although we have none
   plaintext,    // not encrypted although it must be
   not_opened,   // no key opens it
   bad_crc,      // the checksum is wrong
 };
 const char* name_of(Fault fault);
-// The counter that tells of this fault.
 Count counter_of(Fault fault);
 
 template <class T>

@@ -47,7 +47,7 @@ void write(ByteWriter& out, const HeartbeatEntry& entry) {
   out.raw(entry.meta);
 }
 
-// A section is written behind a gap for its length, which is then filled in.
+// Writes a section after a gap for its length, which is then filled in.
 template <class Write>
 void section(ByteWriter& out, Section kind, Write write_it) {
   out.u8(static_cast<std::uint8_t>(kind));
@@ -107,7 +107,7 @@ void write_payload(ByteWriter& out, const Heartbeat& message) {
   });
 }
 
-// Reads on after a fault as if nothing were left; the fault is asked for in the end.
+// After a fault, reads as if nothing were left. The fault is checked at the end.
 class Reader {
  public:
   explicit Reader(ByteView bytes) : in_(bytes) {}

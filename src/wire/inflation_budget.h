@@ -1,9 +1,8 @@
-// How much may be inflated for others. Inflating costs us what comes out, and the sender what it sends: 30 kB of
-// compressed zeros become 40 MB. So each byte that arrives pays for some that come out; what a message becomes
-// beyond that is taken from one budget for all senders, which is bounded in time.
+// Bounds how much we inflate for others. The sender pays for the compressed bytes, we for the plain ones: 30 kB of
+// compressed zeros become 40 MB. So each compressed byte allows some plain bytes. What a message needs beyond that
+// is taken from one budget for all senders, which is renewed from time to time.
 //
-// Tables of members become 6 to 12 times as long, so the largest of them are always paid for; tags that are all the
-// same may need the budget.
+// Member tables become 6 to 12 times longer, so they never need the budget. Very repetitive tags may.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +19,7 @@ class InflationBudget {
   static constexpr std::size_t kAlwaysPaid = 4096;  // short messages may be as repetitive as they like
   static constexpr Duration kRenewal = std::chrono::seconds(10);
 
-  // So many bytes in each kRenewal, beyond those that are paid for.
+  // `bytes` in each kRenewal, beyond what the compressed bytes allow.
   explicit InflationBudget(std::size_t bytes) : bytes_(bytes), left_(bytes) {}
 
   void on_time(Time now) {
@@ -28,7 +27,7 @@ class InflationBudget {
     left_ = bytes_;
     renewal_ = later(now, kRenewal);
   }
-  // What so many compressed bytes may become now.
+  // How long the plain form of this many compressed bytes may be now.
   std::size_t allowed(std::size_t packed_bytes) const { return paid(packed_bytes) + left_; }
   void spend(std::size_t packed_bytes, std::size_t plain_bytes) {
     left_ -= std::min(left_, plain_bytes - std::min(plain_bytes, paid(packed_bytes)));

@@ -1,7 +1,7 @@
-// What hearsay nodes tell each other about the configuration that they share (services/kv).
+// The messages of the cluster's configuration (services/kv).
 //
-// Entries lie in ranges by a hash of their key, their position. A range of level L is one of 16^L that are equally
-// wide; its hash is the sum of the hashes of its entries, so that two nodes narrow down where they differ.
+// The hash of an entry's key is its position. Level L divides all positions into 16^L equal ranges. The hash of a
+// range is the sum of its entries' hashes, so that two nodes can find out step by step where they differ.
 #pragma once
 
 #include <array>
@@ -16,27 +16,28 @@ namespace hearsay::wire {
 
 inline constexpr unsigned kKvLevelMax = 14;
 inline constexpr std::size_t kKvChildren = 16;
-// In one question.
+// In one request.
 inline constexpr std::size_t kKvRangesMax = 2048;
 inline constexpr std::size_t kKvIdsMax = 65536;
 
-// A coded symbol of all entries (services/kv/sketch): sum u64, check u32, count u32.
+// A coded symbol over all entries (services/kv/sketch): sum u64, check u32, count u32.
 struct KvSymbol {
-  std::uint64_t sum = 0;    // of the entries' hashes, exclusive or
-  std::uint32_t check = 0;  // of the hashes of these, likewise
+  std::uint64_t sum = 0;    // exclusive or of the entries' hashes
+  std::uint32_t check = 0;  // exclusive or of the hashes of those
   std::uint32_t count = 0;  // modulo 2^32
   bool operator==(const KvSymbol&) const = default;
 };
 inline constexpr std::size_t kKvSymbolsMax = 4096;
 
-// One of several values of a key has the key of its own that follows from it: this mark, and 16 hexadecimal digits.
-// No key of people holds it, and it sorts before all that they may hold: the values of a key lie right behind it.
+// If a key has several values, each is stored under a key of its own: the key, this mark, and 16 hexadecimal
+// digits. No user's key contains the mark. It sorts before all that they may contain, so a key's values directly
+// follow it.
 inline constexpr char kKvSiblingMark = '\x1f';
 inline constexpr std::size_t kKvSiblingBytes = 17;
 
-// 48: "this is the hash of all entries that I hold, and of what I know of writes". sender (length u8, name), hash
-// u64, known u64, flags u8 (1: there is news that no rumor carries; 2: tell me yours; 4: I have just come, and may
-// lack what others hold), my clock u64 (ms since 1970), entries u32.
+// 48: "this is the hash of all entries that I hold, and of the writes that I know". sender (length u8, name), hash
+// u64, known u64, flags u8 (1: there is news that no rumor carries; 2: tell me yours; 4: I have just started, and
+// may lack what others hold), the sender's clock u64 (ms since 1970), entries u32.
 struct KvView {
   std::string_view sender;
   std::uint64_t hash = 0;
@@ -48,8 +49,8 @@ struct KvView {
   bool behind = false;
 };
 
-// An entry: flags u8 (1 deleted, 2 others have the same version, 4 it ends), key (length u16), writer (length u8),
-// life u32, time u64, ms since 1970 u64 if it ends, value (length u32) if it is not deleted.
+// An entry: flags u8 (1 deleted, 2 others have the same version, 4 it expires), key (length u16), writer (length
+// u8), life u32, time u64, ms since 1970 u64 if it expires, value (length u32) if it is not deleted.
 struct KvRecord {
   std::string_view key;
   std::string_view value;
@@ -62,17 +63,20 @@ struct KvRecord {
 };
 std::size_t encoded_bytes(const KvRecord& record);
 
-// 49: a rumor: one write. The time of its writer's write before it u64 (0: this is the first), count u32, entries.
+// 49: a rumor with one write. The time of its writer's last write u64 (0: this is the first), count u32, entries.
 struct KvNews {
   std::uint64_t before = 0;
   std::vector<KvRecord> records;
 };
 
-// 50, on a stream: "where do we differ?" sender (length u8, name), flags u8 (1: tell me which writes you know);
-// count u16, ranges whose hashes are wanted: first position u64, level u8; count u16, ranges whose entries are
-// wanted but for those that I hold: first u64, last u64, count u32, a hash u64 of each that I hold; count u32,
-// entries that you lack; symbols that are wanted: the first u16, and the one behind the last u16; count u32, hashes
-// u64 of entries that are wanted.
+// 50, on a stream: "where do we differ?"
+// - sender (length u8, name), flags u8 (1: tell me which writes you know);
+// - count u16, ranges whose hashes are wanted: first position u64, level u8;
+// - count u16, ranges whose entries are wanted, except those that the sender has: first u64, last u64, count u32, a
+//   hash u64 of each entry that it has;
+// - count u32, entries that the receiver lacks;
+// - wanted symbols: the first u16, and the one after the last u16;
+// - count u32, hashes u64 of wanted entries.
 struct KvAsk {
   struct Range {
     std::uint64_t first = 0;
@@ -93,11 +97,14 @@ struct KvAsk {
   std::vector<std::uint64_t> wanted;
 };
 
-// 51, the answer; what there is no room for is left out at the end, and asked again. flags u8 (1: which writes I
-// know follows: count u32, then writer (length u8, name), life u32, until u64, count u32 and pairs of u64); count
-// u16, the 16 hashes u64 of the next level for each range; count u16, for each list the last position u64 that the
-// entries here reach, count u32 and the hashes u64 of those that I lack; count u32, entries; the hash u64 of all
-// that I hold; count u16, symbols; so many of the entries that were wanted by their hashes are here, or gone, u32.
+// 51, the answer. Whatever does not fit is left out at the end, and is asked for again.
+// - flags u8 (1: the writes that the sender knows follow: count u32, then writer (length u8, name), life u32, until
+//   u64, count u32 and pairs of u64);
+// - count u16, the 16 hashes u64 of the next level for each range;
+// - count u16, for each list the last position u64 that the entries here reach, count u32 and the hashes u64 of
+//   those that the sender lacks;
+// - count u32, entries; the hash u64 of all entries of the sender; count u16, symbols;
+// - how many of the entries wanted by hash are here, or no longer exist, u32.
 struct KvAnswer {
   struct List {
     std::uint64_t until = 0;
@@ -113,13 +120,13 @@ struct KvAnswer {
   std::uint32_t done = 0;
 };
 
-// Writes the whole user message, memberlist's type byte included.
+// Writes the whole user message, including memberlist's type byte.
 void encode(ByteWriter& out, const KvView& message);
 void encode(ByteWriter& out, const KvNews& message);
 void encode(ByteWriter& out, const KvAsk& message);
 void encode(ByteWriter& out, const KvAnswer& message);
-// The payload without kHearsayUserType and HearsayType. No allocation is larger than a multiple of the bytes given.
-// What later versions append is ignored. Errors: truncated; malformed (a bound, or a key that nobody writes).
+// The payload without kHearsayUserType and HearsayType. Allocates at most a multiple of the bytes given. Additions
+// are ignored. Errors: truncated; malformed (a bound, or a key that nobody writes).
 Decoded<KvView> decode_kv_view(ByteView body);
 Decoded<KvNews> decode_kv_news(ByteView body);
 Decoded<KvAsk> decode_kv_ask(ByteView body);

@@ -44,7 +44,7 @@ TEST(LeaderWire, what_cannot_be_is_refused) {
 }
 
 TEST(LeaderWire, of_two_the_newer_one_is_greater) {
-  // Each is newer than those before it.
+  // Each is newer than the one before.
   Lead moved = kLead, lapsed = kLead, later = kLead, over = kLead, next = kLead;
   moved.address = "20.0.0.5:9000";
   lapsed.state = Lead::State::lapsed;

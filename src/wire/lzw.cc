@@ -16,7 +16,7 @@ constexpr std::uint32_t kCodeMax = 4095;
 constexpr unsigned kWidthMin = 9;
 constexpr unsigned kWidthMax = 12;
 
-// Writes where there is room enough.
+// Writes without checks: the caller provides enough space.
 class BitWriter {
  public:
   explicit BitWriter(std::uint8_t* to) : to_(to) {}
@@ -39,17 +39,17 @@ class BitWriter {
   unsigned count_ = 0;
 };
 
-// The numbering that encoder and decoder keep in step.
+// The numbering of codes, which encoder and decoder keep in step.
 struct Numbering {
   unsigned width = kWidthMin;
   std::uint32_t last = kEnd;  // the highest code given to a string (Go: hi)
   std::uint32_t limit() const { return 1u << width; }
 };
 
-// Twice the strings that 12 bits can name, and more.
+// More than twice the strings that 12 bits can name.
 constexpr std::size_t kSlotsMax = 8192;
 
-// A string of the decoder's table stands in the output already, where it was first met.
+// A string of the decoder's table: where it first appeared in the output.
 struct String {
   std::uint32_t offset;
   std::uint32_t bytes;
@@ -61,11 +61,11 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out);
 
 void compress_lzw(ByteView plain, Bytes& out) {
   const std::size_t begin = out.size();
-  // A code for each byte, clears among them, in the widest form.
+  // Enough for one code per byte, clears included, in the widest form.
   out.resize(begin + (plain.size() + plain.size() / 2048 + 4) * 3 / 2 + 1);
   BitWriter bits(out.data() + begin);
   // Open addressing: a string (20 bits: prefix code, byte) above its code (12 bits); 0 is a free slot. A short
-  // packet uses the beginning of it, because clearing costs as much as a lookup in each slot.
+  // packet uses only the beginning, because clearing a slot costs as much as a look-up.
   std::array<std::uint32_t, kSlotsMax> table;
   const std::size_t slots = std::clamp(std::bit_ceil(2 * plain.size()), std::size_t{256}, kSlotsMax);
   const auto shift = static_cast<unsigned>(32 - std::countr_zero(slots));
@@ -73,7 +73,7 @@ void compress_lzw(ByteView plain, Bytes& out) {
   forget_strings();
   Numbering codes;
   bits.put(kClear, codes.width);
-  // Counts a written code. False: the codes were used up, so the table was cleared.
+  // Counts a written code. Returns false if the codes were used up and the table was cleared.
   const auto count_code = [&] {
     ++codes.last;
     if (codes.last == codes.limit()) ++codes.width;
@@ -114,7 +114,7 @@ Decoded<void> inflate_lzw(ByteView packed, std::size_t plain_bytes_max, Bytes& o
 namespace {
 
 Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
-  // Short strings are copied as a whole word or two: there is always room for that behind what is written.
+  // Short strings are copied as one or two whole words, so there is always that much space after the output.
   constexpr std::size_t kWord = 16;
   std::array<String, kCodeMax + 1> strings;  // each is set before it is read
   const std::size_t begin = out.size();
@@ -124,7 +124,7 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
   std::uint64_t bits = 0;
   unsigned count = 0;
   std::uint32_t here = 0;
-  std::size_t room = 0;  // bytes of `out` from `begin` on; what was written ends before
+  std::size_t room = 0;  // bytes of `out` from `begin` on, more than what is written
   std::uint8_t* plain = nullptr;
   const auto finish = [&](Decoded<void> result) {
     out.resize(begin + here);
@@ -145,13 +145,13 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
       continue;
     }
     if (code > codes.last) return Failure(Fault::malformed);
-    // The previous string and the byte after it, which comes first in this one, get the next code; this may be
-    // the very code that is read now. Both stand in the output one after the other.
+    // The next code stands for the previous string and the byte after it, which is the first byte of this string.
+    // It may even be the code that is being read now. Both are next to each other in the output.
     if (previous.bytes != 0) strings[codes.last] = {previous.offset, previous.bytes + 1};
     const String string = code < kClear ? String{here, 1} : strings[code];
     if (string.bytes > plain_bytes_max - here) return Failure(Fault::too_large);
     if (room < here + string.bytes + kWord) {
-      // Twice what there is, but no more memory than what may come: a code of 9 bits or more stands for a string.
+      // Twice the present size, but no more than can still come: a code of at least 9 bits stands for a string.
       room = std::max<std::size_t>(here + string.bytes + kWord, 2 * here + 4 * packed.size());
       room = std::min(room, plain_bytes_max + kWord);
       out.resize(begin + room);
@@ -161,7 +161,7 @@ Decoded<void> run(ByteView packed, std::size_t plain_bytes_max, Bytes& out) {
     if (code < kClear) {
       *to = static_cast<std::uint8_t>(code);
     } else {
-      // Byte by byte in effect: the string that is read now may reach one byte into what is being written.
+      // Must work like copying byte by byte: this string may overlap the output by one byte.
       const std::uint8_t* const from = plain + string.offset;
       const std::size_t known = std::min<std::size_t>(string.bytes, here - string.offset);
       if (known <= kWord) {

@@ -31,7 +31,7 @@ std::uint32_t crc(ByteView bytes) {
   return static_cast<std::uint32_t>(crc32(0, bytes.data(), static_cast<uInt>(bytes.size())));
 }
 
-// ---- slow and obvious: codes as numbers, strings as strings ----
+// ---- a slow and simple model: codes as numbers, strings as strings ----
 
 struct Coded {
   std::uint32_t code;
@@ -110,7 +110,7 @@ TEST(Lzw, a_long_input_with_clears_equals_go) {
 }
 
 RC_GTEST_PROP(Lzw, equals_the_reference, ()) {
-  // Few letters, so that strings repeat; long enough for the codes to grow and to be used up.
+  // Few different letters, so that strings repeat; long enough that codes grow and are used up.
   const auto letters = *rc::gen::inRange(1, 256);
   const auto size = *rc::gen::inRange<std::size_t>(0, 30000);
   const auto seed = *rc::gen::arbitrary<std::uint32_t>();

@@ -4,12 +4,12 @@
 
 namespace hearsay::wire {
 
-// Encoders write the keys in ascending byte order; readers list the fields in memberlist's declaration order,
-// which is the order of the array form.
+// Encoders write keys in ascending byte order. Readers list the fields in memberlist's declaration order, which is
+// the order of the array form.
 
 namespace {
 
-// Each of the three is left out when it is zero, on its own.
+// Each of the three is left out if it is zero.
 template <class Message>
 std::size_t source_pairs(const Message& message) {
   return std::size_t{!message.source_addr.empty()} + std::size_t{message.source_port != 0} +
@@ -31,7 +31,7 @@ void write_source(MsgpackWriter& map, const Message& message) {
   }
 }
 
-// "Hs" stands before all of memberlist's keys.
+// "Hs" sorts before all of memberlist's keys.
 template <class Message>
 std::size_t extension_pairs(const Message& message) {
   return message.extension.empty() ? 0 : 1;
@@ -56,7 +56,7 @@ void write_accusation(ByteWriter& out, Type type, const Message& message) {
   map.text(message.node);
 }
 
-// What else stands there (an item of a later memberlist's array form) is none of ours.
+// Another value here (an item of a later memberlist's array form) is not our extension.
 template <class Message>
 auto extension_of(Message& message) {
   return [&message](MsgpackReader& in) {
@@ -121,7 +121,7 @@ Decoded<Result> whole_message(ByteView body) {
   return Result(message);
 }
 
-// `size` raw bytes that end a stream message.
+// The last `size` bytes of a stream message.
 ByteView take_raw(MsgpackReader& in, std::uint32_t size, std::uint32_t size_max) {
   if (!in.ok()) return {};
   if (size > size_max) {

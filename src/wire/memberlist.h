@@ -1,6 +1,6 @@
-// memberlist's messages <-> bytes (spec: docs/protocol/memberlist.md). Encoders write the type byte and the
-// map exactly as go-msgpack v0.5 does; decoders take everything that memberlist's decoders take, but
-// bytes as an array of integers above 127, which nobody writes.
+// memberlist's messages as bytes (spec: docs/protocol/memberlist.md). Encoders write the type byte and the map
+// exactly as go-msgpack v0.5 does. Decoders accept what memberlist's decoders accept, except for bytes given as an
+// array of integers above 127, which nobody writes.
 #pragma once
 
 #include <optional>
@@ -30,29 +30,28 @@ void encode(ByteWriter& out, const PushPullHeader& header);
 void encode(ByteWriter& out, const PushNode& node);
 void encode(ByteWriter& out, const PushPull& message);
 
-// One message of a datagram, wrappers removed (see envelope.h). Types that do not belong into a datagram
-// (6, 10, 12 here, 13, 244) and unknown ones: Fault::unexpected.
+// One message of a datagram, without wrappers (see envelope.h). Fault::unexpected for unknown types, and for those
+// that do not belong into a datagram (6, 10, 12 here, 13, 244).
 using DatagramMessage = std::variant<Ping, IndirectPing, Ack, Nack, Suspect, Alive, Dead, User>;
 Decoded<DatagramMessage> decode_datagram_message(ByteView message);
 
-// No entry of a push/pull is shorter: an array of seven values. (A record that leaves out more than its keys would
+// No entry of a push/pull is shorter: an array of seven values. (An entry that leaves out more than its keys would
 // have no name or no address.)
 inline constexpr std::size_t kPushNodeBytesMin = 8;
 
-// One message of a stream, wrappers removed. An empty optional: more bytes are needed; ask again with all
-// bytes so far and more. A push/pull is checked against `nodes_max` before anything is reserved, and entries
-// are only as many as bytes can hold.
+// One message of a stream, without wrappers. An empty optional: more bytes are needed; call again with all bytes
+// so far. A push/pull's number of entries is checked against `nodes_max` and the bytes before memory is reserved.
 using StreamMessage = std::variant<Ping, Ack, User, PushPull, ErrorReply>;
 Decoded<std::optional<StreamMessage>> decode_stream_message(ByteView message, std::uint32_t nodes_max,
                                                             std::uint32_t bytes_max);
 
-// Tells when the bytes of a stream hold one whole message, in time linear in the bytes whatever the pieces they
-// come in; decode_stream_message is then called once. (A reader cannot wait for the end of the stream instead:
-// peers keep it open for the reply.)
+// Finds out when the bytes of a stream contain one whole message, in linear time for pieces of any size. Then
+// decode_stream_message is called once. (The end of the stream would be too late: peers keep it open for the
+// reply.)
 class StreamScan {
  public:
-  // `message`: all bytes so far, type byte first. The size of the message once it is whole, else 0.
-  // Errors are final: a type that belongs into no stream, bytes that are no msgpack, a tail over `bytes_max`.
+  // `message`: all bytes so far, type byte first. Returns the size of the message when it is complete, otherwise
+  // 0. Errors are final: a type that does not belong into a stream, invalid msgpack, a tail over `bytes_max`.
   Decoded<std::size_t> advance(ByteView message, std::uint32_t bytes_max);
 
  private:

@@ -204,7 +204,7 @@ TEST(Memberlist, a_state_beyond_the_known_ones_is_handed_over) {
   EXPECT_EQ(std::get<PushPull>(**decode_stream(bytes)).nodes.at(0).state, static_cast<NodeState>(9));
 }
 
-// ---- whatever is written is read back ----
+// ---- everything that is written is read back ----
 
 // Owns what the views of generated messages point to.
 struct Draw {

@@ -1,9 +1,9 @@
-// Every message, one struct and one comment each. Wire structs are append only.
+// Every message as a struct. Wire structs are append only.
 //
-// Views point into the decoded packet or into the sender's memory; they are valid for the call in which they
-// were handed over. Field names are the wire's (memberlist net.go, Serf messages.go) in our spelling; the
-// table `wire name` in each comment gives the key of the msgpack map. Maps are written with keys in ascending
-// byte order and read in any order (docs/protocol/memberlist.md).
+// Views point into the decoded packet or into the sender's memory, and are valid for the call that gets them.
+// Fields have the names on the wire (memberlist net.go, Serf messages.go) in our spelling; each comment lists the
+// keys of the msgpack map. Maps are written with keys in ascending byte order and read in any order
+// (docs/protocol/memberlist.md).
 #pragma once
 
 #include <array>
@@ -37,8 +37,7 @@ enum class Type : std::uint8_t {
   label = 244,
 };
 
-// State of an entry in a push/pull (memberlist `NodeStateType`). A value beyond these four is handed over as it
-// came; such an entry is to be skipped.
+// State of an entry in a push/pull (memberlist `NodeStateType`). Skip entries with another value.
 enum class NodeState : std::uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };
 
 // 0: are you there? Ignored by a receiver whose name differs from a non-empty `node`.
@@ -49,7 +48,7 @@ struct Ping {
   ByteView source_addr;
   std::uint16_t source_port = 0;
   std::string_view source_node;
-  ByteView extension{};  // Hs: what hearsay nodes tell each other (extension.h); left out when empty
+  ByteView extension{};  // Hs: data for other hearsay nodes (extension.h); left out when empty
 };
 
 // 1: please ping the target for me, and answer with my sequence number.
@@ -72,14 +71,14 @@ struct Ack {
   ByteView extension{};  // Hs, as in a ping
 };
 
-// 11: the target that you asked me to ping did not answer me in time. SeqNo.
+// 11: the target that you asked me to ping did not answer in time. SeqNo.
 struct Nack {
   SeqNo seq;
 };
 
 // 13, streams only: why your request was not served. Error.
 struct ErrorReply {
-  std::string_view error;  // as read: at most kErrorBytesMax, for people read it
+  std::string_view error;  // at most kErrorBytesMax when read, because people see it
 };
 inline constexpr std::size_t kErrorBytesMax = 512;
 
@@ -107,8 +106,7 @@ struct Dead {
   std::string_view from;
 };
 
-// 6, streams only: header, then `nodes` entries, then `user_state_bytes` raw bytes.
-// Nodes, UserStateLen, Join.
+// 6, streams only: header, `nodes` entries, `user_state_bytes` raw bytes. Nodes, UserStateLen, Join.
 struct PushPullHeader {
   std::uint32_t nodes = 0;
   std::uint32_t user_state_bytes = 0;
@@ -135,8 +133,7 @@ struct PushPull {
   std::string_view cluster{};  // as in the header
 };
 
-// 8: bytes for the application; in the swim family's Serf dialect a Serf message. On a stream a header
-// {UserMsgLen} stands before the bytes.
+// 8: bytes for the application; with the swim protocol, a Serf message. On a stream, {UserMsgLen} comes first.
 struct User {
   ByteView payload;
 };
@@ -189,7 +186,7 @@ struct SerfPushPull {
   std::vector<StatusTime> status_times;
   std::vector<std::string_view> left_members;
   LamportTime event_time;
-  std::vector<SerfEvents> events;  // the nil slots are left out
+  std::vector<SerfEvents> events;  // without the nil slots
   LamportTime query_time;
 };
 
@@ -201,7 +198,8 @@ struct UserEvent {
   bool coalesce = false;
 };
 
-// 4: a query. LTime, ID, Addr, Port, SourceNode, Filters, Flags, RelayFactor, Timeout, Name, Payload.
+// 4: a query. LTime, ID, Addr, Port, SourceNode, Filters, Flags, RelayFactor, Timeout, Name, Payload. Serf 0.8 has
+// no SourceNode.
 struct Query {
   LamportTime time;
   std::uint32_t id = 0;
@@ -215,7 +213,7 @@ struct Query {
   std::string_view name;
   ByteView payload;
 };
-inline constexpr std::uint32_t kDoNotTellOn = 2;  // the receiver keeps the query to itself
+inline constexpr std::uint32_t kDoNotTellOn = 2;  // the receiver does not gossip the query
 
 // 5: an answer or ack to a query. LTime, ID, From, Flags, Payload.
 struct QueryResponse {
@@ -226,8 +224,8 @@ struct QueryResponse {
   ByteView payload;
 };
 
-// 9: a whole Serf message that the receiver is asked to hand on to `name` at this address.
-// DestAddr {IP, Port, Zone}, DestName; then the message, type byte first.
+// 9: a whole Serf message that the receiver is asked to pass on to `name` at this address. DestAddr {IP, Port,
+// Zone}, DestName (Serf 0.8 has none); then the message, type byte first.
 struct RelayedMessage {
   ByteView ip;
   std::uint16_t port = 0;

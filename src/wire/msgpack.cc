@@ -142,7 +142,7 @@ Decoded<MsgpackHead> read_head(ByteView at) {
     case 0xdf:
       return wide(Kind::map, 4);
     default:
-      return Failure(Fault::malformed);  // 0xc1, which is nothing
+      return Failure(Fault::malformed);  // 0xc1, which is not used
   }
 }
 
@@ -169,7 +169,7 @@ Decoded<bool> MsgpackScan::advance(ByteView bytes) {
       default:
         break;
     }
-    // A value that has only begun is looked at again from its head: that is cheap, for a head is short.
+    // An incomplete value is read again from its head. That is cheap, because heads are short.
     if (size > bytes.size() - offset_) return false;
     offset_ += static_cast<std::size_t>(size);
     pending_ += inner;
@@ -251,7 +251,7 @@ void MsgpackReader::read_bytes(ByteView& value) {
 }
 
 void MsgpackReader::read_whole(std::uint64_t& value, std::uint64_t max) {
-  // Most that come here are whole: 1, 2, 4 or 8 bytes.
+  // Most of the numbers here are unsigned, with 1, 2, 4 or 8 bytes.
   if (const std::size_t width = ok() && !rest_.empty() && (rest_[0] & 0xfcu) == 0xcc ? 1u << (rest_[0] & 3u) : 0;
       width > 0 && rest_.size() > width) {
     std::uint64_t number = 0;

@@ -1,12 +1,12 @@
-// msgpack as memberlist and Serf speak it.
+// msgpack as memberlist and Serf use it.
 //
-// The writer produces what go-msgpack v0.5 produces: strings and bytes alike in the old raw family (never str8,
-// bin or ext), integers in the smallest unsigned form, nil for missing bytes. The reader takes what any go-msgpack
-// takes: both raw families, integers of any width and sign family, nil as zero, records as maps in any order with
-// unknown keys skipped, or as arrays in declaration order (docs/protocol/memberlist.md, "msgpack").
+// The writer produces the same as go-msgpack v0.5: strings and bytes in the old raw family (never str8, bin or
+// ext), integers in the smallest unsigned form, nil for missing bytes. The reader accepts what any go-msgpack
+// accepts: both raw families, integers of any width and sign family, nil as zero, records as maps in any order
+// with unknown keys skipped, or as arrays in declaration order (docs/protocol/memberlist.md, "msgpack").
 //
-// Invariants: nothing is allocated for what a length or count promises; skipping takes no stack, however deep the
-// skipped value is nested; values are views into what was read.
+// Invariants: no allocation depends on a length or count that was read. Skipping uses no stack, however deep the
+// skipped value is nested. Values are views into the input.
 #pragma once
 
 #include <array>
@@ -25,8 +25,7 @@
 
 namespace hearsay::wire {
 
-// Collects small values and hands them on together: what it has written is in `out` after flush(), and when it
-// ends.
+// Collects small values and writes them together: everything is in `out` after flush(), and after the destructor.
 class MsgpackWriter {
  public:
   explicit MsgpackWriter(base::ByteWriter& out) : out_(&out) {}
@@ -43,7 +42,7 @@ class MsgpackWriter {
   void integer(std::int64_t value);
   void real(double value);
   void text(std::string_view value) { raw(as_bytes(value)); }
-  // A literal, most often a key.
+  // A literal, usually a key.
   template <std::size_t N>
   void text(const char (&literal)[N]) {
     constexpr std::size_t kSize = N - 1;
@@ -57,10 +56,10 @@ class MsgpackWriter {
   void bytes(ByteView value) { value.empty() ? nil() : raw(value); }
   void array(std::size_t items);
   void map(std::size_t pairs);
-  // What stands before `size` raw bytes that the caller writes.
+  // The head for `size` raw bytes, which the caller writes.
   void raw_head(std::size_t size);
 
-  // A byte that is no value: the type of a message.
+  // A byte that is not a msgpack value: the type of a message.
   void byte(std::uint8_t value) {
     make_room(1);
     collected_[used_++] = value;
@@ -88,7 +87,7 @@ class MsgpackWriter {
   }
   // A head and a number of `width` bytes.
   void headed(std::uint8_t head, std::uint64_t number, unsigned width);
-  // The head of a family that has a short form below `short_limit` and then one of 16 and one of 32 bits.
+  // The head of a family that has a short form below `short_limit`, and otherwise one with 16 or 32 bits.
   void family_head(std::size_t size, std::size_t short_limit, std::uint8_t short_head, std::uint8_t head16,
                    std::uint8_t head32);
   void long_whole(std::uint64_t value);
@@ -107,7 +106,7 @@ MsgpackWriter begin_message(base::ByteWriter& out, Type type) {
   return MsgpackWriter(out);
 }
 
-// What stands at the beginning of a value.
+// The beginning of a value.
 struct MsgpackHead {
   enum class Kind : std::uint8_t { nil, boolean, whole, negative, real, raw, array, map, ext };
   Kind kind = Kind::nil;
@@ -118,12 +117,12 @@ struct MsgpackHead {
 };
 Decoded<MsgpackHead> read_head(ByteView at);
 
-// Finds where values end, in time linear in the bytes, in whatever pieces these arrive.
+// Finds where values end, in linear time for pieces of any size.
 class MsgpackScan {
  public:
-  // Values still to be passed over, from the present offset on.
+  // Adds values to be skipped from the present offset on.
   void expect(std::uint64_t values) { pending_ += values; }
-  // `bytes`: from the same beginning each time. True: all expected values are there and end at offset().
+  // `bytes`: all bytes from the same beginning. Returns true if all expected values are there, up to offset().
   Decoded<bool> advance(ByteView bytes);
   std::size_t offset() const { return offset_; }
   void seek(std::size_t offset) { offset_ = offset; }
@@ -133,8 +132,8 @@ class MsgpackScan {
   std::uint64_t pending_ = 0;
 };
 
-// Reads values one after another. The first fault sticks: later reads leave their targets alone, so callers look
-// at ok() once, and in loops.
+// Reads values one after another. The first fault is kept, and later reads leave their targets unchanged. So check
+// ok() once at the end, and in loops.
 class MsgpackReader {
  public:
   explicit MsgpackReader(ByteView bytes) : rest_(bytes) {}
@@ -156,8 +155,8 @@ class MsgpackReader {
     read(bytes);
     value = as_text(bytes);
   }
-  // Also from an array of integers below 128, which are the bytes themselves; an array with larger ones would
-  // need memory, and no peer writes one.
+  // Also accepts an array of integers below 128, which are the bytes themselves. Larger ones would need memory,
+  // and no peer writes them.
   void read(ByteView& value) {
     if (!take_short_raw(value)) read_bytes(value);
   }
@@ -177,15 +176,15 @@ class MsgpackReader {
     read(value.value);
   }
 
-  // How many items or pairs follow; nil is none. Not to be trusted: loop while ok().
+  // How many items or pairs follow; 0 for nil. Do not trust the number: loop while ok().
   std::uint64_t array();
   std::uint64_t map();
   void skip();
-  // True, and passed over, when nil comes next.
+  // If nil comes next, skips it and returns true.
   bool maybe_nil();
 
-  // A record: each field is `field(name, target)`, in declaration order. The target is a value as above, or a
-  // callable that reads the value.
+  // Reads a record: each field is `field(name, target)`, in declaration order. The target is a value as above, or
+  // a callable that reads the value.
   template <class... Fields>
   void record(Fields... fields) {
     const auto head = take_head();
@@ -210,7 +209,7 @@ class MsgpackReader {
   void read_whole(std::uint64_t& value, std::uint64_t max);
   void read_bytes(ByteView& value);
   void read_key(ByteView& key);
-  // Most texts are short and whole. False: this one is not, and nothing was taken.
+  // Most texts are short and complete. Returns false if this one is not; then nothing was read.
   bool take_short_raw(ByteView& value) {
     if (!ok() || rest_.empty() || (rest_[0] & 0xe0u) != 0xa0) return false;
     const std::size_t size = rest_[0] & 0x1fu;

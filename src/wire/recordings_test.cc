@@ -1,4 +1,4 @@
-// Every packet and stream that real Serf agents exchanged in the recorded runs decodes without a fault.
+// Every packet and stream of real Serf agents in the recorded runs can be decoded.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -30,7 +30,7 @@ class Decoder {
       ++seen["datagram " + std::to_string(message[0])];
       if (const auto* user = std::get_if<User>(&*decoded)) serf(user->payload);
       if (const auto* alive = std::get_if<Alive>(&*decoded)) meta(alive->meta);
-      // What peers of this codec wrote, we write alike.
+      // Our encoder writes the same bytes as the peers did.
       Bytes again;
       ByteWriter out(again);
       std::visit([&](const auto& m) { encode(out, m); }, *decoded);

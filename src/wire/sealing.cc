@@ -15,7 +15,7 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kBlockBytes = 16;
 constexpr std::uint8_t kLzwAlgorithm = 0;
 
-// False: this is no padding.
+// Returns false if the padding is invalid.
 bool remove_padding(Bytes& plain) {
   if (plain.empty()) return false;
   const std::size_t pad = plain.back();
@@ -33,16 +33,17 @@ bool looks_sealed(ByteView frame) {
   return frame[0] == kVersion || (frame[0] == kPaddedVersion && frame.size() >= kSealedBytesMin + kBlockBytes);
 }
 
-Decoded<void> open_sealed(const Envelope& envelope, ByteView frame, ByteView associated, Bytes& plain) {
+Decoded<std::size_t> open_sealed(const Envelope& envelope, ByteView frame, ByteView associated, Bytes& plain) {
   if (!looks_sealed(frame)) return Failure(Fault::not_opened);
   CHECK(envelope.aead != nullptr);
   const ByteView nonce = frame.subspan(1, kNonceBytes);
   const ByteView sealed = frame.subspan(1 + kNonceBytes);
   plain.resize(sealed.size() - kTagBytes);
-  for (const Bytes& key : envelope.keyring.keys()) {
-    if (!envelope.aead->open(key, nonce, associated, sealed, plain.data())) continue;
+  const auto& keys = envelope.keyring.keys();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (!envelope.aead->open(keys[i], nonce, associated, sealed, plain.data())) continue;
     if (frame[0] == kPaddedVersion && !remove_padding(plain)) return Failure(Fault::malformed);
-    return {};
+    return i;
   }
   return Failure(Fault::not_opened);
 }
@@ -87,7 +88,7 @@ Decoded<LabelHeader> check_label(const Envelope& envelope, ByteView packet) {
 }
 
 ByteView compress_message(ByteView plain, SealScratch& scratch) {
-  // The length of the compressed bytes stands before them and decides how long the head is: leave a gap.
+  // The length of the compressed bytes comes before them, and its own size varies. So leave a gap for the head.
   constexpr std::size_t kHeadBytesMax = 17;
   Bytes& packed = scratch.packed;
   packed.assign(kHeadBytesMax, 0);
@@ -119,7 +120,7 @@ Decoded<void> inflate_message(const Envelope& envelope, ByteView body, std::size
   plain_bytes_max = std::min(plain_bytes_max, envelope.inflation->allowed(packed.size()));
   const std::size_t before = out.size();
   auto result = inflate_lzw(packed, plain_bytes_max, out);
-  // What failed may have cost as much as could become of its bytes.
+  // A failed attempt may have cost as much as its bytes could become.
   const std::size_t plain_bytes =
       result ? out.size() - before : std::min(plain_bytes_max, packed.size() * kPlainPerPackedMax);
   envelope.inflation->spend(packed.size(), plain_bytes);

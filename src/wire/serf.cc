@@ -103,7 +103,7 @@ void read_fields(MsgpackReader& in, QueryResponse& m) {
             field("Payload", m.payload));
 }
 
-// What stands behind the map is the message to be handed on.
+// The message to pass on follows the map.
 void read_fields(MsgpackReader& in, RelayedMessage& m) {
   in.record(field("DestAddr", [&](MsgpackReader& addr) { addr.record(field("IP", m.ip), field("Port", m.port)); }),
             field("DestName", m.name));

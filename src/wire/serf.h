@@ -1,4 +1,4 @@
-// Serf's messages <-> bytes: the payload of a memberlist user message, and the tags in a member's meta.
+// Encodes and decodes Serf's messages: the payload of a memberlist user message, and the tags in a member's meta.
 #pragma once
 
 #include <variant>
@@ -13,7 +13,7 @@ namespace hearsay::wire {
 
 using base::ByteWriter;
 
-// Each writes Serf's type byte and the map (wrap it into User to send it).
+// Each writes Serf's type byte and the map. Wrap the result in User to send it.
 void encode(ByteWriter& out, const LeaveIntent& message);
 void encode(ByteWriter& out, const JoinIntent& message);
 void encode(ByteWriter& out, const SerfPushPull& message);
@@ -22,7 +22,7 @@ void encode(ByteWriter& out, const Query& message);
 void encode(ByteWriter& out, const QueryResponse& message);
 void encode(ByteWriter& out, const RelayedMessage& message);
 
-// The payload of a user message of ours that holds one of Serf's.
+// The payload of a hearsay user message that contains one of Serf's.
 template <class Message>
 Bytes inside(HearsayType type, const Message& message) {
   Bytes payload{kHearsayUserType, static_cast<std::uint8_t>(type)};
@@ -31,21 +31,21 @@ Bytes inside(HearsayType type, const Message& message) {
   return payload;
 }
 
-// What one message may make us keep: names and events of a push/pull together, filters of a query. Serf itself
-// has 512 slots of events and refuses queries over 1024 bytes.
+// Limits for what one message may make us keep: names and events of a push/pull together, and filters of a query.
+// Serf itself keeps 512 event times, and refuses queries above 1024 bytes.
 inline constexpr std::uint32_t kSerfEntriesMax = 1u << 20;
 inline constexpr std::uint32_t kQueryFiltersMax = 256;
 
-// Decodes one Serf message. More entries than we keep: Fault::too_large. Types 6 to 8 stand inside of
-// queries and their answers only (wire/serf_query.h): Fault::unexpected.
+// Decodes one Serf message. Fault::too_large: it has more entries than we keep. Fault::unexpected: types 6 to 8
+// only occur in queries and their answers (wire/serf_query.h).
 using SerfMessage =
     std::variant<LeaveIntent, JoinIntent, SerfPushPull, UserEvent, Query, QueryResponse, RelayedMessage>;
 Decoded<SerfMessage> decode_serf(ByteView payload);
 
-// Tags as Serf puts them into a member's meta: 0xff and a map; {} is "ff 80".
+// Encodes tags as Serf does in a member's meta: 0xff and a map; {} is "ff 80".
 Bytes encode_tags(const Tags& tags);
-// Meta without the leading 0xff is, as a whole, the value of the tag "role" (Serf protocol < 3); empty meta
-// holds no tags. What does not decode holds no tags either.
+// Meta without the leading 0xff is the value of the tag "role" (Serf protocol < 3). Empty or invalid meta has no
+// tags.
 Tags decode_tags(ByteView meta);
 
 }  // namespace hearsay::wire

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint8_t kNodeFilter = 0;
 constexpr std::uint8_t kTagFilter = 1;
 
-// The body behind Serf's type byte, when it is this type.
+// The body after Serf's type byte, if that is `type`.
 Decoded<ByteView> body_of(ByteView payload, SerfType type) {
   if (payload.empty()) return Failure(Fault::truncated);
   if (payload[0] != static_cast<std::uint8_t>(type)) return Failure(Fault::unexpected);
@@ -31,7 +31,7 @@ bool names_pass(ByteView filter, std::string_view name) {
   return false;
 }
 
-// A tag that is not there counts as empty.
+// A missing tag counts as empty.
 bool tag_passes(ByteView filter, ByteView meta) {
   std::string_view tag;
   std::string_view expression;

@@ -1,4 +1,4 @@
-// What is inside Serf's internal queries and their answers (Serf internal_query.go, keymanager.go, messages.go).
+// Contents of Serf's internal queries and their answers (Serf internal_query.go, keymanager.go, messages.go).
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace hearsay::wire {
 
 using base::ByteWriter;
 
-// 7: payload of the key queries. Key (empty for list-keys).
+// 7: payload of the key queries. `key` is empty for list-keys.
 struct KeyRequest {
   ByteView key;
 };
@@ -27,7 +27,7 @@ struct KeyResponse {
 };
 inline constexpr std::size_t kKeysListedMax = 64;
 
-// 6: a member as its peer knows it; the answer to "who has this name?".
+// 6: a member as another one knows it; the answer to the query for the owner of a name.
 struct ConflictResponse {
   std::string_view name;
   ByteView addr;
@@ -37,25 +37,25 @@ struct ConflictResponse {
   Versions versions{};
 };
 
-// Each with Serf's type byte.
+// Each writes Serf's type byte, too.
 void encode(ByteWriter& out, const KeyRequest& message);
 void encode(ByteWriter& out, const KeyResponse& message);
 void encode(ByteWriter& out, const ConflictResponse& message);
-// "I do not know that name": type 6 and nil.
+// The answer if the name is unknown: type 6 and nil.
 void encode_unknown_member(ByteWriter& out);
 
 Decoded<KeyRequest> decode_key_request(ByteView payload);
 Decoded<KeyResponse> decode_key_response(ByteView payload);
-// Tags are skipped. Who does not know the name answers nil: an empty address then.
+// Skips tags. If the answering node does not know the name, it sends nil, and the address is empty.
 Decoded<ConflictResponse> decode_conflict_response(ByteView payload);
 
-// What a query asks for: members of these names only; members whose tag matches.
+// Filters of a query: only members with these names; only members whose tag matches.
 Bytes filter_by_name(const std::vector<std::string>& names);
 Bytes filter_by_tag(std::string_view tag, std::string_view expression);
 
-// True when every filter of a query lets a node of this name, with the tags in this meta, pass. Filters by tags
-// hold a Go regular expression (base/pattern.h has the part that we know). An unknown or undecodable filter, an
-// expression that we do not know, and more than kTagFiltersMax of them let nobody pass.
+// True if all filters of a query accept a node with this name, and with the tags in this meta. Tag filters are Go
+// regular expressions, of which base/pattern.h supports a part. Unknown or invalid filters, unsupported
+// expressions, and more than kTagFiltersMax tag filters accept nobody.
 inline constexpr std::size_t kTagFiltersMax = 8;
 bool filters_pass(const std::vector<ByteView>& filters, std::string_view name, ByteView meta);
 

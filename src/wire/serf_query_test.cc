@@ -21,7 +21,7 @@ std::string hex_of(const Message& message) {
   return to_hex(bytes);
 }
 
-// Produced with go-msgpack v2.1.5 from Serf's own structs.
+// Made with go-msgpack v2.1.5 from Serf's own structs.
 constexpr const char* kKeyRequest = "0781a34b6579b0000102030405060708090a0b0c0d0e0f";
 constexpr const char* kListKeys = "0781a34b6579a0";
 constexpr const char* kKeyResponse =

@@ -87,6 +87,19 @@ TEST(Serf, both_codec_generations_are_read) {
   }
 }
 
+TEST(Serf, a_query_of_serf_0_8_names_the_place_of_who_asks_and_no_name) {
+  const Bytes query = from_hex(
+      "048aa441646472a47f000001a746696c74657273c0a5466c61677300a249444da54c54696d6509a44e616d65a46c6f6164a7506179"
+      "6c6f6164c0a4506f7274cd1f0aab52656c6179466163746f7200a754696d656f7574ce0bebc200");
+  const auto message = decode_serf(query);
+  ASSERT_TRUE(message);
+  const auto& read = std::get<Query>(*message);
+  EXPECT_EQ(read.source_node, "");
+  EXPECT_EQ(to_bytes(read.addr), kLocalhost);
+  EXPECT_EQ(read.port, 7946);
+  EXPECT_EQ(read.name, "load");
+}
+
 TEST(Serf, a_relayed_message_is_read_and_written_with_what_stands_behind_its_head) {
   const auto rows = read_vectors("go-msgpack.txt");
   const Bytes inner = rows.at("query ack");

@@ -17,7 +17,7 @@ constexpr std::uint8_t kMore = 1;
 constexpr std::uint8_t kFresh = 2;
 constexpr std::uint8_t kDeleted = 1;
 constexpr std::uint8_t kLivesForAWhile = 2;
-// More than that grows as it comes: an entry in memory is larger than the least one in a message.
+// Larger vectors grow as entries arrive, because an entry takes more bytes in memory than in a message.
 constexpr std::size_t kReservedMax = 256;
 
 void epoch(ByteWriter& out, const Epoch& epoch) {
@@ -147,7 +147,7 @@ Decoded<StateDigests> decode_state_digests(ByteView body) {
   for (std::size_t i = 0; i < count && in.good(); ++i) {
     StateDigest digest;
     digest.owner = in.u64();
-    // Generation 0: nothing is known of it.
+    // Generation 0: the sender knows nothing of it.
     digest.epoch.generation = in.u32();
     digest.epoch.life = in.u32();
     digest.version = in.u64();
@@ -181,7 +181,7 @@ Decoded<StateDeltas> decode_state_deltas(ByteView body) {
   const std::size_t count = in.count(in.u16(), kStateDeltaBytes);
   message.deltas.reserve(std::min(count, kReservedMax));
   for (std::size_t i = 0; i < count && in.good(); ++i) message.deltas.push_back(decode_delta(in));
-  if (message.more && in.left() >= 12) {  // not told by older ones
+  if (message.more && in.left() >= 12) {  // older versions do not send this
     message.owners_left = in.u32();
     message.bytes_left = in.u64();
   }

@@ -1,9 +1,9 @@
-// Per-node state between hearsay nodes: hashes, digests, deltas, and who holds what. Messages of the extension
-// (extension.h): user messages whose payload begins with kHearsayUserType and the type.
+// Messages about the states of nodes: hashes, digests, deltas, and who holds what (user messages, see
+// extension.h).
 //
-// A state belongs to one owner, who alone writes it. An epoch names one life of the owner: its generation and a
-// random number that tells two lives apart that use the same generation. Every write has the next version. Digests
-// name the owner by the hash of its name.
+// A state belongs to one owner, and only the owner writes it. An epoch identifies one run of the owner: its
+// generation, and a random number in case two runs use the same generation. Every write has the next version.
+// Digests identify the owner by the hash of its name.
 #pragma once
 
 #include <compare>
@@ -23,8 +23,8 @@ struct Epoch {
   constexpr auto operator<=>(const Epoch&) const = default;
 };
 
-// How much somebody knows of one state: everything up to `version`, but for what was deleted up to `floor`, which
-// its owner has forgotten. owner u64, generation u32, life u32, version u64, floor u64.
+// How much a node knows of one state: everything up to `version`, except for deletions up to `floor`, which its
+// owner has forgotten. owner u64, generation u32, life u32, version u64, floor u64.
 struct StateDigest {
   std::uint64_t owner = 0;
   Epoch epoch;
@@ -33,21 +33,21 @@ struct StateDigest {
 };
 inline constexpr std::size_t kStateDigestBytes = 32;
 
-// Names are cut into so many ranges of equal width by the first bits of their hash.
+// The hashes of names are divided into this many equal ranges.
 inline constexpr std::size_t kStateBuckets = 32;
 constexpr std::size_t state_bucket(std::uint64_t owner) { return owner >> 59; }
 
-// 4: "this is the hash of all states that I know". sender (length u8, name), hash u64, count u8 (0 or 32), then
-// as many hashes u64, of the states in each range. An empty list says: answer if yours differs.
+// 4: "this is the hash of all states that I know". sender (length u8, name), hash u64, count u8 (0 or 32), then a
+// hash u64 of the states in each range. An empty list means: answer if yours differs.
 struct StateHash {
   std::string_view sender;
   std::uint64_t hash = 0;
   std::vector<std::uint64_t> buckets;
 };
 
-// 5: "this is what I know of the states with names in this range". sender, first u64, last u64, ask u8 (1: tell me
-// what you know better, and ask for what I know better; 0: tell me what is newer than these), count u32, digests in
-// rising order of owners.
+// 5: "this is what I know of the states in this range". sender, first u64, last u64, ask u8 (1: send me what you
+// know better, and ask for what I know better; 0: send me what is newer than these), count u32, digests in
+// ascending order of owners.
 struct StateDigests {
   std::string_view sender;
   std::uint64_t first = 0;
@@ -56,8 +56,8 @@ struct StateDigests {
   std::vector<StateDigest> digests;
 };
 
-// version u64, flags u8 (1 deleted, 2 lives for a while), key (length u8), ms u32 if it lives for a while, and if
-// it is not deleted its value (length u32).
+// version u64, flags u8 (1 deleted, 2 expires), key (length u8), ms u32 if it expires, value (length u32) if there
+// is one.
 struct StateEntry {
   std::string_view key;
   std::string_view value;
@@ -65,15 +65,15 @@ struct StateEntry {
   bool deleted = false;
   std::uint32_t ttl_ms = 0;  // from now on; 0: until it is deleted
 };
-// A delta without entries and a name of one byte.
+// A delta without entries, whose name has one byte.
 inline constexpr std::size_t kStateDeltaBytes = 1 + 8 + 3 * 8 + 4;
 constexpr std::size_t encoded_bytes(const StateEntry& entry) {
   return 10 + entry.key.size() + (entry.ttl_ms > 0 ? 4 : 0) + (entry.deleted ? 0 : 4 + entry.value.size());
 }
 
-// What changed in one state after `from`, up to and with `to`: the latest write of each key in the order of
-// versions, so that a cut delta is a good one with a lower `to`. owner (length u8, name), generation u32, life u32,
-// from u64, to u64, floor u64, count u32, entries. floor <= to.
+// What changed in one state after `from`, up to and including `to`: the latest write of each key in the order of
+// versions. So a delta can be cut, with a lower `to`. owner (length u8, name), generation u32, life u32, from u64,
+// to u64, floor u64, count u32, entries. floor <= to.
 struct StateDelta {
   std::string_view owner;
   Epoch epoch;
@@ -85,8 +85,8 @@ struct StateDelta {
 
 std::size_t encoded_bytes(const StateDelta& delta);
 
-// 6: deltas. flags u8 (1: there is more than fits, ask again over a stream; 2: fresh, tell it on), count u16,
-// deltas. Over a stream, when there is more: how many owners are left u32, and how many bytes of theirs u64.
+// 6: deltas. flags u8 (1: more than fits, ask again over a stream; 2: fresh, pass it on), count u16, deltas. Over
+// a stream, if there is more: how many owners are left u32, and how many bytes of theirs u64.
 struct StateDeltas {
   bool more = false;
   std::vector<StateDelta> deltas;
@@ -95,9 +95,9 @@ struct StateDeltas {
   std::uint64_t bytes_left = 0;
 };
 
-// 7: "who holds this version of my state, or a later one?" A rumor. owner (length u8, name), generation u32, life
-// u32, version u64, number u32 (grows with each question of a life), ms u32 (so long, each later version is to be
-// answered, too), count u16, then as many bytes: a bit for each that is asked, or none: all are.
+// 7, a rumor: "who holds this version of my state, or a later one?" owner (length u8, name), generation u32, life
+// u32, version u64, number u32 (grows with each question of a run), ms u32 (for this long, later versions are to
+// be answered, too), count u16, then that many bytes: one bit for each member that is asked; none: all are.
 struct StateQuestion {
   std::string_view owner;
   Epoch epoch;
@@ -107,31 +107,31 @@ struct StateQuestion {
   ByteView asked;
 };
 inline constexpr std::size_t kAskedBytesMax = 256;
-// The place of a member's bit. Several members may share it; with another number others do.
+// The position of a member's bit. Several members may share one; with another number, other members do.
 std::size_t asked_bit(std::string_view member, std::uint32_t number, std::size_t bits);
 bool is_asked(const StateQuestion& question, std::string_view member);
 
-// 8: "I hold your state up to here". sender (length u8, name), generation u32, life u32, version u64.
+// 8: "I hold your state up to this version". sender (length u8, name), generation u32, life u32, version u64.
 struct StateHeld {
   std::string_view sender;
   Epoch epoch;
   std::uint64_t version = 0;
 };
 
-// 9: "I do not believe your state: its generation is out of all proportion". sender (length u8, name), the
-// generation that was told u32, the one that is known u32.
+// 9: "I do not believe your state, because its generation is far too high". sender (length u8, name), the
+// generation that was received u32, the one that is known u32.
 struct StateRefused {
   std::string_view sender;
   std::uint32_t told = 0;
   std::uint32_t known = 0;
 };
 
-// What a user message holds, sent on a stream.
+// The payload of a user message, sent on a stream.
 struct OnStream {
   ByteView payload;
 };
 
-// Writes the whole user message, memberlist's type byte included. REQUIRES: names and keys of at most 128 bytes.
+// Writes the whole user message, including memberlist's type byte. REQUIRES: names and keys of at most 128 bytes.
 void encode(ByteWriter& out, const StateHash& message);
 void encode(ByteWriter& out, const StateDigests& message);
 void encode(ByteWriter& out, const StateDeltas& message);
@@ -139,9 +139,8 @@ void encode(ByteWriter& out, const StateQuestion& message);
 void encode(ByteWriter& out, const StateHeld& message);
 void encode(ByteWriter& out, const StateRefused& message);
 void encode(ByteWriter& out, const OnStream& message);
-// The payload without kHearsayUserType and HearsayType. No allocation is larger than a multiple of the bytes given.
-// What later versions append is ignored. Errors: truncated; malformed (an order, a bound or a key that no owner
-// writes).
+// The payload without kHearsayUserType and HearsayType. Allocates at most a multiple of the bytes given. Additions
+// are ignored. Errors: truncated; malformed (an order, a bound or a key that no owner writes).
 Decoded<StateHash> decode_state_hash(ByteView body);
 Decoded<StateDigests> decode_state_digests(ByteView body);
 Decoded<StateDeltas> decode_state_deltas(ByteView body);

@@ -1,4 +1,5 @@
-"""One agent and its command line: what it refuses, what it says, how programs are told, and what cannot stop it."""
+"""One agent and its command line: what it refuses and prints, how programs are informed, and accidents that must not
+stop it."""
 import fcntl
 import http.client
 import json
@@ -20,7 +21,7 @@ def run(*words, **options):
 
 
 def ended(agent):
-    """Launches an agent that is expected to refuse; (exit status, what it said)."""
+    """Launches an agent that should refuse to start. Returns (exit status, what it printed)."""
     agent.launch()
     return agent.process.wait(timeout=30), agent.log_text()
 
@@ -49,7 +50,7 @@ def test_the_bridge_of_containers_is_not_advertised():
 
 
 def advertised(command):
-    """What an agent that is started so says that it advertises."""
+    """The address that an agent advertises if it is started with this command."""
     agent = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     try:
         said = []
@@ -191,7 +192,7 @@ def test_monitor_tells_what_happens(cluster):
 
 
 def launch(agent, *more, **options):
-    """Starts an agent with other files than its log."""
+    """Starts an agent whose output does not go to its log file."""
     options = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **options}
     agent.process = subprocess.Popen([*agent.command(), *more], stdin=subprocess.DEVNULL, env=agent.environment(), **options)
     wait_until(f"{agent.name} answers", agent.answers)
@@ -211,7 +212,7 @@ def test_an_agent_runs_on_and_ends_when_nobody_reads_its_log(cluster):
 
 
 def test_signals_reach_an_agent_from_its_first_moment_on(cluster, tmp_path):
-    """A parent may have blocked them all, which is inherited; and a reload may come before the agent has read anything."""
+    """The agent may inherit a mask that blocks all signals. A reload may come before it has read its configuration."""
     config = tmp_path / "agent.toml"
     config.write_text('[tags]\nrole = "web"\n')
     blocked = ("import os, signal, sys; signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals()); "
@@ -238,14 +239,14 @@ def test_a_configuration_that_cannot_be_read_holds_up_the_reload_alone(cluster, 
     config.write_text('[tags]\nrole = "db"\n')
     a = cluster.hearsay("a", "--config", str(config)).start()
     config.unlink()
-    os.mkfifo(config)  # opening it hangs, as on a disk that is away
+    os.mkfifo(config)  # opening it hangs, as on a lost disk
     reload = subprocess.Popen([str(HEARSAY), "reload"], stderr=subprocess.PIPE, text=True, env=a.environment())
     a.ask("tags", "--set", "zone=n")
     said = reload.communicate(timeout=30)[1]
     assert reload.returncode == 1 and str(config) in said and "within 8s" in said and "stays in force" in said
     again = a.ask("reload", check=False)
     assert again.returncode == 1 and "since an earlier reload" in again.stderr
-    config.write_text("")  # whoever opened it goes on
+    config.write_text("")  # unblocks the thread that opened it
     config.unlink()
     config.write_text('log_level = "debug"\n[tags]\nrole = "db"\n')
     wait_until("it reloads", lambda: "log_level" in a.ask("reload").stdout)
@@ -316,7 +317,7 @@ def test_clients_whose_machine_is_gone_make_room_for_others_and_slow_ones_stay()
         assert gone.stdout.readline() == "follows\n"
         wait_until("all places are taken", lambda: followers() == 64)
         there.run("ip", "link", "set", "eth0", "down")
-        for _ in range(100):  # more than the slow one takes
+        for _ in range(100):  # more than the buffers of the slow client hold
             here.run(str(HEARSAY), "event", "news", "x" * 400)
         wait_until("there is room again", lambda: followers() == 1)
         here.run(str(HEARSAY), "event", "news", "the last")

@@ -1,4 +1,4 @@
-"""One figure of many members, with real agents: from an agent's own knowledge, and by gossip among all of them."""
+"""Aggregates with real agents: from one agent's own knowledge, and by gossip among all members."""
 import pytest
 
 from support.cluster import wait_until

@@ -1,4 +1,4 @@
-"""Clusters of real agents: what they see of each other when members crash, return, leave, or do not belong."""
+"""Clusters of real agents: what they see of each other when members crash, return, leave, or are refused."""
 import signal
 
 import pytest
@@ -83,7 +83,7 @@ def test_a_cluster_with_a_key_works(cluster):
 
 
 @pytest.mark.parametrize("stranger", [{"encrypt": OTHER_KEY}, {"encrypt": None}], ids=["wrong key", "no key"])
-def test_who_has_not_the_key_stays_outside(cluster, stranger):
+def test_a_member_that_has_not_the_key_stays_outside(cluster, stranger):
     inside = cluster.started(2, encrypt=KEY)
     outside = cluster.hearsay("outside", **stranger).start()
     assert outside.ask("join", inside[0].address, check=False).returncode == 1

@@ -1,4 +1,4 @@
-"""Who belongs together: clusters that started apart become one, and clusters that must not meet stay apart."""
+"""Clusters that started apart become one, and clusters that must not meet stay apart."""
 import signal
 import subprocess
 
@@ -7,7 +7,7 @@ import pytest
 from support.cluster import HEARSAY, wait_until
 
 HEAL_SECONDS = 60
-MOVE_SECONDS = 10  # it takes one to four
+MOVE_SECONDS = 10  # usually one to four
 FAMILIES = {
     "swim": [],
     "heartbeat": ["--family", "heartbeat", "--set", "heartbeat.interval=200ms", "--set", "heartbeat.phi_pause=1s",
@@ -23,7 +23,7 @@ def cluster(network_cluster):
 
 @both_families
 def test_two_halves_that_started_apart_become_one(cluster, family):
-    """All have all four addresses, so that each half has seeds that are up."""
+    """Each agent has the addresses of all four, so that each half has seeds that are up."""
     agents = [cluster.hearsay(f"n{number}", profile="lan") for number in range(1, 5)]
     for agent in agents:
         agent.flags += FAMILIES[family] + [word for other in agents for word in ("--join", other.address)]
@@ -38,7 +38,7 @@ def test_two_halves_that_started_apart_become_one(cluster, family):
 
 
 @both_families
-def test_whoever_has_a_dead_members_address_is_not_taken_for_it(cluster, family):
+def test_a_member_that_has_a_dead_members_address_is_not_taken_for_it(cluster, family):
     prod = [cluster.hearsay(f"prod{number}", *FAMILIES[family]).start() for number in (1, 2)]
     prod[1].join(prod[0])
     cluster.agree({"prod1": "alive", "prod2": "alive"})
@@ -49,7 +49,7 @@ def test_whoever_has_a_dead_members_address_is_not_taken_for_it(cluster, family)
     test2.machine, test2.prefix, test2.ip = prod[1].machine, prod[1].prefix, prod[1].ip
     test2.start()
     test2.join(test1)
-    # It is asked for by its name again and again, and answers to another one.
+    # prod1 tries to contact prod2 by name again and again, but another node answers.
     counter = "reconnects"
     before = prod[0].info()["counters"][counter]
     wait_until("prod1 looks for prod2", lambda: prod[0].info()["counters"][counter] >= before + 3)
@@ -72,14 +72,15 @@ def test_clusters_with_other_names_do_not_merge_by_a_wrong_seed(cluster, family)
 @both_families
 @pytest.mark.parametrize("name", ["prod2", "test2"])
 def test_a_member_replaced_by_one_of_another_cluster_merges_nothing(cluster, family, name):
-    """At once, at the same address, before anybody missed it; even under its name."""
+    """The replacement starts at once, at the same address, before the others notice; also under the same name."""
     prod = [cluster.hearsay(f"prod{number}", *FAMILIES[family], "--cluster", "prod").start() for number in (1, 2, 3)]
     test1 = cluster.hearsay("test1", *FAMILIES[family], "--cluster", "test").start()
     for agent in prod[1:]:
         agent.join(prod[0])
     cluster.agree({"prod1": "alive", "prod2": "alive", "prod3": "alive"}, prod)
-    # Who has never heard a member name the cluster cannot know that it was one of it, and forgets it.
-    wait_until("all have heard each other", lambda: all(agent.info()["counters"]["datagrams_in"] >= 20 for agent in prod))
+    # A node must have got the cluster's name from a member. Otherwise it cannot know that it belonged to the cluster,
+    # and forgets it.
+    wait_until("all have heard each other", lambda: all(agent.info()["counters"]["datagrams_in"] >= 60 for agent in prod))
     other = cluster.hearsay(name, *FAMILIES[family], "--cluster", "test", "--join", test1.address)
     prod[1].kill()
     other.machine, other.prefix, other.ip = prod[1].machine, prod[1].prefix, prod[1].ip
@@ -106,7 +107,7 @@ def test_a_renamed_agent_leaves_no_failed_member_behind(cluster, family):
 @both_families
 @pytest.mark.parametrize("old_machine", ["runs on", "is gone"])
 def test_a_killed_member_comes_back_at_another_address_at_once(cluster, family, old_machine):
-    """Every restarted container does. Its old address refuses, or is silent."""
+    """As with every restarted container. The old address refuses connections, or is silent."""
     agents = [cluster.hearsay(f"n{number}", *FAMILIES[family]).start() for number in range(1, 6)]
     for agent in agents[1:]:
         agent.join(agents[0])
@@ -119,7 +120,7 @@ def test_a_killed_member_comes_back_at_another_address_at_once(cluster, family, 
     assert mover.ip != old
     mover.start()
     mover.join(agents[0])
-    # What was promised to the joining one is so: whom it asked has it at its new place.
+    # The node that it joined already has its new address.
     assert agents[0].members()[mover.name]["addr"] == mover.address
     wait_until("everybody has it at its new place", lambda: all(
         agent.members()[mover.name]["addr"] == mover.address and agent.status_of(mover.name) == "alive"
@@ -130,7 +131,7 @@ def test_a_killed_member_comes_back_at_another_address_at_once(cluster, family, 
 
 @both_families
 def test_an_agent_whose_machine_gets_another_address_is_found_there(cluster, family):
-    """As after a DHCP lease: nobody gave the agent an address, so it finds the new one and tells the others."""
+    """As after a new DHCP lease. No address is configured, so the agent finds the new one and tells the others."""
     agents = [cluster.hearsay(f"n{number}", *FAMILIES[family]) for number in range(1, 4)]
     agents[0].flags += ["--set", "bind=0.0.0.0"]
     for agent in agents:
@@ -151,12 +152,12 @@ def test_an_agent_whose_machine_gets_another_address_is_found_there(cluster, fam
 
 @both_families
 def test_an_agent_that_advertises_a_host_name_is_found_where_the_name_points_to(cluster, family, tmp_path):
-    """As behind a router whose outer address changes, with a name that follows it."""
+    """As behind a router whose public address changes, with a dynamic DNS name."""
     agents = [cluster.hearsay(f"n{number}", *FAMILIES[family]) for number in range(1, 4)]
     mover, new = agents[0], "10.77.0.99"
     hosts = tmp_path / "hosts"
     hosts.write_text(f"{mover.ip} home.test\n")
-    # With a file of hosts of its own. Where the root is no mount (a chroot), its propagation cannot be changed.
+    # Gives the agent its own /etc/hosts. If / is not a mount point (in a chroot), its propagation cannot be changed.
     own_mounts = ["unshare", "--mount"]
     if subprocess.run([*own_mounts, "true"], capture_output=True, check=False).returncode != 0:
         own_mounts += ["--propagation", "unchanged"]
@@ -190,13 +191,13 @@ def test_an_agent_that_starts_before_its_network_is_found_once_there_is_one(clus
 
 
 def test_the_first_node_of_a_name_that_means_all_is_ready_and_does_not_complain(cluster):
-    """As behind a headless service of Kubernetes, which has but this node's address when it starts."""
+    """As behind a headless service of Kubernetes, whose name has only this node's address when the node starts."""
     first, second = (cluster.hearsay(name, "--set", "bind=0.0.0.0", "--join", "localhost") for name in ("n1", "n2"))
     first.start()
     assert first.ask("wait").stdout == "ready: 1 member is alive\n"
     first.says("is this node itself; others may join it")
     assert first.ask("join", "localhost", first.address, check=False).returncode == 1
-    # The name now has the first one's address, too.
+    # The name now also resolves to the first node's address.
     second.flags += ["--join", first.address]
     second.start()
     second.ask("wait", "--members", "2")
@@ -220,7 +221,7 @@ def test_a_start_script_waits_until_the_agent_is_in(cluster):
 # ---- machines that are still booting
 
 def test_an_agent_that_started_before_dhcp_moves_to_the_address_that_its_peers_reach(cluster):
-    """IPv6 and a VPN are there at once; the others listen on 0.0.0.0 and have no part in the VPN."""
+    """IPv6 and a VPN are up at once. But the others listen only on IPv4, and are not in the VPN."""
     early = [cluster.hearsay(name, "--set", "bind=0.0.0.0").start() for name in ("n1", "n2")]
     late = cluster.hearsay("late", "--set", "bind=[::]", "--join", early[0].address)
     machine = late.machine

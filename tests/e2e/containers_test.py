@@ -1,4 +1,4 @@
-"""Agents as containers run them: as their first process, as a user without rights, on volumes that others have made."""
+"""Agents as containers run them: as process 1, as a user without rights, and on volumes that others have made."""
 import os
 import shutil
 import signal
@@ -8,12 +8,12 @@ import pytest
 
 from support.cluster import ANSWER_SECONDS, HEARSAY, wait_until
 
-POD = 10001  # runAsUser and fsGroup
+POD = 10001  # used as runAsUser and as fsGroup
 
 
 @pytest.fixture
 def program(cluster):
-    """A copy that every user may run."""
+    """Copies the program to where every user may run it."""
     for directory in (cluster.directory, *cluster.directory.parents):
         if directory.stat().st_uid == os.geteuid() and str(directory) != "/":
             directory.chmod(directory.stat().st_mode | 0o11)
@@ -26,7 +26,7 @@ def pod(cluster, program, name, data, groups=POD):
 
 
 def give_to_group(volume):
-    """What the kubelet does at each start of a pod with fsGroup."""
+    """Does what the kubelet does at each start of a pod with fsGroup."""
     for command in (["chgrp", "-R", str(POD)], ["chmod", "-R", "g+rwX"]):
         subprocess.run([*command, str(volume)], check=True)
     subprocess.run(["find", str(volume), "-type", "d", "-exec", "chmod", "g+s", "{}", "+"], check=True)
@@ -68,7 +68,7 @@ def test_an_ordinary_directory_for_all_is_refused_with_advice_that_can_be_follow
 
 
 def children_of_the_first(process):
-    """Of the first process in the new namespace, which is the only child of `unshare`; zombies count."""
+    """The children of process 1 in the new namespace, zombies included. Process 1 is the only child of `unshare`."""
     first = subprocess.run(["pgrep", "-P", str(process.pid)], capture_output=True, text=True, check=True).stdout.strip()
     return subprocess.run(["ps", "--ppid", first, "-o", "stat="], capture_output=True, text=True, check=False).stdout.split()
 
@@ -84,7 +84,7 @@ run = ["/bin/sh", "-c", "{leaves_a_child} 3"]
     container = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
     a = cluster.hearsay("a", "--config", config, prefix=container)
     a.launch()
-    a.prefix = []  # commands come from outside
+    a.prefix = []  # commands run outside of the namespace
     wait_until("it answers", a.answers, ANSWER_SECONDS)
     for number in range(8):
         a.ask("event", "e", str(number))

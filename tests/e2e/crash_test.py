@@ -1,7 +1,7 @@
-"""What real kernels say when a process crashes, stands still, restarts or loses its machine, and what a cluster makes of it.
+"""How a cluster learns that a process has crashed, hangs or restarts, or that its machine is gone, with real kernels.
 
-Each agent is on a machine of its own. Limits of time are generous; what counts are the reasons that agents give for their
-verdicts. The logs have a line for each: "failed n3 ... by refused".
+Each agent is on its own machine. Time limits are generous: these tests check the reasons that agents give for their
+verdicts. The logs have a line for each, such as "failed n3 ... by refused".
 """
 import os
 import re
@@ -17,7 +17,7 @@ from support.loss import all_alive, started
 from support.marks import Marks
 
 WATCHERS = 3
-RESTARTS = ["--join", "10.77.0.11"]  # the first machine: how an agent that is started again finds the others
+RESTARTS = ["--join", "10.77.0.11"]  # the first machine, so that restarted agents find the others
 
 both_families = pytest.mark.parametrize("family", ["swim", "heartbeat"])
 
@@ -28,7 +28,7 @@ def cluster(network_cluster):
 
 
 def watched(cluster, count, *flags):
-    """Agents that are all watched: up to three keep a line to each, and it keeps one to as many."""
+    """Starts agents and waits until each has its lifelines: up to three from others, and as many to others."""
     agents = started(cluster, count, flags=flags)
     lines = 2 * min(WATCHERS, count - 1)
     wait_until("everybody is watched", lambda: all(a.info()["node"]["streams_open"] >= lines for a in agents), 30)
@@ -36,12 +36,12 @@ def watched(cluster, count, *flags):
 
 
 def reasons(marks, what="deaths"):
-    """Of those who found it out themselves."""
+    """The reasons of those members that found out by themselves."""
     return {re.search(r" by (\w+)", line)[1] for line in marks.lines(what)} - {"gossip", "push_pull"}
 
 
 def everybody_is_alive(agents, marks):
-    """REQUIRES: what was wrong is over, and whatever came of it has had its time."""
+    """REQUIRES: the fault is over, and its effects have had enough time."""
     agents[0].cluster.agree(all_alive(agents), within=30)
     assert not marks.deaths()
 
@@ -73,7 +73,7 @@ def test_a_machine_without_its_cable_is_found_silent(cluster, family):
     marks = Marks(others)
     agents[2].machine.run("ip", "link", "set", "eth0", "down")
     cluster.agree({**all_alive(agents), "n3": "failed"}, among=others, within=60)
-    # The family's own patience is hardly longer with these timings, and may end first.
+    # With these settings the protocol's own timeout is not much longer than the crash detector's, and may end first.
     assert reasons(marks) & {"unreachable", "own_timer", "silence"}
     agents[2].machine.run("ip", "link", "set", "eth0", "up")
     cluster.agree(all_alive(agents), within=60)
@@ -91,7 +91,7 @@ def test_a_process_that_is_ended_and_started_again_has_not_failed(cluster, famil
 
 
 def test_a_killed_process_that_is_started_at_once_is_a_member_at_once(cluster):
-    """Mostly its death goes unnoticed: nobody believes it before a second look."""
+    """The death often goes unnoticed, because watchers look a second time before they believe it."""
     agents = watched(cluster, 5, *RESTARTS)
     agents[2].kill()
     agents[2].start()
@@ -100,7 +100,8 @@ def test_a_killed_process_that_is_started_at_once_is_a_member_at_once(cluster):
 
 @pytest.mark.parametrize("refused", ["one watcher", "everybody"])
 def test_a_firewall_that_refuses_speaks_for_nobody(cluster, refused):
-    """It ends the lines and refuses new ones, as the kernel of a dead process would. Datagrams still pass."""
+    """The firewall resets lifelines and refuses new ones, as the kernel would for a dead process. Datagrams still
+    pass."""
     agents = watched(cluster, 5)
     marks = Marks(agents)
     machine = agents[2].machine
@@ -116,8 +117,9 @@ def test_a_firewall_that_refuses_speaks_for_nobody(cluster, refused):
     everybody_is_alive(agents, marks)
 
 
-def test_who_is_hidden_by_a_forwarder_is_found_failed_by_silence(cluster):
-    """The forwarder accepts for the living and for the dead. So nobody has a line through it, nor takes it for an answer."""
+def test_a_member_that_is_hidden_by_a_forwarder_is_found_failed_by_silence(cluster):
+    """The forwarder accepts connections whether the agent lives or not. So no lifeline goes through it, and its
+    accepting does not count as an answer."""
     agents = [cluster.hearsay(f"n{i + 1}", profile="lan") for i in range(5)]
     hidden = agents[2]
     machine = hidden.machine
@@ -148,7 +150,7 @@ def test_who_is_hidden_by_a_forwarder_is_found_failed_by_silence(cluster):
 
 
 def test_of_two_that_are_alone_the_survivor_finds_the_other_failed(cluster):
-    """It has no witnesses, so that its word is not enough at once."""
+    """No third member can confirm the death, so the survivor must not believe it at once."""
     agents = watched(cluster, 2)
     marks = Marks(agents)
     agents[1].kill()
@@ -156,13 +158,13 @@ def test_of_two_that_are_alone_the_survivor_finds_the_other_failed(cluster):
     assert reasons(marks) == {"own_timer"}
 
 
-def test_who_has_no_descriptors_left_accuses_nobody(cluster):
+def test_a_member_that_has_no_descriptors_left_accuses_nobody(cluster):
     agents = watched(cluster, 5)
     marks = Marks(agents)
     pid = agents[0].process.pid
     in_use = len(os.listdir(f"/proc/{pid}/fd"))
     subprocess.run(["prlimit", f"--pid={pid}", f"--nofile={in_use}:"], check=True)
-    agents[2].process.send_signal(signal.SIGSTOP)  # so that there is something to look for, which takes a socket
+    agents[2].process.send_signal(signal.SIGSTOP)  # n1 must now probe n3 over TCP, which needs a descriptor
     time.sleep(12)
     agents[2].process.send_signal(signal.SIGCONT)
     subprocess.run(["prlimit", f"--pid={pid}", "--nofile=1024:"], check=True)

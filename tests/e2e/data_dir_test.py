@@ -1,4 +1,4 @@
-"""Data directories as operators meet them: full, damaged, copied, killed at the wrong moment, and made by somebody else."""
+"""Data directories in trouble: full, damaged, copied, in use during a kill, or made by another user."""
 import os
 import shutil
 import signal
@@ -106,11 +106,11 @@ def test_a_limit_on_file_sizes_is_a_full_disk_and_ends_no_agent(cluster):
     assert a.ask("members").returncode == 0
 
 
-# ---- what becomes of members after a restart
+# ---- members after a restart
 
 @pytest.fixture
 def after_power_cut(cluster, request):
-    """Agents n1 to n4 with data directories, all killed at once."""
+    """Agents n1 to n4 with data directories, all killed at the same time."""
     flags = ["--family", request.param, "--set", "crash.pause_max=6s"]
     agents = [cluster.hearsay(f"n{number}", *flags, "--data-dir", str(cluster.directory / f"n{number}")) for number in range(1, 5)]
     for agent in agents:
@@ -148,7 +148,7 @@ def test_members_that_do_not_return_after_a_power_cut_are_failed_and_can_be_forc
     n1.ask("force-leave", "n4", "--prune")
     n3.start()
     cluster.agree({"n1": "alive", "n2": "alive", "n3": "alive"})
-    # The dead stay dead.
+    # n4, which was removed, does not come back.
     n2.end(signal.SIGTERM)
     n2.start()
     cluster.agree({"n1": "alive", "n2": "alive", "n3": "alive"})
@@ -156,7 +156,7 @@ def test_members_that_do_not_return_after_a_power_cut_are_failed_and_can_be_forc
 
 @both_families
 def test_an_agent_whose_peers_are_all_down_is_ready(after_power_cut):
-    """So that a supervisor that waits for it does not end it for their sake."""
+    """Otherwise a supervisor that waits for the agent would stop it because of its peers."""
     n1 = after_power_cut[0]
     n1.flags += ["--join", after_power_cut[1].address]
     n1.start()

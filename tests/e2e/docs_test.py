@@ -1,6 +1,7 @@
-"""The examples of the documents come out as they stand there: each fenced block that begins with "$ hearsay" is run.
+"""Runs the examples of the documents: each fenced block that begins with "$ hearsay" must print what the document
+shows.
 
-"..." stands for lines that are left out. HEARSAY_UPDATE=1 writes what comes out now into the documents instead.
+"..." stands for omitted lines. HEARSAY_UPDATE=1 writes the present output into the documents instead.
 """
 
 import os
@@ -14,12 +15,12 @@ import pytest
 from support.cluster import HEARSAY, ROOT
 
 BLOCK = re.compile(r"^```\n(\$ hearsay .*?)^```$", re.M | re.S)
-DOCUMENT = ROOT / "docs" / "simulation.md"
-BLOCKS = BLOCK.findall(DOCUMENT.read_text())
+DOCUMENTS = [ROOT / "docs" / name for name in ("simulation.md", "gossip.md")]
+BLOCKS = [(document, block) for document in DOCUMENTS for block in BLOCK.findall(document.read_text())]
 
 
 def split(block):
-    """The command, which may go on over lines, and what is said to come of it."""
+    """Returns the command, which may continue over several lines, and its expected output."""
     lines = block.splitlines()
     command = lines.pop(0)[2:]
     while command.endswith("\\"):
@@ -32,7 +33,8 @@ def first_word(line):
 
 
 def shown(lines, printed):
-    """Of what was printed as much as the document shows: as many lines, from those that begin alike."""
+    """Selects from the output what the document shows: as many lines, and after "..." from the first line that
+    begins with the same word."""
     out, at = [], 0
     for i, line in enumerate(lines):
         if line == "...":
@@ -51,8 +53,8 @@ def test_there_are_examples():
     assert len(BLOCKS) >= 5
 
 
-@pytest.mark.parametrize("block", BLOCKS, ids=lambda block: block.splitlines()[0][10:60])
-def test_an_example_comes_out_as_it_is_printed(block, tmp_path):
+@pytest.mark.parametrize("document, block", BLOCKS, ids=[block.splitlines()[0][10:60] for _, block in BLOCKS])
+def test_an_example_comes_out_as_it_is_printed(document, block, tmp_path):
     command, lines = split(block)
     shutil.copytree(ROOT / "examples", tmp_path / "examples")
     shutil.copy(ROOT / "examples/scenarios/crash.toml", tmp_path)
@@ -61,6 +63,6 @@ def test_an_example_comes_out_as_it_is_printed(block, tmp_path):
     expected = shown(lines, (done.stdout + done.stderr).splitlines())
     if os.environ.get("HEARSAY_UPDATE"):
         new = block.replace("\n".join(lines), "\n".join(expected))
-        DOCUMENT.write_text(DOCUMENT.read_text().replace(block, new))
+        document.write_text(document.read_text().replace(block, new))
     else:
         assert lines == expected

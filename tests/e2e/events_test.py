@@ -1,5 +1,5 @@
-"""User events with real agents, in both families: everybody hears each of them once, a newcomer none of before, and its own
-first one is no old news to the others."""
+"""User events with real agents and both protocols. Each member gets each event once. A newcomer gets no old events,
+and the others do not take its first event for an old one."""
 import time
 
 import pytest
@@ -9,7 +9,7 @@ from support.cluster import wait_until
 
 @pytest.fixture(params=["swim", "heartbeat"])
 def agents(cluster, request):
-    """Three agents, and how to make one more of their family."""
+    """Three agents, and a function that starts one more with the same protocol."""
     flags = ["--family", request.param]
 
     def more(name):
@@ -37,9 +37,9 @@ def test_everybody_hears_each_event_once(agents):
 
 def test_a_newcomer_knows_the_time(agents):
     (n1, n2, n3), more = agents
-    for number in range(600):  # more than the events of one clock that are kept apart
+    for number in range(600):  # more than the 512 Lamport times whose events are remembered
         n1.api("POST", "/v1/events", {"name": "tick", "payload": str(number)})
-        time.sleep(0.004)  # no more than others can tell apart from old ones
+        time.sleep(0.004)  # slow enough that the others can tell new events from old ones
     n4 = more("n4")
     n4.join(n1)
     assert n4.json("event", "first")["time"] > 500, "from the time of the others on"
@@ -49,10 +49,10 @@ def test_a_newcomer_knows_the_time(agents):
 
 def test_what_nobody_could_hear_is_refused(agents):
     (n1, _, _), _ = agents
-    for words, parts in [(("deploy", "x" * 70000), ("70006 bytes", "65536 fit")), (("",), ("has no name",)),
-                         (("n" * 200,), ("200 bytes long",))]:
+    for words, status, parts in [(("deploy", "x" * 70000), 1, ("70006 bytes", "65536 fit")),
+                                 (("",), 2, ("NAME is empty",)), (("n" * 200,), 1, ("200 bytes long",))]:
         done = n1.ask("event", *words, check=False)
-        assert done.returncode == 1 and all(part in done.stderr for part in parts), done
+        assert done.returncode == status and all(part in done.stderr for part in parts), done
     assert known(n1) == []
 
 

@@ -1,4 +1,4 @@
-"""Clusters under faults: each agent on a machine of its own, default lan profile, faults made by the network."""
+"""Clusters under network faults. Each agent is on its own machine, with the default lan profile."""
 import signal
 import time
 
@@ -9,7 +9,7 @@ from support.loss import all_alive, started
 from support.marks import Marks, counters
 
 RECONNECT_SECONDS = 10  # contact.reconnect_interval of the lan profile
-SUSPICION_SECONDS = 24  # the longest in a cluster of ten or fewer
+SUSPICION_SECONDS = 24  # the longest in a cluster of up to ten
 GOSSIP_TO_THE_DEAD_SECONDS = 30
 
 
@@ -28,11 +28,11 @@ def test_a_stop_of_three_seconds_of_half_of_the_nodes_is_forgiven(cluster):
     for agent in stopped:
         agent.process.send_signal(signal.SIGCONT)
     cluster.agree(all_alive(agents), within=15)
-    # Nothing comes later either: no suspicion outlives its longest time.
+    # No death may come later, either. The last suspicions end within this time.
     time.sleep(5)
     cluster.agree(all_alive(agents), within=5)
     assert not everybody.deaths()
-    # Who was stopped blames itself and nobody else.
+    # The stopped agents suspect nobody. They know that they were paused.
     assert not the_stopped.suspicions()
     assert all(counters(agent)["pauses"] > 0 for agent in stopped)
     assert everybody.refutations() > 0, "if nobody was even suspected, this shows nothing"
@@ -40,7 +40,8 @@ def test_a_stop_of_three_seconds_of_half_of_the_nodes_is_forgiven(cluster):
 
 @pytest.mark.long
 def test_a_partition_heals_by_itself(cluster):
-    """Longer than suspicion and gossip to the dead: in the end nobody talks to the other side but to find it again."""
+    """The partition outlasts suspicions and gossip to the dead. After that, nodes only contact the other side to
+    reconnect."""
     agents = started(cluster, 6)
     here, there = agents[:3], agents[3:]
     marks = Marks(agents)
@@ -52,7 +53,7 @@ def test_a_partition_heals_by_itself(cluster):
     assert len(marks.deaths()) == 18, "three agents on either side, three dead for each: so deaths are what is counted"
     time.sleep(max(0, parted + SUSPICION_SECONDS + GOSSIP_TO_THE_DEAD_SECONDS - time.monotonic()))
     cluster.heal()
-    # Each of the three contacts one of the other side per interval; one answer, and gossip does the rest.
+    # Each of the three contacts one node of the other side per interval. One answer is enough; gossip does the rest.
     cluster.agree(all_alive(agents), within=2 * RECONNECT_SECONDS)
 
 
@@ -83,14 +84,14 @@ def test_a_link_that_is_blocked_one_way_kills_nobody_and_is_named(cluster):
 
 @pytest.mark.long
 def test_a_node_that_hears_nobody_takes_nobody_with_it(cluster):
-    """Everybody hears what it says of them, and can object; it hears no answer."""
+    """The others receive its accusations and refute them, but it receives nothing."""
     agents = started(cluster, 6)
     deaf, others = agents[0], agents[1:]
     marks = Marks(others)
     deaf.machine.receive(nothing_from=[agent.ip for agent in others])
-    # Nobody confirms its suspicions, so that each takes the longest time.
+    # Nobody confirms its suspicions, so each one lasts the longest time.
     wait_until("it declares others dead", lambda: "failed" in [m["status"] for m in deaf.members().values()], 60)
-    time.sleep(3)  # its word spreads
+    time.sleep(3)  # its accusations spread
     cluster.agree({**all_alive(others), deaf.name: "failed"}, among=others, within=5)
     assert len(marks.deaths()) == len(others) and all(f" failed {deaf.name} " in line for line in marks.deaths())
     cluster.heal()
@@ -102,7 +103,7 @@ def test_all_nodes_restart_at_once(cluster, tmp_path, memory):
     with_data = memory == "with data"
     agents = [cluster.hearsay(f"n{i + 1}", profile="lan") for i in range(10)]
     for agent in agents:
-        # With data they know each other from before; without, from a list of seeds that is the same for all.
+        # With data directories, they remember each other. Without, all have the same seeds.
         agent.flags = (["--data-dir", str(tmp_path / agent.name)] if with_data else
                        [word for seed in agents[:2] for word in ("--join", seed.address)])
         agent.launch()
@@ -113,7 +114,7 @@ def test_all_nodes_restart_at_once(cluster, tmp_path, memory):
             agent.join(agents[0])
     cluster.agree(all_alive(agents))
     if with_data:
-        time.sleep(2)  # the peers are on disk a second after they were learned
+        time.sleep(2)  # agents save new peers after a second
 
     for agent in agents:
         agent.process.kill()

@@ -1,5 +1,5 @@
-"""`[[on]]` with real programs, good and bad ones: what they are given, what becomes of what they say, and that none of them
-holds up the agent or the others."""
+"""`[[on]]` with real programs, good and bad: what they are given, what happens with their output, and that they
+never delay the agent or each other."""
 import json
 import shlex
 import signal
@@ -12,7 +12,7 @@ from support.cluster import wait_until
 
 
 class Machine:
-    """An agent with a configuration file, and scripts that write to files beside it."""
+    """An agent with a configuration file and scripts. Scripts write to files in the same directory."""
 
     def __init__(self, cluster, name="n1", **options):
         self.directory = cluster.directory / name
@@ -25,7 +25,7 @@ class Machine:
         self.config.write_text(textwrap.dedent(handlers))
 
     def script(self, name, text):
-        """A program; `here` in it is the directory of this machine."""
+        """Writes a program. `here` in its text stands for this directory."""
         path = self.directory / "bin" / name
         path.write_text("#!/bin/sh\n" + text.replace("here/", f"{self.directory}/"))
         path.chmod(0o755)
@@ -148,7 +148,7 @@ def test_bad_programs_hold_up_neither_the_agent_nor_others(machine):
     assert "1 running, 2 of 5 failed, 0 pieces of news dropped" in agent.ask("info").stdout
     with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as metrics:
         assert b"\nhearsay_handlers_late_total 2\n" in metrics.read()
-    agent.end(signal.SIGTERM)  # with the one that hangs
+    agent.end(signal.SIGTERM)  # also ends the handler that hangs
 
 
 def test_more_news_than_it_can_handle_is_dropped_and_told(machine):

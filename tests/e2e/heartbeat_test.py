@@ -1,4 +1,4 @@
-"""Clusters of the heartbeat family: real agents, crash, stop, partition and heal, rolling restart."""
+"""Clusters with the heartbeat protocol: real agents, crash, stop, partition and healing, rolling restart."""
 import signal
 import time
 
@@ -69,7 +69,7 @@ def test_a_stop_is_found_and_forgiven_and_a_lost_disk_is_no_matter(cluster):
     before = agents[2].info()["self"]["incarnation"]
     time.sleep(1)
     agents[2].kill()
-    agents[2].start()  # it kept nothing
+    agents[2].start()  # without any saved state
     agents[2].join(agents[0])
     cluster.agree({a.name: "alive" for a in agents})
     wait_until("it began above its former life", lambda: agents[2].info()["self"]["incarnation"] > before)
@@ -80,7 +80,7 @@ def test_a_member_that_returns_elsewhere_without_its_disk_is_alive_for_those_who
     agents[2].kill()
     cluster.agree({"n1": "alive", "n2": "alive", "n3": "failed"}, agents[:2])
     agents[0].kill()
-    agents[0].start()  # it knows nobody
+    agents[0].start()  # without seeds
     agents[0].join(agents[1])
     back = cluster.hearsay("n3", *flags()).start()
     back.join(agents[0])

@@ -1,9 +1,8 @@
-"""A minute of everything that a stranger can throw at a cluster, at full speed, and the cluster goes on; and one thing
-at a time.
+"""A cluster survives a minute of hostile traffic at full speed, and several single attacks.
 
-Two clusters side by side, one without keys and one with, are attacked by the same program. Meanwhile somebody changes
-its tags, somebody joins and somebody leaves, and all hear of it; nobody is taken for dead; no invented member gets
-into a table; memory stays where it was; the counters tell what was dropped.
+The same program attacks two clusters, one with keys and one without. Meanwhile a member changes its tags, one joins and
+one leaves, and all members learn it. No member may be declared dead, no invented one may enter a table, and memory must
+not grow. Counters must show what was dropped.
 """
 import http.client
 import json
@@ -21,8 +20,8 @@ from support.cluster import HEARSAY, wait_until
 HOSTILE = HEARSAY.parent / "load" / "hostile"
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 ATTACK_SECONDS = 60
-HEARD_WITHIN = 90  # when the pings to a newcomer are lost in the flood, its next table exchange brings it in
-# What an agent may take at most, and by how much it may grow after the first third of the attack.
+HEARD_WITHIN = 90  # if a newcomer's pings are lost in the flood, the next push/pull brings it in
+# Limits for an agent's memory, and for its growth after the first third of the attack.
 RSS_MAX_KB = 150_000
 RSS_GROWTH_KB = 10_000
 
@@ -40,7 +39,7 @@ def set_tags(agent, tags):
 
 
 class Watch(threading.Thread):
-    """Memory of the agents, every second."""
+    """Records the memory of the agents every second."""
 
     def __init__(self, agents):
         super().__init__(daemon=True)
@@ -55,7 +54,7 @@ class Watch(threading.Thread):
 
 @pytest.fixture
 def attack(cluster):
-    """Starts the attack on these agents; ended in any case."""
+    """Returns a function that attacks the given agents. The attack ends with the test."""
     running = []
 
     def start(agents, seconds):
@@ -132,7 +131,7 @@ def test_a_minute_of_hostile_input(cluster, attack):
 
 
 class SilentConnections(threading.Thread):
-    """A connection from each of so many addresses, opened again as soon as it is closed."""
+    """Keeps one silent connection open from each of `count` addresses."""
 
     def __init__(self, target, count):
         super().__init__(daemon=True)

@@ -1,4 +1,4 @@
-"""The shared configuration while its members are killed at any moment. `script/soak kv` does the same for long."""
+"""The shared configuration while members are killed at random moments. `script/soak kv` does the same for longer."""
 from support.kv_crashes import KvCrashes
 
 

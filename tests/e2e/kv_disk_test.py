@@ -1,4 +1,5 @@
-"""The cluster's configuration on the disks of real agents: killed at any moment, full, damaged, read and copied by others."""
+"""The shared configuration on real disks: after kills, on a full disk, damaged, and read and copied by other
+programs."""
 import random
 import signal
 import sqlite3
@@ -12,7 +13,7 @@ from support.disks import fill
 
 
 def put(agent, key, value):
-    """Returns when the agent has said that it is safe."""
+    """Returns after the agent has acknowledged the write."""
     agent.api("POST", "/v1/kv", {"changes": [{"key": key, "value": value}]})
 
 
@@ -21,7 +22,7 @@ def values(agent):
 
 
 def rows(file):
-    """What other programs read; nothing before there is a file."""
+    """The entries as other programs read them; none if there is no file yet."""
     with sqlite3.connect(file) as database:
         if not database.execute("SELECT 1 FROM sqlite_master WHERE name = 'entries'").fetchall():
             return {}
@@ -29,7 +30,7 @@ def rows(file):
 
 
 class Writer(threading.Thread):
-    """Writes the next number to one of ten keys, again and again, until the agent is gone."""
+    """Writes increasing numbers to ten keys in turn, until the agent is gone."""
 
     def __init__(self, agent, first):
         super().__init__()
@@ -53,14 +54,14 @@ def test_what_was_acknowledged_is_there_after_kill_9(cluster):
     for _ in range(8):
         writer = Writer(a, number)
         wait_until("it writes", lambda: len(writer.safe) >= 3)
-        time.sleep(chance.uniform(0, 0.3))  # any moment
+        time.sleep(chance.uniform(0, 0.3))  # kills at a random moment
         a.kill()
         writer.join()
         safe.update(writer.safe)
         number = writer.number + 1
         a.start()
         found = values(a)
-        # The last one may be there though nobody was told.
+        # The last write may have been saved without an acknowledgement.
         assert all(int(found[key]) in (value, writer.number) for key, value in safe.items()), (safe, found)
         safe = {key: int(value) for key, value in found.items()}
 
@@ -70,7 +71,7 @@ def test_a_full_disk_refuses_writes_and_nothing_else(cluster, small_disk):
     put(a, "before", "1")
     fill(small_disk)
     refused = None
-    for number in range(200):  # what is left of its files takes some
+    for number in range(200):  # the agent's files still have some free space
         refused = a.ask("kv", "put", f"n{number}", "x" * 4000, check=False)
         if refused.returncode:
             break

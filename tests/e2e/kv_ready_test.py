@@ -1,4 +1,4 @@
-"""A member that returns is ready when it holds what others have written meanwhile."""
+"""A member that returns is ready only after it has received what others wrote in the meantime."""
 import signal
 
 

@@ -1,4 +1,5 @@
-"""The replicated configuration as people use it: the command line, HTTP, a directory that follows it, and who may write."""
+"""The shared configuration as people use it: the command line, HTTP, a directory that follows it, and write
+permissions."""
 import base64
 import json
 import os
@@ -13,7 +14,7 @@ from support.disks import fill
 
 
 def curl(agent, path, *flags, user=None):
-    """(status, headers and body) as curl has them."""
+    """Runs curl. Returns (status, headers, body)."""
     done = subprocess.run(["curl", "-s", "-i", "-m", "20", *flags, f"http://{agent.http}{path}"], capture_output=True, check=True,
                           text=True, user=user, timeout=ANSWER_SECONDS)
     head, _, body = done.stdout.partition("\n\n")
@@ -40,7 +41,7 @@ def test_one_writes_and_all_have_it(cluster, family):
         "all 3 members have the same configuration\n"))
     assert n3.ask("kv", "list").stdout.splitlines()[1].split()[:2] == ["app/limit", "250"]
 
-    # A backup of one is read by another.
+    # Another cluster imports the backup.
     backup = cluster.directory / "backup"
     backup.write_text(n1.ask("kv", "export").stdout)
     n2.ask("kv", "delete", "app/limit")
@@ -67,7 +68,7 @@ def test_http_keeps_conditions_and_only_the_agents_user_writes(cluster):
     assert curl(n1, "/v1/kv/app/a%20b", "-X", "PUT", "-d", "3", "-H", f"If-Match: {tag}")[0] == 412
     assert curl(n1, f"/v1/kv/app/a%20b?wait_change={tag.strip(chr(34))}")[2] == "two"
 
-    # Another user of the machine.
+    # As another user of the machine.
     assert curl(n1, "/v1/kv/app/a%20b", user=65534)[2] == "two"
     for path, flags in (("/v1/kv/x", ["-X", "PUT", "-d", "1"]), ("/v1/keys", []), ("/v1/leave", ["-X", "POST"])):
         status, _, body = curl(n1, path, *flags, user=65534)
@@ -100,12 +101,16 @@ def test_a_directory_follows_the_configuration(cluster):
         said = cluster.directory / "sync.log"
         wait_until("it is refused", lambda: "it is bad" in said.read_text())
         assert (files / "conf").read_text() == "good 1"
+        wait_until("others see who refuses it", lambda: "n1 refuses the new version of app/: " in n2.ask("kv", "status", check=False).stdout)
+        n1.ask("kv", "put", "app/conf", "good 1")
+        wait_until("it does not any more", lambda: "refuses" not in n2.ask("kv", "status", check=False).stdout)
         n1.kill()
         n2.ask("kv", "put", "app/conf", "good 2")
         n2.ask("kv", "delete", "app/sites/a")
         n1.start()
         wait_until("it follows again", lambda: (files / "conf").read_text() == "good 2" and not (files / "sites").exists())
         wait_until("the command ran", lambda: log.read_text() == "good 1\ngood 2\n")
+        wait_until("it has ended", lambda: os.readlink(files / "..told") == os.readlink(files / "..data"))
         sync.send_signal(signal.SIGTERM)
         assert sync.wait(ANSWER_SECONDS) == 0
     finally:
@@ -236,7 +241,7 @@ def test_a_directory_is_put_in_one_write_and_deleted_by_its_prefix(cluster):
     versions = {entry["version"] for entry in n1.json("kv", "list", "web/")["entries"]}
     assert len(versions) == 1 and get(n1, "web/sites/a") == "a"
 
-    # As Consul's users write it; but some texts begin like that.
+    # With "@FILE", as in Consul. But some values begin with "@".
     n1.ask("kv", "put", "web/copy", f"@{site}/nginx.conf")
     assert get(n1, "web/copy") == "worker_processes 2;"
     note = n1.ask("kv", "put", "owner", "@team")
@@ -269,7 +274,8 @@ def test_a_command_that_hangs_is_ended(cluster):
 
 
 def signer(cluster):
-    """What signs, as `kv sign` does, and a configuration by which it alone writes below app/."""
+    """Returns a function that signs as `kv sign` does, and a configuration that only accepts its signatures below
+    app/."""
     key = cluster.directory / "me.pem"
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", str(key)], check=True, capture_output=True)
 
@@ -294,7 +300,7 @@ def test_guarded_keys_take_only_what_their_signers_signed(cluster):
     wait_until("a has that", lambda: a.ask("kv", "get", "app/limit", check=False).returncode == 1)
     assert curl(a, "/v1/kv/app/limit", "-X", "PUT", "--data-binary", old)[0] != 200, "an old value is an old one"
 
-    # A member that has no signers takes what the others do not.
+    # A member without kv.signers accepts a write that the others refuse.
     c = cluster.hearsay("c").start()
     c.join(a)
     c.ask("kv", "put", "app/limit", "1")
@@ -356,7 +362,7 @@ def test_a_backup_loses_nothing(cluster):
     sign, file = signer(cluster)
     a, b, c, d = (cluster.hearsay(name, "--config", str(file), "--set", "kv.siblings=notes/").start() for name in "abcd")
     b.join(a)
-    d.join(c)  # another cluster, and an empty one
+    d.join(c)  # an empty second cluster
 
     def put(agent, key, value):
         path = cluster.directory / "value"
@@ -364,7 +370,7 @@ def test_a_backup_loses_nothing(cluster):
         agent.ask("kv", "put", key, "--file", str(path), "--wait", "all")
 
     def lines(agent):
-        """(key, value) of each, as they stand in an export."""
+        """(key, value) of each exported entry."""
         entries = [json.loads(line) for line in agent.ask("kv", "export").stdout.splitlines()]
         return [(one["key"], base64.b64decode(one["base64"]) if "base64" in one else one["value"].encode()) for one in entries]
 
@@ -385,13 +391,13 @@ def test_a_backup_loses_nothing(cluster):
     wait_until("the other cluster has it", lambda: lines(d) == all_values)
     assert get(d, "app/limit") == "250" and get(d, "notes/x") == "two" and get(d, "app/gone") is None
 
-    # Once more: nothing is doubled, and what was signed later stays.
+    # A second import duplicates nothing, and keeps values that were signed later.
     put(c, "app/limit", new)
     done = c.json("kv", "import", str(backup))
     assert (done["values"], done["outdated"], done["replaced"]) == (5, 2, 0), done
     all_values[1] = ("app/limit", new.encode())
     assert lines(c) == all_values
-    # An agent that keeps the latest value of each key has the latest.
+    # An agent without siblings keeps the latest value of each key.
     alone = cluster.hearsay("alone").start()
     assert alone.json("kv", "import", str(backup))["replaced"] == 1
     assert lines(alone) == [(key, value) for key, value in lines(a) if value != b"one"]
@@ -403,7 +409,7 @@ def test_the_largest_write_fits_a_request_of_those_who_may_write(cluster):
     body = cluster.directory / "body"
     body.write_text(json.dumps({"changes": [{"key": key, "base64": value} for key in "ab"]}))
     assert curl(n1, "/v1/kv", "--data-binary", f"@{body}", "-H", "Expect:")[0] == 200
-    # Only its head is sent, and that is enough.
+    # The agent refuses by the headers alone.
     large = ["-d", "x", "-H", f"Content-Length: {body.stat().st_size}"]
     assert curl(n1, "/v1/kv", *large, user=65534)[0] == 413
     assert curl(n1, "/v1/events", *large)[0] == 413

@@ -1,6 +1,7 @@
-"""Fifty agents that lose packets for two minutes, ten of them Serf's: who declares living members dead?
+"""Five clusters of ten agents, one of them Serf's, lose packets for two minutes. The tests count living members that
+were declared dead.
 
-One of these tests compares hearsay with Serf, so that both need the machine for themselves.
+One test compares hearsay with Serf, so no other test may run beside it.
 """
 import pytest
 
@@ -10,7 +11,7 @@ from support.loss import UnderLoss, all_alive
 pytestmark = pytest.mark.alone
 
 LOSS_SECONDS = 120
-SUSPICION_SECONDS = 24  # the longest in a cluster of ten or fewer
+SUSPICION_SECONDS = 24  # the longest in a cluster of up to ten
 
 
 @pytest.fixture(scope="module")

@@ -1,4 +1,4 @@
-"""What an operator does at 3 a.m., with real agents: every refusal names cause and cure and changes nothing."""
+"""Mistakes of operators, with real agents. Every refusal names cause and cure, and changes nothing."""
 import json
 import signal
 import subprocess
@@ -11,7 +11,7 @@ NOBODY = "127.0.0.1:9"  # the discard port: nobody answers there
 
 
 def ended(agent):
-    """Launches an agent that is expected to refuse; (exit status, what it said)."""
+    """Launches an agent that should refuse to start. Returns (exit status, what it printed)."""
     agent.launch()
     return agent.process.wait(timeout=30), agent.log_text()
 
@@ -27,7 +27,7 @@ def refused(done, *parts):
 
 
 def with_file(cluster, name, text, *flags, **options):
-    """An agent with a configuration file that the test rewrites."""
+    """An agent with a configuration file that the test can rewrite."""
     file = cluster.directory / f"{name}.toml"
     file.write_text(text)
     return cluster.hearsay(name, "--config", str(file), *flags, **options), file
@@ -120,7 +120,7 @@ def test_without_a_file_a_reload_says_so(cluster):
 
 # ---- admission
 
-def test_who_is_not_admitted_hears_why_and_the_operator_sees_it(cluster):
+def test_a_member_that_is_not_admitted_hears_why_and_the_operator_sees_it(cluster):
     n1, _ = with_file(cluster, "n1", '[[admit]]\nname = "lab-*"\naction = "refuse"\nreason = "the lab stays outside"\n')
     n1.start()
     lab = cluster.hearsay("lab-1").start()
@@ -149,7 +149,7 @@ def test_a_member_that_a_reload_no_longer_admits_is_forgotten(cluster):
     wait_until("n2 is back", lambda: n1.status_of("n2") == "alive")
 
 
-# ---- what goes wrong at the start
+# ---- faults at the start
 
 def test_an_unreachable_seed_is_named_and_tried_again(cluster):
     a = cluster.hearsay("a", "--join", NOBODY).start()

@@ -1,4 +1,4 @@
-"""Queries between real agents: who is asked, when they end, and what is refused."""
+"""Queries between real agents: who gets them, when they end, and what is refused."""
 import time
 
 import pytest

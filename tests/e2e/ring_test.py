@@ -1,4 +1,4 @@
-"""Who owns a key: real agents agree on it, before and after one of them dies."""
+"""Real agents agree on the owner of a key, before and after one of them dies."""
 import re
 import urllib.error
 from bisect import bisect_left
@@ -54,7 +54,7 @@ def test_the_client_of_the_document_finds_the_same_owners(cluster):
         assert client["owner"](key, ["n3", "n1", "n2"]) == answer["owners"][0]["name"]
         assert client["place"](key) == answer["hash"]
 
-    # What the text below it says of weights and slots.
+    # As in the document's text on weights and slots.
     agents[1].put_tags({"ring.weight": "2.5"})
     wait_until("the weight is known", lambda: agents[0].members()["n2"]["tags"])
     places = sorted((client["place"](name, i), name) for name, weight in [("n1", 1), ("n2", 2.5), ("n3", 1)]

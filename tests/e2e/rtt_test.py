@@ -1,4 +1,4 @@
-"""Round trips as real agents estimate them, and what one is told where there are none."""
+"""Round trips as real agents estimate them, and the answer if there is no estimate."""
 import urllib.error
 
 import pytest

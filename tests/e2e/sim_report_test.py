@@ -1,4 +1,4 @@
-"""`hearsay sim cluster` writes its results: a page that is well-formed and needs nothing else, CSV, JSON."""
+"""`hearsay sim cluster` writes its results as CSV, JSON, and a well-formed page without external files."""
 
 import csv
 import json
@@ -17,7 +17,7 @@ def run(*words, **options):
 
 
 class Page(HTMLParser):
-    """Every tag is closed in order; keeps texts, plots and what refers to elsewhere."""
+    """Checks that tags are closed in order. Collects texts, plots and references to other files."""
 
     def __init__(self, text):
         super().__init__()
@@ -123,6 +123,6 @@ def test_the_page_is_whole_whatever_becomes_of_the_terminals_text(tmp_path):
         page.unlink()
 
 
-def test_who_is_back_before_anybody_missed_it_is_known_to_all():
+def test_a_member_that_is_back_before_anybody_missed_it_is_known_to_all():
     done = run("--nodes", "5", "--for", "60s", "--restart", "3@20s+1s", "--format", "json")
     assert json.loads(done.stdout)["dissemination"]["all_s"] < 1

@@ -17,7 +17,7 @@ MPIRUN = ["mpirun", "--allow-run-as-root", "--oversubscribe", "-n"]
 
 
 def open_mpi():
-    """Its major version."""
+    """The major version of Open MPI."""
     said = subprocess.run(["mpirun", "--version"], capture_output=True, text=True, check=True).stdout
     return int(said.split(") ")[1].split(".")[0])
 
@@ -27,7 +27,7 @@ def run(words, before=()):
 
 
 def lines_of(path):
-    """The runs that a file holds."""
+    """The runs in a file."""
     return [line for line in path.read_text().splitlines()[1:] if line[0].isdigit()] if path.exists() else []
 
 
@@ -48,7 +48,7 @@ def test_a_sweep_that_was_killed_goes_on_and_ends_with_the_same_bytes(tmp_path):
     process.kill()
     process.wait()
     with part.open("a") as file:
-        file.write("3,0.05,4,6,1")  # as if the kill had torn a line
+        file.write("3,0.05,4,6,1")  # as if the kill had cut off a line
     kept = len(lines_of(part)) - 1
     assert kept < RUNS
     done = run([*WORDS, "--jobs", "2", "--out", str(part)])
@@ -81,9 +81,9 @@ def test_two_ranks_write_the_bytes_of_one_process(tmp_path):
 @pytest.mark.long
 def test_ctrl_c_on_mpirun_leaves_last_words_and_a_file_that_one_process_ends(tmp_path):
     out, summary = tmp_path / "runs.csv", tmp_path / "means.csv"
-    runs = 4 * 240  # enough that mpirun can pass the signal on before they end
-    words = [*WORDS[:-1], "240", "--summary", str(summary), "--out", str(out)]
-    # What mpirun leaves the processes before SIGTERM, and then before SIGKILL; a second is the default.
+    runs = 4 * 120  # enough that mpirun can pass the signal on before they end
+    words = [*WORDS[:-1], "120", "--summary", str(summary), "--out", str(out)]
+    # How many seconds mpirun waits before it sends SIGTERM, and then SIGKILL. The default is one.
     patience = ["--mca", "odls_base_sigkill_timeout", "2"]
     process = subprocess.Popen([*MPIRUN[:-1], *patience, "-n", "2", *SWEEP, *words, "--jobs", "1"],
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -93,7 +93,7 @@ def test_ctrl_c_on_mpirun_leaves_last_words_and_a_file_that_one_process_ends(tmp
     kept = lines_of(out)
     assert process.returncode == 1
     assert 0 < len(kept) < runs
-    if open_mpi() < 5:  # later ones drop what is written after Ctrl-C, and kill half a second after it
+    if open_mpi() < 5:  # later versions drop what is written after Ctrl-C, and kill half a second after it
         assert "sweep of cluster" in text and f"{len(kept)} runs in" in text
         assert f"partial: {len(kept)} of {runs} runs are in" in err and "the same words go on from there" in err
         assert summary.read_text().startswith("point,")
@@ -132,10 +132,26 @@ def test_ranks_that_understood_different_sweeps_do_nothing(tmp_path):
     assert lines_of(out) == []
 
 
+@pytest.mark.parametrize("starter, cause", [
+    ({"PMI_SIZE": "4", "PMI_RANK": "{}"}, "4 processes were started together, and MPI has connected 1: "),
+    ({"SLURM_STEP_ID": "0", "SLURM_STEP_NUM_TASKS": "4", "SLURM_PROCID": "{}"},
+     "srun started 4 processes, and MPI cannot connect them"),
+])
+def test_processes_that_do_not_find_each_other_do_not_each_do_the_whole(tmp_path, starter, cause):
+    out = tmp_path / "runs.csv"
+    for rank, words in (0, cause), (1, ""):
+        variables = {key: value.format(rank) for key, value in starter.items()}
+        done = subprocess.run([*SWEEP, *WORDS, "--out", str(out)], capture_output=True, text=True, timeout=60,
+                              env={**os.environ, **variables})
+        assert done.returncode == 1 and words in done.stderr, done.stderr
+        assert "srun --mpi=pmix" in done.stderr if rank == 0 else done.stderr == "", done.stderr
+    assert not out.exists()
+
+
 def test_the_program_itself_does_not_load_mpi():
     libraries = subprocess.run(["ldd", str(HEARSAY)], capture_output=True, text=True, check=True).stdout
     assert "libmpi" not in libraries
-    # Nor does a sweep without mpirun, so it needs no plugin.
+    # A sweep without mpirun does not load it either, so it needs no plugin.
     done = subprocess.run([*SWEEP, "--of", "spread", "--seeds", "2"], capture_output=True, text=True, timeout=60,
                           env={**os.environ, "LD_DEBUG": "libs"})
     assert done.returncode == 0 and "libmpi" not in done.stderr

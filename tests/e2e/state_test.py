@@ -1,5 +1,5 @@
-"""What nodes say about themselves, with real agents: it reaches everybody, also when it is large, what was deleted stays
-deleted, and an agent that lost its disk is believed."""
+"""Published values with real agents. They reach everybody, even large ones. Deleted values do not return. An agent
+that lost its disk can publish again."""
 import json
 import shutil
 import signal
@@ -16,7 +16,7 @@ def everything(agent, of):
 
 
 def said(agent, of):
-    """What was published by hand or by a file, without what agents say by themselves."""
+    """Values that were published by hand or from a file, without the automatic ones."""
     return {key: value for key, value in everything(agent, of).items() if key not in AUTOMATIC}
 
 
@@ -69,8 +69,8 @@ def test_refusals_name_cause_and_cure_and_change_nothing(cluster):
     assert said(n1, "n1") == {"dc": "eu"}
 
 
-def test_who_waits_learns_whom_it_has_reached_and_who_is_missing(cluster):
-    n1, n2, n3 = cluster.started(3, profile="lan")  # the local one finds a stopped agent too soon
+def test_a_member_that_waits_learns_whom_it_has_reached_and_who_is_missing(cluster):
+    n1, n2, n3 = cluster.started(3, profile="lan")  # the local profile would notice a stopped agent too soon
     before = version(n1)
     done = n1.ask("state", "publish", "load=0.7", "--wait", "95%", "--timeout", "30s")
     assert done.stdout.startswith(f"version {before + 1}\nheld by 3 of 3 members after "), done

@@ -1,4 +1,4 @@
-"""News that gossip misses are repaired in seconds: nobody waits for the next table exchange."""
+"""Rumors that gossip has lost are repaired in seconds, long before the next push/pull."""
 import subprocess
 
 import pytest

@@ -1,5 +1,5 @@
-"""The installed package: found by CMake and by pkg-config, complete, without a trace of the source tree, and with no
-symbol of another library; and the programs of the documents, built and run as their readers would."""
+"""The installed package: CMake and pkg-config find it, nothing is missing, no path of the source tree is left in it,
+and it exports no symbol of another library. Also builds and runs the documents' programs as a reader would."""
 import os
 import re
 import shutil
@@ -8,9 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from support import foreign
 from support.cluster import ANSWER_SECONDS, wait_until
 
-pytestmark = pytest.mark.xdist_group("install")  # one process builds and installs, once
+# One process builds and installs, once. With an empty cache that takes minutes.
+pytestmark = [pytest.mark.xdist_group("install"), pytest.mark.timeout(1200)]
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -24,7 +26,7 @@ def run(*command, **options):
 
 
 def installed(build, tmp_path_factory):
-    """What a build installs, moved afterwards: nothing may depend on where it was installed."""
+    """Installs a build and then moves it, because nothing may depend on where it was installed."""
     first = tmp_path_factory.mktemp("installed")
     moved = tmp_path_factory.mktemp("moved") / "prefix"
     run("cmake", "--install", build, "--prefix", first)
@@ -34,13 +36,13 @@ def installed(build, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def prefix(tmp_path_factory):
-    """All there is."""
+    """The full package."""
     return installed(BUILD, tmp_path_factory)
 
 
 @pytest.fixture(scope="module")
 def libraries(tmp_path_factory):
-    """The libraries alone, built without the program."""
+    """Only the libraries, built without the program."""
     build = ROOT / "build/libraries"
     run("cmake", "--preset", "release", "-B", build, "-DHEARSAY_PROGRAM=OFF", cwd=ROOT)
     run("cmake", "--build", build)
@@ -49,12 +51,12 @@ def libraries(tmp_path_factory):
     return prefix
 
 
-# The documents live in 127.0.0.0/24, where others may live as well.
+# The documents use 127.0.0.0/24, where other processes may listen. So each run uses its own network.
 NETWORK = f"127.{32 + os.getpid() // 256 % 32}.{os.getpid() % 256}."
 
 
 def programs():
-    """{name: source} of all programs that the documents show."""
+    """{name: source} of all programs in the documents."""
     found = {}
     for document in (ROOT / "README.md", ROOT / "docs/embedding.md"):
         sources = re.findall(r"^```cpp\n(.*?)^```$", document.read_text(), re.M | re.S)
@@ -68,7 +70,7 @@ PROGRAMS = programs()
 
 @pytest.fixture(scope="module")
 def consumer(libraries, tmp_path_factory):
-    """The CMake project beside this file and the programs of the documents, built against the package only."""
+    """The CMake project beside this file and the documents' programs, built against the installed package only."""
     build = tmp_path_factory.mktemp("consumer")
     sources = tmp_path_factory.mktemp("programs")
     for name, source in PROGRAMS.items():
@@ -146,35 +148,27 @@ def test_no_symbol_of_another_library_leaves_the_installed_ones(prefix, librarie
                  if kind.isupper() or kind in "uvw"}
         assert any(name.startswith("hearsay::") for name in shown)
         roots = {root for name in shown for root in re.findall(r"(?<![\w:>)])([a-zA-Z_]\w*)::", name)}
-        assert roots <= {"hearsay", "std", "__gnu_cxx", "__cxxabiv1", "const"}, library  # "f() const::kTable"
+        assert roots <= {"hearsay", "std", "__gnu_cxx", "__cxxabiv1", "const"}, library  # from "f() const::kTable"
 
 
 @pytest.fixture(scope="module")
-def old_boost():
-    """The headers of the release that Debian 12 installs by default. Ours is another one, and both packages cannot be
-    installed together."""
-    place = ROOT / "build/boost1.74"
-    if not (place / "usr").exists():
-        place.mkdir(parents=True, exist_ok=True)
-        fetch = ["apt-get", "download", "libboost1.74-dev"]
-        if subprocess.run(fetch, cwd=place, capture_output=True).returncode:
-            run("apt-get", "update")
-            run(*fetch, cwd=place)
-        run("dpkg", "-x", next(place.glob("*.deb")), place)
-    return place / "usr/include"
+def other_boost():
+    """The headers of another Boost release than we build with. The packages exclude each other."""
+    return foreign.debian("libboost1.74-dev" if foreign.DEBIAN_12 else "libboost1.88-dev") / "usr/include"
 
 
 @pytest.mark.parametrize("level", ["-O0", "-O2"])
-def test_a_program_may_use_another_release_of_boost(prefix, old_boost, tmp_path, level):
-    run("g++", "-std=c++20", level, "-isystem", old_boost, f"-I{prefix / 'include'}", ROOT / "examples/own_loop.cc",
+def test_a_program_may_use_another_release_of_boost(prefix, other_boost, tmp_path, level):
+    run("g++", "-std=c++20", level, "-isystem", other_boost, f"-I{prefix / 'include'}", ROOT / "examples/own_loop.cc",
         f"-L{prefix / 'lib'}", "-lhearsay_host", "-lhearsay_core", "-lcrypto", "-lsqlite3", "-lz", "-o", tmp_path / "own_loop")
     assert "first: left second" in run(tmp_path / "own_loop", timeout=60)
 
 
-def test_the_libraries_can_be_part_of_another_tree_without_the_packages_of_the_program(tmp_path):
+def test_the_libraries_can_be_part_of_another_tree_without_the_packages_of_the_program():
+    build = ROOT / "build/in_tree"  # the compiler's cache does not find what was built in a temporary directory
     missing = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("CLI11", "tomlplusplus", "fmt", "GTest")]
-    run("cmake", "-S", HERE / "in_tree", "-B", tmp_path, "-G", "Unix Makefiles", f"-DHEARSAY={ROOT}", "-DHEARSAY_SHARED=ON",
-        "-DHEARSAY_UNITY=ON", "-DCMAKE_BUILD_TYPE=Debug", *missing)
-    run("cmake", "--build", tmp_path, "-j2")
-    assert "solo knows itself" in run(tmp_path / "with_core", timeout=60)
-    assert "second" in run(tmp_path / "with_host", timeout=60)
+    run("cmake", "-S", HERE / "in_tree", "-B", build, "-G", "Unix Makefiles", f"-DHEARSAY={ROOT}", "-DHEARSAY_SHARED=ON",
+        "-DHEARSAY_UNITY=ON", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-g0", *missing)
+    run("cmake", "--build", build, "-j2")
+    assert "solo knows itself" in run(build / "with_core", timeout=60)
+    assert "second" in run(build / "with_host", timeout=60)

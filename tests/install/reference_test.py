@@ -1,4 +1,4 @@
-"""The reference of the library (script/docs): complete, and without a link that leads nowhere."""
+"""The library's reference (script/docs) is complete and has no broken link."""
 import re
 import subprocess
 from pathlib import Path

@@ -1,4 +1,4 @@
-// Door 1 from the outside: a node with no sockets, driven by hand.
+// Uses the installed hearsay::core: a node without sockets, driven by hand.
 #include <hearsay/node.h>
 
 #include <cstdio>

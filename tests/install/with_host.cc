@@ -1,4 +1,4 @@
-// Door 2 from the outside: two hosts on loopback, ports chosen by the system; one joins the other.
+// Uses the installed hearsay::host: two hosts on loopback, with ports that the system chose. One joins the other.
 #include <hearsay/host.h>
 
 #include <cstdio>

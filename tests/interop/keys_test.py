@@ -1,7 +1,7 @@
-"""The keys of a cluster of two Serf agents and two hearsay agents, changed from either side's command line.
+"""Changes the keys of two Serf agents and two hearsay agents from the command line of either kind.
 
-Debian's serf, unmodified. Everybody sees everybody alive all the time, Serf's log has no complaint, and a restart of
-anybody begins with the new keys.
+Uses Debian's serf, unmodified. All members must stay alive for each other, Serf may log no complaint, and a restarted
+agent must begin with the new keys.
 """
 import base64
 import json
@@ -23,17 +23,17 @@ def keys_of(path):
 
 
 def serf_keys(agent, *words):
-    """`serf keys`; the process as it ended."""
+    """Runs `serf keys`. Returns the ended process."""
     return subprocess.run([SERF, "keys", f"-rpc-addr={agent.rpc}", *words], capture_output=True, text=True, timeout=60)
 
 
 class Mixed:
-    """s1 and s2 are Serf's, h1 and h2 ours; each has a keyring file with the old key."""
+    """s1 and s2 are Serf agents, h1 and h2 hearsay agents. Each has a keyring file with the old key."""
 
     def __init__(self, cluster):
         self.cluster = cluster
         self.files = {}
-        self.ended = False  # a test stopped somebody on purpose
+        self.ended = False  # a test stopped an agent on purpose
         self.s1, self.s2 = (self._add(cluster.serf, name, "-keyring-file=") for name in ("s1", "s2"))
         self.h1, self.h2 = (self._add(cluster.hearsay, name, "--keyring-file=") for name in ("h1", "h2"))
         self.h1.join(self.s1)
@@ -46,7 +46,7 @@ class Mixed:
         path.write_text(json.dumps([OLD]))
         path.chmod(0o600)
         self.files[name] = path
-        # Not the local profile: it tells a rumor only twice, so now and then a query would miss somebody.
+        # Not the local profile: it sends each rumor only twice, so some queries would miss a member.
         return make(name, f"{flag}{path}", profile="lan").start()
 
     @property
@@ -60,7 +60,8 @@ class Mixed:
         return {name: keys_of(path) for name, path in self.files.items()}
 
     def serf(self, *words):
-        """A change from Serf's side. A query is told a few times only, so now and then it misses somebody: again."""
+        """Changes keys with Serf's command. Serf sends a query only a few times, so it may miss a member; then we
+        repeat it."""
         def done():
             ended = serf_keys(self.s1, *words)
             if ended.returncode:
@@ -115,7 +116,7 @@ def test_hearsay_changes_the_keys_of_all(mixed):
     assert "removed from 4 of 4 members" in mixed.hearsay("remove", OLD).stdout
     assert mixed.held() == dict.fromkeys(mixed.files, [NEW])
     mixed.agree()
-    # Whoever comes back has the new key from its file.
+    # A restarted agent has the new key from its file.
     mixed.ended = True
     mixed.h2.kill()
     mixed.h2.start()
@@ -124,7 +125,7 @@ def test_hearsay_changes_the_keys_of_all(mixed):
 
 
 def test_serf_hears_why_our_nodes_refuse(cluster):
-    """The primary key and a key of a wrong length; and without encryption there is nothing to change."""
+    """Removing the primary key, and installing one of a wrong length."""
     s1 = cluster.serf("s1", encrypt=OLD, profile="lan").start()
     h1 = cluster.hearsay("h1", encrypt=OLD, profile="lan").start()
     h1.join(s1)
@@ -138,7 +139,7 @@ def test_serf_hears_why_our_nodes_refuse(cluster):
             return "h1" in said[words] and "s1" in said[words]
 
         wait_until(f"both answer {words}", both_answered, within=60)
-        # Serf and we say the same.
+        # Serf and hearsay give the same message.
         messages = {m[1] for m in re.finditer(r"failed: +\w+ +(.+)", said[words])}
         assert len(messages) == 1, said[words]
 
@@ -146,7 +147,7 @@ def test_serf_hears_why_our_nodes_refuse(cluster):
 def test_hearsay_refuses_a_step_that_would_split_the_cluster(mixed):
     refused = mixed.hearsay("use", NEW, check=False)
     assert refused.returncode == 1 and "not in the keyring" in refused.stderr
-    # Only we hold it: the others could not read us.
+    # Only h2 has the new key. If it encrypted with it, the others could not read its messages.
     mixed.ended = True
     mixed.h2.kill()
     path = mixed.files["h2"]
@@ -161,7 +162,7 @@ def test_hearsay_refuses_a_step_that_would_split_the_cluster(mixed):
 
 
 def test_answers_are_relayed_both_ways(mixed):
-    """`serf query -relay-factor` makes every answer come through others as well, through ours too."""
+    """With `serf query -relay-factor`, each answer is also sent through other members, hearsay's among them."""
     ended = subprocess.run([SERF, "query", f"-rpc-addr={mixed.s1.rpc}", "-relay-factor=2", "-timeout=3s", "load"],
                            capture_output=True, text=True, timeout=60, check=True)
     assert "Total Acks: 4" in ended.stdout, ended.stdout

@@ -1,6 +1,6 @@
-"""Two Serf agents and two hearsay agents when something goes wrong: stops, moves to another address, one name twice.
+"""Two Serf agents and two hearsay agents under faults: pauses, changes of address, and duplicate names.
 
-Debian's serf, unmodified; default lan profiles. What Serf does in each case is part of the result: docs/protocol/serf.md.
+Uses Debian's serf, unmodified, with default lan profiles. docs/protocol/serf.md records what Serf does in each case.
 """
 import re
 import signal
@@ -12,7 +12,8 @@ from support.cluster import wait_until
 from support.marks import Marks
 from support.mixed import Mixed, unexpected_lines
 
-# Suspicion lasts 4 s when all others confirm it, as they do of a member that is silent; half of it is forgiven always.
+# A suspicion lasts 4 s if all others confirm it, as they do for a silent member. A pause of about half of that is
+# always forgiven.
 SHORT_STOP_SECONDS = 2.5
 GOSSIP_TO_THE_DEAD_SECONDS = 30
 CONFLICT = r"^.*(?:memberlist: Conflicting address for|serf: Name conflict for|serf: Node name conflicts with).*$"
@@ -37,7 +38,7 @@ def test_a_stop_shorter_than_the_suspicion_is_forgiven(mixed, who):
     agent.process.send_signal(signal.SIGSTOP)
     time.sleep(SHORT_STOP_SECONDS)
     agent.process.send_signal(signal.SIGCONT)
-    time.sleep(5)  # a suspicion that was left alone would have ended by now
+    time.sleep(5)  # any suspicion without a refutation would have ended by now
     mixed.agree()
     assert not marks.deaths()
     assert not mixed.complaints()
@@ -53,7 +54,7 @@ def test_a_stop_longer_than_the_suspicion_is_refuted_afterwards(mixed, who):
     mixed.cluster.agree({**alive, who: "failed"}, among=others, within=40)
     marks = Marks(mixed.cluster.agents)
     agent.process.send_signal(signal.SIGCONT)
-    # It is told while it is gossiped to (30 s after its death), and objects at once.
+    # The others gossip to it for 30 s after its death. So it learns of its death, and refutes at once.
     mixed.cluster.agree(alive, within=15)
     assert incarnation_of(mixed, who) > before
     assert not marks.deaths(), "who was stopped accuses nobody in turn"
@@ -61,7 +62,7 @@ def test_a_stop_longer_than_the_suspicion_is_refuted_afterwards(mixed, who):
 
 
 def move(mixed, agents):
-    """Each agent, which does not run, starts with another address, and joins the other kind."""
+    """Starts each stopped agent with another address, and lets it join an agent of the other kind."""
     for agent in agents:
         agent.ip = re.sub(r"\d+$", lambda last: str(int(last[0]) + 100), agent.ip)
     mixed.s2.rpc, mixed.h2.http = f"{mixed.s2.ip}:7373", f"{mixed.h2.ip}:7980"
@@ -86,14 +87,15 @@ def test_members_that_left_come_back_at_another_address_at_once(mixed):
     mixed.agree(s2="left", h2="left")
     move(mixed, moved)
     agree_on_addresses(mixed, within=15)
-    # We asked its old address first, and let it in above its former life: it says once that it knows better.
+    # We let the member in with an incarnation above its previous one. It then refutes once.
     assert all(f"memberlist: Refuting an alive message for '{name}'" in line
                for name, lines in mixed.complaints().items() for line in lines)
 
 
 @pytest.mark.long
 def test_members_that_failed_come_back_at_another_address(mixed):
-    """For us at once; memberlist keeps the address of a dead member until it forgets it."""
+    """hearsay accepts the new address at once. memberlist keeps the address of a dead member until it forgets the
+    member."""
     moved = [mixed.s2, mixed.h2]
     for agent in moved:
         agent.kill()
@@ -101,9 +103,9 @@ def test_members_that_failed_come_back_at_another_address(mixed):
     failed = time.monotonic()
     move(mixed, moved)
     agree_on_addresses(mixed, within=15, viewers=[mixed.h1])
-    # Then it takes one more table exchange, or an objection of the member; both come within half a minute.
+    # Serf then needs one more push/pull, or a refutation by the member. Both come within half a minute.
     agree_on_addresses(mixed, within=failed + 2 * GOSSIP_TO_THE_DEAD_SECONDS + 10 - time.monotonic())
-    # It began above its former life, and Serf takes that for somebody else's doing.
+    # The member started above its previous incarnation, which Serf logs as a conflict.
     expected = re.compile(f"{CONFLICT}|memberlist: Refuting an alive message for 's2'")
     assert all(expected.search(line) for lines in mixed.complaints().values() for line in lines)
 
@@ -125,11 +127,11 @@ def test_a_newcomer_with_a_name_that_is_taken_changes_nobodys_mind(mixed, name, 
     wait_until("the newcomer answers", twin.answers, 30)
     if kind == "serf":
         twin.join(mixed.s1)
-        # It asks everybody whose name it is; our answers count, too.
+        # It asks all members who owns the name. Answers of hearsay agents count as well.
         wait_until("the newcomer gives in", lambda: not twin.is_running(), 30)
         assert "minority in name conflict resolution, quitting" in twin.log_text()
     elif policy == "stop":
-        # The same question, asked by us and answered by Serf agents as well.
+        # A hearsay agent asks the same question, and Serf agents answer, too.
         twin.ask("join", mixed.s1.address, check=False)
         wait_until("the newcomer gives in", lambda: not twin.is_running(), 30)
         assert twin.process.returncode == 1
@@ -144,10 +146,11 @@ def test_a_newcomer_with_a_name_that_is_taken_changes_nobodys_mind(mixed, name, 
         assert {n: m["addr"] for n, m in viewer.members().items()} == before
         assert all(m["status"] == "alive" for m in viewer.members().values())
     assert not marks.deaths() and not marks.suspicions()
-    # A newcomer tells of itself only four times before it gives in: once in a while that passes one of us by.
+    # The newcomer sends its alive message only four times before it gives in. Sometimes one of our agents misses all of
+    # them.
     conflict = f"name conflict {name} known={before[name]} claimed={twin.address}"
     assert any(conflict in agent.log_text() for agent in (mixed.h1, mixed.h2))
-    # Serf says the same, and nothing else.
+    # Serf logs the same conflict, and nothing else.
     for serf in (mixed.s1, mixed.s2):
         for line in unexpected_lines(serf, somebody_ended=False):
             assert re.search(CONFLICT, line) and before[name] in line and twin.address in line, line

@@ -1,4 +1,4 @@
-"""Queries and events in a cluster of two Serf agents and two hearsay agents: each side asks, and each answers."""
+"""Queries and events between two Serf agents and two hearsay agents, in both directions."""
 import subprocess
 
 from support.cluster import SERF, wait_until
@@ -37,7 +37,7 @@ def test_a_tenth_of_all_datagrams_is_lost_and_nobody_misses_an_event(network_clu
     mixed = Mixed(network_cluster, None, f"-event-handler=user={note}", "-event-handler=query:load=cat >/dev/null; echo busy",
                   hearsay_flags=("--config", config))
     mixed.join_all()
-    mixed.ended = True  # lost packets look alike
+    mixed.ended = True  # lost packets cause the same lines in Serf's log
     for machine in network_cluster.machines:
         machine.receive(udp_loss=10)
     names = []

@@ -1,7 +1,7 @@
-"""Two Serf agents and two hearsay agents are one cluster, and both kinds say the same about it.
+"""Two Serf agents and two hearsay agents form one cluster, and both kinds report the same members.
 
-The peer is Debian's serf, unmodified. Every test runs plain and encrypted and ends with a look at Serf's log: a
-peer that understands us has nothing to warn about.
+Uses Debian's serf, unmodified. Every test runs plain and encrypted, and checks Serf's log at the end: it may have no
+warnings about us.
 """
 import base64
 import os
@@ -43,7 +43,7 @@ def test_all_agree_on_addresses_and_tags(mixed):
 
 def test_a_cluster_at_rest_stays_at_rest(mixed):
     before = {a.name: len(a.log_text()) for a in (mixed.s1, mixed.s2)}
-    # Ten probes of everybody by everybody, a hundred gossip ticks.
+    # Enough for each agent to probe every other ten times, and for a hundred gossip rounds.
     time.sleep(10)
     mixed.agree()
     for agent in (mixed.s1, mixed.s2):
@@ -105,9 +105,9 @@ def test_changed_tags_of_ours_reach_everybody(mixed):
 
 
 def test_serf_reaches_everybody(mixed):
-    """`serf reachability` is a query that every member has to acknowledge, ours too."""
+    """`serf reachability` sends a query that every member must acknowledge, hearsay's too."""
     def reached():
-        # A query is told a few times only, so now and then it misses somebody, Serf or ours: ask again.
+        # Serf sends a query only a few times, so it may miss a member of either kind. Then we repeat it.
         try:
             return "Successfully contacted all live nodes" in mixed.s1.ask("reachability")
         except subprocess.CalledProcessError:
@@ -130,7 +130,8 @@ def test_both_kinds_hear_each_others_events(mixed):
 
 
 def test_both_kinds_know_how_far_the_other_is(mixed):
-    """`serf rtt` asks its own agent, which learned our coordinates from our answers to its probes; and the other way round."""
+    """`serf rtt` asks its own agent, which knows our coordinates from our answers to its probes. `hearsay rtt` works
+    likewise."""
     def estimate(agent, *names):
         if agent in (mixed.h1, mixed.h2):
             return agent.json("rtt", *names)["rtt_us"] / 1000
@@ -160,7 +161,7 @@ def no_datagrams_between():
 
 
 def test_user_events_pass_through_us(cluster, no_datagrams_between):
-    """Two Serf agents that cannot send each other datagrams hear each other's events through ours."""
+    """Two Serf agents that cannot exchange datagrams get each other's events through a hearsay agent."""
     s1 = cluster.serf("s1").start()
     s2 = cluster.serf("s2").start()
     h1 = cluster.hearsay("h1").start()
@@ -171,7 +172,7 @@ def test_user_events_pass_through_us(cluster, no_datagrams_between):
     number = iter(range(100))
 
     def heard(teller, listener, event):
-        # The local profile tells a rumor only twice, and either may go where it is lost: tell it again.
+        # The local profile sends a rumor only twice, perhaps both times on the blocked link. Then we repeat the event.
         teller.ask("event", "-coalesce=false", event, f"try {next(number)}")
         time.sleep(0.5)
         return f"Received event: user-event: {event}" in listener.log_text()
@@ -194,17 +195,17 @@ def test_states_travel_between_ours_and_serf_notices_nothing(mixed):
         assert said(agent, mixed.s1.name) == {}
 
     def waited():
-        """Whom a wait counts: Serf agents apart, as soon as they have answered a ping of our own."""
+        """How many members the wait reports. Serf agents count apart after they have answered a ping of our own."""
         told = mixed.h1.json("state", "set", "rack", str(time.time()), "--wait", "2", "--timeout", "20s")["wait"]
         return (told["held"], told["members"], told["others"])
     wait_until("ours are waited for, and Serf's are counted apart", lambda: waited() == (2, 2, 2))
     done = mixed.h1.ask("state", "delete", "rack", "--wait", "all", "--timeout", "20s")
     assert "held by 2 of 2 members after " in done.stdout and "2 more cannot hold it: they run no hearsay" in done.stdout, done
-    time.sleep(5)  # comparisons go on
+    time.sleep(5)  # comparisons between nodes continue
 
 
 def test_a_serf_agent_hears_through_us_what_it_missed(cluster):
-    """The event is over when s2 comes, and who sent it is gone."""
+    """The event was sent before s2 joined, by an agent that has left."""
     s1 = cluster.serf("s1").start()
     h1 = cluster.hearsay("h1").start()
     s1.join(h1)

@@ -1,4 +1,4 @@
-"""script/lint finds what it looks for. Its rules are tested on made-up files, because the real ones obey them."""
+"""Tests the rules of script/lint on made-up files, because the real files obey them."""
 import importlib.machinery
 import importlib.util
 from pathlib import Path
@@ -13,10 +13,10 @@ _loader.exec_module(lint)
 
 @pytest.fixture
 def tree(tmp_path, monkeypatch):
-    """A source tree with the real table of floors; returns a function that adds a file and lints it."""
+    """An empty source tree with the real table of layers. Returns a function that adds a file and lints it."""
     monkeypatch.setattr(lint, "ROOT", tmp_path)
     (tmp_path / "script").mkdir()
-    (tmp_path / "script/floors.txt").write_text((ROOT / "script/floors.txt").read_text())
+    (tmp_path / "script/layers.txt").write_text((ROOT / "script/layers.txt").read_text())
     (tmp_path / "docs").symlink_to(ROOT / "docs")
 
     def faults(check, name, content):
@@ -29,28 +29,28 @@ def tree(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("name, header", [
-    ("src/wire/x.h", "swim/probe.h"),       # upwards
-    ("src/swim/x.cc", "serf/intents.h"),    # sideways
-    ("src/net/x.cc", "members/history.h"),  # a driver's back door
-    ("src/net/x.cc", "wire/messages.h"),
+    ("src/wire/x.h", "membership/swim/probe.h"),  # a higher layer
+    ("src/membership/swim/x.cc", "membership/serf/intents.h"),  # another folder of the same layer
+    ("src/runtime/net/x.cc", "membership/table/history.h"),  # internals of the core from a driver
+    ("src/runtime/net/x.cc", "wire/messages.h"),
     ("include/hearsay/x.h", "base/rng.h"),
-    ("src/base/x.cc", "hearsay/member.h"),  # gossip
-    ("src/base/x.h", "boost/../gossip.h"),  # a folder that nobody knows
-    ("examples/x.cc", "net/udp.h"),
-    ("src/swim/probe.cc", "swim/refute.h"),  # a room that calls another
-    ("src/services/kv/x.h", "services/ring/y.h"),
+    ("src/base/x.cc", "hearsay/member.h"),  # a header of a higher layer
+    ("src/base/x.h", "boost/../gossip.h"),  # an unknown folder
+    ("examples/x.cc", "runtime/net/udp.h"),
+    ("src/membership/swim/probe.cc", "membership/swim/refute.h"),  # a component that calls another one
+    ("src/services/kv/x.h", "services/queries/y.h"),
 ])
 def test_an_edge_that_is_not_allowed_is_found(tree, name, header):
     assert tree(lint.check_edges, name, f'#include "{header}"\n')
 
 
 @pytest.mark.parametrize("name, header", [
-    ("src/swim/x.h", "members/member_table.h"),
-    ("src/swim/probe.cc", "swim/probe.h"),
-    ("src/swim/probe.cc", "swim/local_health.h"),
-    ("src/swim/probe_test.cc", "swim/suspicion.h"),
-    ("src/net/x.cc", "wire/describe.h"),
-    ("src/net/x.cc", "hearsay/node.h"),
+    ("src/membership/swim/x.h", "membership/table/member_table.h"),
+    ("src/membership/swim/probe.cc", "membership/swim/probe.h"),
+    ("src/membership/swim/probe.cc", "membership/swim/local_health.h"),
+    ("src/membership/swim/probe_test.cc", "membership/swim/suspicion.h"),
+    ("src/runtime/net/x.cc", "wire/describe.h"),
+    ("src/runtime/net/x.cc", "hearsay/node.h"),
     ("src/base/x.cc", "hearsay/bytes.h"),
     ("src/wire/x_test.cc", "support/vectors.h"),
     ("examples/x.cc", "hearsay/host.h"),
@@ -65,22 +65,22 @@ def test_an_allowed_edge_is_not_found(tree, name, header):
     "const double x = std::log(2.0);", "co_await f();",
 ])
 def test_an_impure_line_is_found_in_the_core_only(tree, line):
-    assert tree(lint.check_core_words, "src/swim/x.cc", line + "\n")
+    assert tree(lint.check_core_words, "src/membership/swim/x.cc", line + "\n")
     assert not tree(lint.check_core_words, "src/agent/x.cc", line + "\n")
-    assert not tree(lint.check_core_words, "src/swim/x_test.cc", line + "\n")
-    assert not tree(lint.check_core_words, "src/swim/x.cc", "// " + line + "\n")
+    assert not tree(lint.check_core_words, "src/membership/swim/x_test.cc", line + "\n")
+    assert not tree(lint.check_core_words, "src/membership/swim/x.cc", "// " + line + "\n")
 
 
 def test_an_order_that_comes_from_a_hash_table_is_found(tree):
     table = "struct X {\n  void f() {\n    for (auto& [key, value] : %s) {}\n  }\n  boost::unordered_flat_map<int, int> all_;\n"
-    assert tree(lint.check_draws, "src/swim/x.h", table % "all_")
-    assert not tree(lint.check_draws, "src/swim/x.h", table % "sorted_")
+    assert tree(lint.check_draws, "src/membership/swim/x.h", table % "all_")
+    assert not tree(lint.check_draws, "src/membership/swim/x.h", table % "sorted_")
 
 
-def test_a_random_stream_of_two_rooms_is_found(tree):
-    tree(lint.check_draws, "src/node/router.cc", 'states_(base::Rng(seed).fork("state"))\n')
-    assert tree(lint.check_draws, "src/node/swim_family.cc", 'probe_(base::Rng(seed).fork("state"))\n')
-    assert not tree(lint.check_draws, "src/node/swim_family.cc", 'probe_(base::Rng(seed).fork("probe"))\n')
+def test_a_random_stream_of_two_components_is_found(tree):
+    tree(lint.check_draws, "src/membership/engine/router.cc", 'states_(base::Rng(seed).fork("state"))\n')
+    assert tree(lint.check_draws, "src/membership/engine/swim_protocol.cc", 'probe_(base::Rng(seed).fork("state"))\n')
+    assert not tree(lint.check_draws, "src/membership/engine/swim_protocol.cc", 'probe_(base::Rng(seed).fork("probe"))\n')
 
 
 def test_a_dead_link_is_found(tree):
@@ -116,15 +116,48 @@ def test_unfinished_work_is_found(tree):
 def test_a_using_declaration_that_nothing_uses_is_found(tree):
     assert tree(lint.check_using, "src/base/x.cc", "using std::vector;\n// a vector\n")
     assert not tree(lint.check_using, "src/base/x.cc", "using std::vector;\nvector<int> all;\n")
-    assert not tree(lint.check_using, "src/base/x.h", "using std::vector;\n")  # for others
+    assert not tree(lint.check_using, "src/base/x.h", "using std::vector;\n")  # a header would force it on others
 
 
 def test_the_table_knows_every_folder_of_the_sources():
-    floors = lint.Floors((ROOT / "script/floors.txt").read_text())
-    assert {p.name for p in (ROOT / "src").iterdir() if p.is_dir()} <= set(floors.floor)
+    layers = lint.Layers((ROOT / "script/layers.txt").read_text())
+    sources = [str(path.relative_to(ROOT / "src")) for path in (ROOT / "src").rglob("*.h")]
+    assert sources and all(layers.folder_of(path) in layers.layer for path in sources)
 
 
-def test_rooms_use_what_the_table_says_they_use():
-    for room, others in lint.Floors((ROOT / "script/floors.txt").read_text()).uses.items():
-        sources = "".join(path.read_text() for path in (ROOT / "src").glob(room + ".*"))
-        assert not [other for other in others if f'#include "{other}.h"' not in sources], room
+def test_components_use_what_the_table_says_they_use():
+    for component, others in lint.Layers((ROOT / "script/layers.txt").read_text()).uses.items():
+        sources = "".join(path.read_text() for path in (ROOT / "src").glob(component + ".*"))
+        sources += "".join(path.read_text() for path in (ROOT / "src" / component).glob("*"))
+        assert not [other for other in others if f'#include "{other}' not in sources], component
+
+
+def test_a_check_that_passed_runs_again_only_after_a_change(tmp_path, monkeypatch):
+    monkeypatch.setattr(lint, "ROOT", tmp_path)
+    monkeypatch.setattr(lint.Path, "home", lambda: tmp_path)
+    (tmp_path / "src").mkdir()
+    (tmp_path / ".clang-tidy").write_text("")
+    source, header = tmp_path / "src/x.cc", tmp_path / "src/x.h"
+    source.write_text("int x;\n")
+    header.write_text("int y;\n")
+    ran = []
+    monkeypatch.setattr(lint, "shell", lambda command: ran.append(command) or (command == "bad" and "a fault"))
+
+    def runs(command):
+        before = len(ran)
+        lint.Passed().run(str(source), "g++ x.cc", command)
+        return len(ran) > before
+
+    assert runs("good") and not runs("good")
+    assert runs("bad") and runs("bad"), "a fault is never forgotten"
+    source.write_text("int z;\n")
+    assert runs("good") and not runs("good")
+    header.write_text("long y;\n")
+    assert runs("good")
+
+
+@pytest.mark.parametrize("space, faults", [("hearsay::agent", 1), ("hearsay::agent::consul", 1), ("hearsay::cli", 0)])
+def test_a_private_constant_must_not_hide_that_of_a_header(tree, space, faults):
+    tree(lint.check_constants, "src/agent/x.h", "namespace hearsay::agent {\ninline constexpr int kPort = 1;\n}\n")
+    tree(lint.check_constants, "src/agent/y.cc", f"namespace {space} {{\nnamespace {{\nconstexpr int kPort = 2;\n}}}}\n")
+    assert len(list(lint.check_constants(["src/agent/x.h", "src/agent/y.cc"]))) == faults

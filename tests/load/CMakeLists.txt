@@ -1,5 +1,4 @@
-# Programs that put load on real sockets; the tests in tests/e2e run them, and people do by hand. Each explains
-# itself with --help.
+# Programs that put load on real sockets, for tests/e2e and for use by hand. Each has --help.
 foreach(name updates hostile)
   add_executable(load_${name} ${name}.cc)
   target_link_libraries(load_${name} PRIVATE hearsay_host hearsay_flags Boost::headers CLI11::CLI11)

@@ -1,9 +1,9 @@
-// Everything that a stranger can throw at a cluster, as fast as this machine can: truncated, oversized, deeply
-// nested, random, changed and replayed datagrams and streams, wrong keys, wrong labels, acks that nobody waits for,
-// requests to ping foreign addresses, invented members in datagrams and in tables, and streams that never end.
+// Attacks a cluster as fast as this machine can. Sends truncated, oversized, deeply nested, random, changed and
+// replayed datagrams and streams, with wrong keys and wrong labels. Also sends unexpected acks, requests to ping
+// foreign addresses, invented members, and streams that never end.
 //
-// What is replayed and changed is first recorded from the cluster on the loopback interface (which needs the right
-// to open packet sockets). Ends with one line of JSON that says what was sent.
+// To replay and change real messages, it first records the cluster on the loopback interface, which needs the right
+// to open packet sockets. The last line is JSON with the numbers of messages sent.
 #include <arpa/inet.h>
 #include <linux/if_ether.h>
 #include <net/ethernet.h>
@@ -21,7 +21,7 @@
 #include <thread>
 
 #include "base/rng.h"
-#include "net/seal.h"
+#include "runtime/net/seal.h"
 #include "wire/envelope.h"
 #include "wire/memberlist.h"
 #include "wire/serf.h"
@@ -53,7 +53,7 @@ sockaddr_in system_address(const Address& address) {
   return out;
 }
 
-// What the cluster's members say to each other: whole datagrams, and whole requests over streams.
+// Recorded messages between the cluster's members: whole datagrams, and whole requests on streams.
 struct Recording {
   std::vector<Bytes> datagrams;
   std::vector<Bytes> streams;
@@ -203,7 +203,7 @@ class Attack {
     return encoded(wire::IndirectPing{SeqNo{seq}, victim.ip_view(), 7946, rng_.bounded(2) == 0 ? "n1" : "nobody",
                                       rng_.bounded(2) == 0, victim.ip_view(), 7946, "stranger"});
   }
-  // Nobody is there: an address for documentation, or our own, where nobody answers.
+  // An address where nobody answers: one for documentation, or another port of our own.
   Address foreign() {
     if (rng_.bounded(2) == 0)
       return Address::from_ip(own_.ip_view(), static_cast<std::uint16_t>(1 + rng_.bounded(60'000)));
@@ -245,8 +245,8 @@ class Attack {
   const Recording* recording_;
   Address own_;
   std::uint64_t number_;
-  Bytes noise_;   // making random bytes anew would set the pace
-  Bytes nested_;  // compounds in compounds, a hundred deep
+  Bytes noise_;   // prepared, because generating random bytes would limit the speed
+  Bytes nested_;  // compounds nested a hundred levels deep
   net::OpenSslAead aead_;
   net::SystemNonces nonces_;
   wire::Envelope other_key_;
@@ -267,7 +267,7 @@ int bound_socket(int type, const Address& own) {
   return fd;
 }
 
-// Packets are made in rounds and each round is sent to every target, so that making them does not set the pace.
+// Makes packets in rounds, and sends each round to every target, so that making them does not limit the speed.
 void flood_datagrams(const std::vector<Address>& targets, const Options& options, const Recording& recording,
                      const Address& own, Clock::time_point end, Sent& sent) {
   Attack attack(0, recording, own);
@@ -326,7 +326,7 @@ void flood_streams(const Address& target, std::uint64_t seed, const Recording& r
   }
 }
 
-// Streams that say a little of a large table now and then, and are opened again when they are closed.
+// Keeps streams open that slowly send parts of a large table. Opens them again after the node closes them.
 void hold_streams(const Address& target, const Address& own, Clock::time_point end, Sent& sent) {
   Bytes begin;
   base::ByteWriter writer(begin);
@@ -340,7 +340,7 @@ void hold_streams(const Address& target, const Address& own, Clock::time_point e
         ++sent.slow;
         continue;
       }
-      // A map of one entry more, of which nothing is ever whole.
+      // Begins another map, and never completes one.
       const std::uint8_t more = 0x87;
       std::uint8_t answer = 0;
       const bool gone = ::send(fd, &more, 1, MSG_NOSIGNAL) < 0 || ::recv(fd, &answer, 1, MSG_DONTWAIT) == 0;

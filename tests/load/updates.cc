@@ -1,6 +1,6 @@
-// How long until everybody knows? Some nodes on real loopback sockets, a stream of tag updates at random nodes, and
-// for each the time until every node knows it (or a later one of the same node). Without loss no update may wait
-// longer than --within; the status tells.
+// Measures how fast updates reach all nodes. Nodes on real loopback sockets change their tags at random. Measures
+// for each update when every node knows it, or a later one of the same node. Exits with an error if an update takes
+// longer than --within; that must not happen without packet loss.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
@@ -9,7 +9,7 @@
 #include <set>
 
 #include "base/rng.h"
-#include "net/pool.h"
+#include "runtime/net/pool.h"
 
 using namespace hearsay;
 using std::chrono::milliseconds;
@@ -35,14 +35,14 @@ class Cluster {
     pool_.start();
     for (unsigned i = 0; i < options.nodes; ++i) add(i);
     for (unsigned i = 1; i < options.nodes; ++i) {
-      seats_[i]->command(Join{CommandId{i}, {to_string(address_of(0))}});
+      nodes_[i]->command(Join{CommandId{i}, {to_string(address_of(0))}});
     }
   }
 
-  // The longest time that an update took; the program's verdict.
+  // Returns the longest time that an update took, which decides the exit status.
   double run() {
     if (!wait([&] { return agreed(); }, std::chrono::seconds(60))) throw std::runtime_error("they never all met");
-    wait([] { return false; }, std::chrono::seconds(5));  // the joiners' own exchanges
+    wait([] { return false; }, std::chrono::seconds(5));  // until the joins' own exchanges are over
     const auto before = totals();
     const Time began = pool_.now().steady;
     const auto pause = Duration(static_cast<Duration::rep>(1e9 / options_.rate));
@@ -70,24 +70,24 @@ class Cluster {
     return Address::from_ip(ip, pool_.bound().port);
   }
   void add(unsigned i) {
-    net::SeatOptions seat;
-    seat.config = Config::of(options_.profile == "local" ? Profile::local : Profile::lan);
-    seat.config.name = "n" + std::to_string(i);
-    seat.own = address_of(i);
-    seat.config.advertise = seat.own;
-    seat.seed = options_.seed * 1000 + i + 1;
-    seat.on_notice = [this, i](const Notice& notice) { hear(i, notice); };
-    numbers_[seat.config.name] = i;
-    auto added = pool_.add(std::move(seat));
+    net::PooledNodeOptions pooled;
+    pooled.config = Config::of(options_.profile == "local" ? Profile::local : Profile::lan);
+    pooled.config.name = "n" + std::to_string(i);
+    pooled.own = address_of(i);
+    pooled.config.advertise = pooled.own;
+    pooled.seed = options_.seed * 1000 + i + 1;
+    pooled.on_notice = [this, i](const Notice& notice) { hear(i, notice); };
+    numbers_[pooled.config.name] = i;
+    auto added = pool_.add(std::move(pooled));
     if (!added) throw std::runtime_error(added.error().cause);
-    seats_.push_back(*added);
+    nodes_.push_back(*added);
   }
   bool agreed() const {
-    return std::ranges::all_of(seats_, [&](const auto& seat) {
-      return seat->node().info().members[static_cast<std::size_t>(Status::alive)] == options_.nodes;
+    return std::ranges::all_of(nodes_, [&](const auto& pooled) {
+      return pooled->node().info().members[static_cast<std::size_t>(Status::alive)] == options_.nodes;
     });
   }
-  // Runs the loop until the condition holds; false when that took too long.
+  // Runs the loop until the condition is true. False after a timeout.
   template <class Condition>
   bool wait(Condition condition, Duration most) {
     const Time end = pool_.now().steady + most;
@@ -103,9 +103,9 @@ class Cluster {
 
   void update(unsigned number) {
     const auto i = static_cast<unsigned>(rng_.bounded(options_.nodes));
-    const std::uint32_t incarnation = seats_[i]->node().info().self.incarnation.value + 1;
+    const std::uint32_t incarnation = nodes_[i]->node().info().self.incarnation.value + 1;
     waiting_[{i, incarnation}] = {pool_.now().steady, {}};
-    seats_[i]->command(SetTags{CommandId{}, {{"update", std::to_string(number)}}});
+    nodes_[i]->command(SetTags{CommandId{}, {{"update", std::to_string(number)}}});
   }
   void hear(unsigned at, const Notice& notice) {
     const auto* change = std::get_if<MemberChange>(&notice.body);
@@ -127,8 +127,8 @@ class Cluster {
 
   Counters totals() const {
     Counters sum;
-    for (const auto& seat : seats_) {
-      const auto info = seat->node().info();
+    for (const auto& pooled : nodes_) {
+      const auto info = pooled->node().info();
       for (std::size_t i = 0; i < kCounts; ++i) sum.values[i] += info.counters.values[i];
     }
     return sum;
@@ -158,7 +158,7 @@ class Cluster {
   net::Pool pool_{loop_, {}};
   boost::asio::steady_timer timer_;
   base::Rng rng_;
-  std::vector<std::shared_ptr<net::Seat>> seats_;
+  std::vector<std::shared_ptr<net::PooledNode>> nodes_;
   std::map<std::string, unsigned> numbers_;
   std::map<std::pair<unsigned, std::uint32_t>, Waiting> waiting_;
   std::vector<Duration> took_;

@@ -1,5 +1,5 @@
-// The positive control of the purity test: everything that the core or the driver must not do. If the test lets
-// this pass, the test is broken. Not part of any library.
+// The control of the purity test: everything that neither the core nor the driver may do. If this file passes, the
+// test is broken. It is part of no library.
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>

@@ -1,7 +1,7 @@
-"""The core is pure: what libhearsay_core.a takes from outside is on an allow-list, and it holds no state.
+"""The core is pure: libhearsay_core.a uses only outside symbols of an allow-list, and has no global state.
 
-An allow-list, because a list of forbidden functions forgets the one that somebody finds next year. Looked at is
-the release build, as it ships; impure.cc is the positive control that must be refused.
+A list of forbidden functions would miss new ones, so this is an allow-list. It checks the release build. impure.cc is a
+control that must be refused.
 """
 import re
 import subprocess
@@ -15,7 +15,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 CORE = ROOT / "build/release/libhearsay_core.a"
 DRIVER = ROOT / "build/release/libhearsay_host.a"
-# What a library leaves to the program: signals, the end, and the terminal. Lines on stderr are counted below.
+# Functions that only programs may call: signals, exit, and output to the terminal. Lines on stderr are counted below.
 THE_PROGRAMS = re.compile(r"(signal|sigaction|raise|kill|abort|_?exit|_Exit|quick_exit|v?printf|__v?printf_chk|puts|"
                           r"putchar|perror|v?syslog|stdout|std::(cout|cerr|clog))(@.*)?")
 
@@ -25,7 +25,7 @@ def output_of(*command):
 
 
 def allow_list():
-    """(object or None, pattern of the demangled symbol), from allowed_symbols.txt."""
+    """Reads allowed_symbols.txt: (object or None, pattern of the demangled symbol)."""
     rules = []
     for line in (HERE / "allowed_symbols.txt").read_text().splitlines():
         line = line.strip()
@@ -36,7 +36,7 @@ def allow_list():
 
 
 def foreign_symbols(archive):
-    """{(object, demangled symbol)} that the archive uses and does not define."""
+    """{(object, demangled symbol)} of all symbols that the archive uses but does not define."""
     defined, used = set(), set()
     for line in output_of("nm", "-A", archive).splitlines():
         place, kind, symbol = re.match(r"(.*?):\s*[0-9a-f]*\s+(\S) (.*)", line).groups()
@@ -57,8 +57,8 @@ def not_allowed(archive):
 
 
 def mutable_objects(archive):
-    """Names of what lies in writable sections. Vtables and the like lie in .data.rel.ro, which is read-only once
-    relocated; DW.ref.* is the linker's pointer to the exception personality."""
+    """Names of objects in writable sections. Vtables and similar objects are in .data.rel.ro, which is read-only
+    after relocation. DW.ref.* is the linker's pointer to the exception personality."""
     found = set()
     for line in output_of("objdump", "-t", "-C", archive).splitlines():
         symbol = re.match(r"[0-9a-f]+ (.{7}) (\.(?:data|bss|tdata|tbss)\S*)\s+([0-9a-f]+)\s+(.*)", line)
@@ -72,7 +72,7 @@ def mutable_objects(archive):
 
 @pytest.fixture(scope="module")
 def impure(tmp_path_factory):
-    """An archive of impure.cc, compiled as the core is."""
+    """An archive of impure.cc, compiled like the core."""
     where = tmp_path_factory.mktemp("impure")
     output_of("g++", "-std=c++20", "-O2", "-fPIC", "-c", HERE / "impure.cc", "-o", where / "impure.cc.o")
     output_of("ar", "rcs", where / "libimpure.a", where / "impure.cc.o")
@@ -90,7 +90,7 @@ def test_the_core_holds_no_mutable_statics():
 
 def test_the_driver_leaves_signals_the_end_and_the_terminal_to_the_program():
     assert not [(place, symbol) for place, symbol in foreign_symbols(DRIVER) if THE_PROGRAMS.fullmatch(symbol)]
-    writers = [path.name for folder in ("net", "host") for path in (ROOT / "src" / folder).glob("*.cc")
+    writers = [path.name for folder in ("net", "host") for path in (ROOT / "src/runtime" / folder).glob("*.cc")
                if "(stderr" in path.read_text()]
     assert writers == ["callbacks.cc"], "one line when a callback throws, and nothing else"
 

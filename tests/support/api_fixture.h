@@ -1,4 +1,4 @@
-// The agent's API behind its real HTTP server, in front of a cluster that is played.
+// The agent's API behind its real HTTP server, with a fake cluster.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -42,7 +42,7 @@ inline Member make_member(std::string name, Status status, Tags tags = {}) {
 
 inline Result<AnyAnswer> boxed(std::any answer) { return std::make_shared<const std::any>(std::move(answer)); }
 
-// Plays the node.
+// Answers instead of a node.
 class FakeCluster : public Cluster {
  public:
   void join(std::vector<std::string> peers, Done done) override {
@@ -115,9 +115,9 @@ class FakeCluster : public Cluster {
     done(*explanation);
   }
 
-  std::function<std::any(const std::any&)> reads;  // answers all questions, if it is there
-  std::function<std::function<void()>(const std::any&, const AnyDone&, const AnyPart&)> asks;  // ... all commands
-  std::vector<AnyDone> waiting;  // while there are no holders to tell
+  std::function<std::any(const std::any&)> reads;  // answers all questions, if set
+  std::function<std::function<void()>(const std::any&, const AnyDone&, const AnyPart&)> asks;  // all commands
+  std::vector<AnyDone> waiting;  // callbacks of watches, until `holders` is set
   int withdrawn = 0;
   std::vector<Member> rows;
   NodeInfo node;
@@ -125,7 +125,7 @@ class FakeCluster : public Cluster {
   std::vector<Notice> notices;
   std::vector<std::string> joined;
   std::vector<StateWrite> written;
-  NodeState after;  // the write
+  NodeState after;  // returned after a write
   std::optional<WatchState> watched;
   std::optional<StateHolders> holders;
   std::optional<Error> holders_error;
@@ -196,7 +196,7 @@ class ApiTest : public testing::Test {
     }
     return out;
   }
-  // What the loop's thread sees.
+  // Reads something on the loop's thread.
   template <class F>
   auto on_loop(F look) {
     std::promise<decltype(look())> seen;

@@ -1,7 +1,7 @@
-"""Real agents on the loopback addresses of this machine: start, stop, kill, ask, wait.
+"""Starts, stops, kills and asks real agents on loopback addresses of this machine.
 
-Each test gets a network 127.A.B.0/24 of its own (free_network), so that tests may run at the same time and beside a
-cluster that somebody keeps. Every wait has a deadline; when a test fails, the logs are printed.
+Each test gets its own network 127.A.B.0/24 (free_network). So tests can run at the same time, and beside a cluster that
+somebody uses. Every wait has a deadline. If a test fails, the logs are printed.
 """
 import itertools
 import json
@@ -18,7 +18,7 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 HEARSAY = Path(os.environ.get("HEARSAY_PROGRAM", ROOT / "build/release/hearsay"))
 SERF = shutil.which("serf") or "/usr/sbin/serf"
 GOSSIP_PORT = 7946
-# Generous: continuous integration has two cores and other things to do. Nothing waits longer than it must.
+# Generous, because continuous integration has two busy cores. Waits end as soon as their condition is true.
 DETECTION_SECONDS = 60
 ANSWER_SECONDS = 30
 
@@ -26,7 +26,7 @@ _networks = itertools.count(os.getpid() * 251)
 
 
 def wait_until(what, condition, within=DETECTION_SECONDS):
-    """Polls until condition() is true and returns its value; fails with what it last was."""
+    """Polls until condition() is true, and returns its value. On a timeout, fails with its last value."""
     deadline = time.monotonic() + within
     last = None
     while True:
@@ -42,7 +42,7 @@ def wait_until(what, condition, within=DETECTION_SECONDS):
 
 
 def free_port(ip):
-    """A port that is free for TCP and UDP on this address."""
+    """A port that is free for both TCP and UDP on this address."""
     family = socket.AF_INET6 if ":" in ip else socket.AF_INET
     while True:
         with socket.socket(family, socket.SOCK_STREAM) as tcp, socket.socket(family, socket.SOCK_DGRAM) as udp:
@@ -55,7 +55,7 @@ def free_port(ip):
 
 
 def free_network():
-    """127.A.B, which no other test of this machine uses, and the socket that says so while it is open."""
+    """Returns 127.A.B, which no other test on this machine uses, and the socket that reserves it while it is open."""
     for number in _networks:
         network = f"127.{64 + number // 256 % 128}.{number % 256}"
         claim = socket.socket(socket.AF_UNIX)
@@ -71,11 +71,11 @@ def joined(ip, port):
 
 
 class Agent:
-    """A process with a log. Subclasses know its flags and how to ask it."""
+    """A process with a log. Subclasses know its flags, and how to send it commands."""
 
     def __init__(self, cluster, name, ip, flags, prefix=()):
         self.cluster, self.name, self.ip, self.flags = cluster, name, ip, list(flags)
-        self.prefix = list(prefix)  # words in front of every command: how to get to its machine
+        self.prefix = list(prefix)  # words before every command that run it on the agent's machine
         self.port = GOSSIP_PORT
         self.log = cluster.directory / f"{name}.log"
         self.process = None
@@ -85,7 +85,7 @@ class Agent:
         return joined(self.ip, self.port)
 
     def launch(self):
-        """Starts the process and does not wait for anything."""
+        """Starts the process without waiting for it."""
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen([*self.prefix, *self.command()], stdout=log, stderr=log, stdin=subprocess.DEVNULL,
                                             cwd=self.cluster.directory, env=self.environment())
@@ -111,7 +111,7 @@ class Agent:
         self.end(signal.SIGKILL)
 
     def end(self, how):
-        """Sends a signal and waits for the end; the exit status."""
+        """Sends a signal, waits for the end, and returns the exit status."""
         self.process.send_signal(how)
         return self.process.wait(timeout=ANSWER_SECONDS)
 
@@ -119,7 +119,7 @@ class Agent:
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
     def says(self, *texts):
-        """Waits until its log has them all: a thread of its own writes it."""
+        """Waits until the log contains all texts. Another thread of the agent writes the log."""
         wait_until(f"{self.name} says {texts}", lambda: all(text in self.log_text() for text in texts), ANSWER_SECONDS)
 
     def status_of(self, name):
@@ -175,12 +175,12 @@ class HearsayAgent(Agent):
         self.ask("leave")
 
     def put_tags(self, tags):
-        """Replaces all tags, over HTTP. REQUIRES: an agent on this machine's own network."""
+        """Replaces all tags over HTTP. REQUIRES: an agent on this machine's own network."""
         self.api("PUT", "/v1/tags", {"tags": tags})
         self.tags = dict(tags)
 
     def api(self, method, path, body=None):
-        """What the agent answers over HTTP."""
+        """The agent's answer over HTTP."""
         request = urllib.request.Request(f"http://{self.http}{path}", None if body is None else json.dumps(body).encode(),
                                          {"Content-Type": "application/json"}, method=method)
         with urllib.request.urlopen(request, timeout=ANSWER_SECONDS) as answer:
@@ -230,14 +230,14 @@ class Cluster:
         return agent
 
     def hearsay(self, name, *flags, **options):
-        """A hearsay agent that is not started yet."""
+        """Adds a hearsay agent without starting it."""
         return self._add(HearsayAgent, name, *flags, **options)
 
     def serf(self, name, *flags, **options):
         return self._add(SerfAgent, name, *flags, **options)
 
     def started(self, count, **options):
-        """Hearsay agents n1 .. n<count>, all joined to n1 and agreed."""
+        """Starts hearsay agents n1 .. n<count>, joins them to n1, and waits until they agree."""
         agents = [self.hearsay(f"n{i + 1}", **options).start() for i in range(count)]
         for agent in agents[1:]:
             agent.join(agents[0])

@@ -1,11 +1,11 @@
-"""A small disk, and filling it."""
+"""Makes a small disk, and fills it."""
 import subprocess
 
 import pytest
 
 
 def small_disk_for(cluster):
-    """A file system of 1 MiB, for as long as the generator lives."""
+    """A file system of 1 MiB that exists until the generator ends."""
     disk = cluster.directory / "disk"
     disk.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m,mode=755", "tmpfs", str(disk)], check=True)

@@ -1,4 +1,5 @@
-"""A port forwarder, as sidecars and container engines have them: accepts every connection, and only then looks who is there.
+"""A port forwarder like those of sidecars and container engines: it accepts every connection before it connects to the
+real port.
 
 python3 forwarder.py PORT HOST PORT_THERE
 """

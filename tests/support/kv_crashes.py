@@ -1,7 +1,7 @@
-"""Agents that are killed again and again while everybody writes the shared configuration, and what must be left of it.
+"""Kills agents again and again while clients write the shared configuration, and checks what is left.
 
-An agent has answered a write only when it is safe on its disk. So whatever is killed: in the end all members have the
-latest acknowledged write of each key.
+An agent acknowledges a write only after it is on its disk. So after any kills, all members must have the latest
+acknowledged write of each key.
 """
 import http.client
 import itertools
@@ -19,12 +19,12 @@ LATER_THAN_ALL = (float("inf"),)
 
 class Write:
     def __init__(self, key, value, version):
-        self.key, self.value = key, value  # value None: a deletion
-        self.version = version  # None: the agent was killed before it answered, so it may have happened or not
+        self.key, self.value = key, value  # None: a deletion
+        self.version = version  # None: no acknowledgement because of a kill, so the write may have happened or not
 
 
 class Writer:
-    """Writes at one agent whenever that runs, and remembers in which order."""
+    """Writes to one agent while it runs, and records the order."""
 
     def __init__(self, agent, seed):
         self.agent, self.chance = agent, random.Random(seed)
@@ -32,8 +32,8 @@ class Writer:
         self.writes = []
 
     def run(self, is_over):
-        while not is_over.wait(0.005):  # the others want some of the machine, too
-            # Some keys are fought for all the time, others keep a write of long ago.
+        while not is_over.wait(0.005):  # leaves some processor time for the agents
+            # Some keys are written all the time, others keep an old value.
             keys = [f"k{int(KEYS ** self.chance.random())}"]
             if keys == ["k1"]:
                 keys.append("twin of k1")  # always written together
@@ -41,17 +41,17 @@ class Writer:
             try:
                 version = self.write(keys, value)
             except urllib.error.HTTPError as error:
-                if error.code != 404:  # that was nothing to delete
+                if error.code != 404:  # the key to delete did not exist
                     raise AssertionError(f"{self.agent.name} refuses {keys}: {error.read()}") from error
                 continue
-            except urllib.error.URLError:  # it does not run
+            except urllib.error.URLError:  # the agent is down
                 continue
             except (OSError, http.client.HTTPException):
                 version = None
             self.writes += [Write(key, value, version) for key in keys]
 
     def write(self, keys, value):
-        """The version, so that the later of two is the greater one."""
+        """Returns the version, in a form that compares like the order of writes."""
         what = {"delete": True} if value is None else {"value": value}
         answer = self.agent.api("POST", "/v1/kv", {"changes": [{"key": key, **what} for key in keys]})
         written, _, writer = answer["version"].partition("@")
@@ -59,7 +59,7 @@ class Writer:
 
 
 def possible_values(writers):
-    """What each key may have in the end: its latest acknowledged value, or one in doubt that may be later."""
+    """The possible final values of each key: the latest acknowledged one, and unacknowledged ones that may be later."""
     latest = {}
     for write in (write for writer in writers for write in writer.writes if write.version):
         latest[write.key] = max(latest.get(write.key, write.version), write.version)
@@ -79,7 +79,7 @@ def entries(agent):
 
 
 class KvCrashes:
-    """Five agents with data directories, a writer at each, and somebody who kills them."""
+    """Five agents with data directories, each with a writer. kill_some() kills them."""
 
     def __init__(self, cluster, seed=1, agents=5):
         self.chance = random.Random(seed)
@@ -94,7 +94,7 @@ class KvCrashes:
         self.agents[0].cluster.agree({agent.name: "alive" for agent in self.agents}, self.agents)
 
     def run(self, seconds):
-        """Kills one or several of them, at times all, and starts them again."""
+        """Kills some of the agents, at times all, and restarts them, until the time is over."""
         is_over = threading.Event()
         with ThreadPoolExecutor(len(self.writers)) as pool:
             running = [pool.submit(writer.run, is_over) for writer in self.writers]
@@ -108,7 +108,7 @@ class KvCrashes:
             writer.result()
 
     def kill_some(self):
-        time.sleep(self.chance.uniform(0, 1))  # any moment
+        time.sleep(self.chance.uniform(0, 1))  # kills at a random moment
         killed = self.chance.sample(self.agents, self.chance.choice([1, 1, 2, 3, len(self.agents)]))
         for agent in killed:
             agent.kill()
@@ -120,7 +120,7 @@ class KvCrashes:
             wait_until(f"{agent.name} answers", agent.answers)
 
     def look(self):
-        """Fails unless all have the same, and nothing was lost or has come back."""
+        """Fails unless all agents have the same entries, none lost and none returned."""
         self.everybody_is_there()
         for agent in self.agents:
             wait_until(f"all have the same as {agent.name}", lambda: agent.ask("kv", "status", check=False).returncode == 0)

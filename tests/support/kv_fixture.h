@@ -1,4 +1,4 @@
-// A cluster under virtual time whose members share configuration, for the tests of it.
+// A simulated cluster whose members share configuration, for its tests.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <set>
 
 #include "hearsay/kv.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 
@@ -17,71 +17,71 @@ using std::chrono::seconds;
 
 class SharedConfiguration : public testing::Test {
  protected:
-  // All know all from the start.
-  World& build(Place nodes, Family family = Family::swim, const Network::Options& network = {}) {
-    world_ = std::make_unique<World>(World::Options{1, network});
-    world_->on_notice = [this](Place at, const Notice& notice) { hear(at, notice); };
+  // All nodes know each other from the start.
+  SimulatedCluster& build(Place nodes, Family family = Family::swim, const Network::Options& network = {}) {
+    cluster_ = std::make_unique<SimulatedCluster>(SimulatedCluster::Options{1, network});
+    cluster_->on_notice = [this](Place at, const Notice& notice) { hear(at, notice); };
     config_.family = family;
     config_.kv.keep = true;
     config_.kv.tombstone_age = tombstone_age_;
     known_ = members_of(config_, nodes);
     for (Place place = 0; place < nodes; ++place) add(known_);
-    world_->run_for(seconds(5));
-    return *world_;
+    cluster_->run_for(seconds(5));
+    return *cluster_;
   }
   Place add(std::span<const Member> known = {}) {
     Config config = config_;
-    config.name = "n" + std::to_string(world_->size());
-    return world_->add(config, known);
+    config.name = "n" + std::to_string(cluster_->size());
+    return cluster_->add(config, known);
   }
   void join(Place place) {
-    world_->command(place, Join{CommandId{}, {to_string(world_->node(0).info().self.address)}});
+    cluster_->command(place, Join{CommandId{}, {to_string(cluster_->node(0).info().self.address)}});
   }
   void write(Place at, std::vector<KvChange> changes) {
-    world_->command(at, Ask(CommandId{1}, WriteKv{std::move(changes)}));
+    cluster_->command(at, Ask(CommandId{1}, WriteKv{std::move(changes)}));
   }
   void put(Place at, std::string key, std::optional<std::string> value, Duration ttl = {}) {
     write(at, {{std::move(key), std::move(value), ttl, {}}});
   }
   std::string get(Place at, const std::string& key) const {
-    const auto entry = world_->node(at).read(ReadKv{key});
+    const auto entry = cluster_->node(at).read(ReadKv{key});
     return entry ? entry->value : "-";
   }
   std::set<std::string> values(Place at, const std::string& key) const {
     std::set<std::string> values;
-    for (const KvEntry& entry : world_->node(at).read(ReadKvSiblings{key})) values.insert(entry.value);
+    for (const KvEntry& entry : cluster_->node(at).read(ReadKvSiblings{key})) values.insert(entry.value);
     return values;
   }
-  KvFigures figures(Place at) const { return world_->node(at).info().of<KvFigures>(); }
+  KvFigures figures(Place at) const { return cluster_->node(at).info().of<KvFigures>(); }
   bool all_equal() const {
     std::set<std::uint64_t> hashes;
-    for (Place at = 0; at < world_->size(); ++at) {
-      if (world_->is_up(at)) hashes.insert(figures(at).hash);
+    for (Place at = 0; at < cluster_->size(); ++at) {
+      if (cluster_->is_up(at)) hashes.insert(figures(at).hash);
     }
     return hashes.size() == 1;
   }
   Duration until_equal(Duration at_most) {
-    const Duration begin = world_->elapsed();
+    const Duration begin = cluster_->elapsed();
     do {
-      world_->run_for(milliseconds(100));
-    } while (!all_equal() && world_->elapsed() - begin < at_most);
-    return world_->elapsed() - begin;
+      cluster_->run_for(milliseconds(100));
+    } while (!all_equal() && cluster_->elapsed() - begin < at_most);
+    return cluster_->elapsed() - begin;
   }
-  // Between these and all others.
+  // Cuts the links between these nodes and all others.
   template <class Inside>
   void cut(Inside inside) {
-    for (Place from = 0; from < world_->size(); ++from) {
-      for (Place to = 0; to < world_->size(); ++to) {
-        if (inside(from) != inside(to)) world_->network().block(from, to);
+    for (Place from = 0; from < cluster_->size(); ++from) {
+      for (Place to = 0; to < cluster_->size(); ++to) {
+        if (inside(from) != inside(to)) cluster_->network().block(from, to);
       }
     }
   }
   void restart(Place place) {
     ++incarnation_;
-    world_->restart(place, Incarnation{incarnation_}, LamportTime{1}, incarnation_);
+    cluster_->restart(place, Incarnation{incarnation_}, LamportTime{1}, incarnation_);
   }
 
-  std::unique_ptr<World> world_;
+  std::unique_ptr<SimulatedCluster> cluster_;
   Config config_ = Config::of(Profile::lan);
   Duration tombstone_age_ = hours(168);
   std::vector<Member> known_;
@@ -90,7 +90,7 @@ class SharedConfiguration : public testing::Test {
   std::vector<Error> refused_;
   std::vector<KvRepair> repairs_;
   std::vector<KvUpdates> updates_;
-  std::vector<QueryEnd> found_;  // holders
+  std::vector<QueryEnd> found_;  // of queries for holders
   std::vector<std::string> warnings_;
 
  private:

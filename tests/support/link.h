@@ -1,5 +1,5 @@
-// A few nodes joined by a perfect network without delay, driven by hand: for tests of one node's doors. Everything
-// else belongs into the simulator.
+// A few nodes on a perfect network without delay, driven by hand. For tests of one node's public functions; use the
+// simulator for everything else.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ namespace hearsay::tests {
 
 class Link {
  public:
-  // Adds a node at 10.0.0.`last` and gives its number.
+  // Adds a node at 10.0.0.`last`, and returns its number.
   std::size_t add(Config config, std::uint8_t last, Resources resources = {}) {
     const std::uint8_t ip[] = {10, 0, 0, last};
     config.advertise = Address::from_ip(ip, 7946);
@@ -34,7 +34,7 @@ class Link {
   Node& node(std::size_t number) { return *ends_[number].node; }
   Now now() const { return {steady, WallTime{} + (steady - Time{})}; }
 
-  // An input, and everything that follows from it at once.
+  // Gives a node an input, and delivers everything that follows from it.
   template <class Input>
   void feed(std::size_t number, Input input) {
     input(node(number));
@@ -47,7 +47,7 @@ class Link {
   void join(std::size_t number, std::uint8_t last) {
     command(number, hearsay::Join{CommandId{1}, {"10.0.0." + std::to_string(last)}});
   }
-  // Lets time pass, from deadline to deadline.
+  // Advances the time from deadline to deadline.
   void pass(Duration duration) {
     const Time end = steady + duration;
     for (;;) {
@@ -64,14 +64,14 @@ class Link {
   }
   void cut(std::size_t number) { ends_[number].cut = true; }
   void mend(std::size_t number) { ends_[number].cut = false; }
-  // The same, and nobody says so to those who dial it.
+  // The same, but connection attempts get no answer instead of an error.
   void silence(std::size_t number) { ends_[number].cut = ends_[number].silent = true; }
-  // Its process is gone: its kernel closes its streams, and refuses whatever comes.
+  // Ends a node's process: its kernel closes its streams, and refuses new packets.
   void kill(std::size_t number) {
     ends_[number].killed = true;
     reset_streams(number);
   }
-  // Whoever was killed is started anew at its place; it has to join.
+  // Restarts a killed node at its address. It must join again.
   void revive(std::size_t number, Config config, Resources resources = {}) {
     End& end = ends_[number];
     config.advertise = end.address;
@@ -80,7 +80,7 @@ class Link {
     end.node = Node::create(config, resources, now()).value();
     end.killed = false;
   }
-  // Somebody between the nodes ends all streams of this one.
+  // Resets all streams of a node, as a firewall could.
   void reset_streams(std::size_t number) {
     for (const auto& [stream, other] : std::exchange(ends_[number].streams, {})) {
       ends_[other.first].streams.erase(other.second);
@@ -102,17 +102,17 @@ class Link {
     }
     return "unknown";
   }
-  // The notices of a node so far.
+  // All notices of a node so far.
   std::vector<Notice>& notices(std::size_t number) { return ends_[number].notices; }
 
   Time steady{std::chrono::seconds(1000)};
-  std::size_t actions_most = 0;  // of any one input
+  std::size_t actions_most = 0;  // the most actions after one input
 
  private:
   struct End {
     std::unique_ptr<Node> node;
     Address address;
-    std::map<StreamId, std::pair<std::size_t, StreamId>> streams;  // ours -> the other side's
+    std::map<StreamId, std::pair<std::size_t, StreamId>> streams;  // our number -> node, its number
     std::vector<Notice> notices;
     bool cut = false;
     bool silent = false;
@@ -122,7 +122,7 @@ class Link {
     std::size_t to = 0;
     Address from;
     bool datagram = false;
-    bool refused = false;  // the datagram that was sent to `from`
+    bool refused = false;  // the datagram to `from` was refused
     Bytes bytes;
     StreamInput input;
   };

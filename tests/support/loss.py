@@ -1,4 +1,4 @@
-"""Clusters that agree and then lose packets, and what they say of each other meanwhile."""
+"""Clusters that lose packets, and what their members report meanwhile."""
 import os
 import time
 
@@ -12,7 +12,7 @@ def all_alive(agents):
 
 
 def started(cluster, count, kind="hearsay", flags=(), **options):
-    """n1 .. n<count> with the lan profile, agreed."""
+    """Starts n1 .. n<count> with the lan profile, and waits until they agree."""
     agents = [getattr(cluster, kind)(f"n{i + 1}", *flags, profile="lan", **options).launch() for i in range(count)]
     for agent in agents:
         wait_until(f"{agent.name} answers", agent.answers, 30)
@@ -23,7 +23,7 @@ def started(cluster, count, kind="hearsay", flags=(), **options):
 
 
 def cpu_seconds(agent):
-    """User and system time of its process so far."""
+    """User and system time of the agent's process so far."""
     with open(f"/proc/{agent.process.pid}/stat", encoding="ascii") as file:
         fields = file.read().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
@@ -36,7 +36,7 @@ def memory_kib(agent):
 
 class UnderLoss:
     def __init__(self, directory, kind, nodes, udp_loss, tcp_loss):
-        """Forms the cluster; losses in percent per direction, of what each machine receives."""
+        """Forms the cluster. Losses are in percent per direction, applied to what each machine receives."""
         self.kind, self.losses = kind, {"udp_loss": udp_loss, "tcp_loss": tcp_loss}
         self.title = f"{kind}, {udp_loss} % of UDP and {tcp_loss} % of TCP lost per direction"
         self.deaths = []
@@ -56,13 +56,13 @@ class UnderLoss:
         self.seconds, self.until = seconds, time.monotonic() + seconds
 
     def wait(self):
-        """Until the time is over; the false deaths, a line for each view of each."""
+        """Waits until the time is over. Returns the false deaths, one line for each member that reports one."""
         time.sleep(max(0, self.until - time.monotonic()))
         self.look()
         return self.deaths
 
     def look(self):
-        """Counts what there is by now."""
+        """Updates the counts."""
         self.deaths = self.marks.deaths()
         self.suspicions = len(self.marks.suspicions())
         self.refutations = self.marks.refutations()

@@ -1,4 +1,4 @@
-"""What agents of either kind have said of each other since a certain moment: read from their logs."""
+"""Reads from the logs what agents have reported about each other since a given moment."""
 import re
 
 from support.cluster import HearsayAgent, SerfAgent
@@ -9,9 +9,9 @@ def counters(agent):
 
 
 class Marks:
-    """What agents have said since now."""
+    """What agents have logged since this object was made."""
 
-    # Each view of a change is one line: a death that ten agents see counts ten times.
+    # Every member's report is one line, so a death that ten agents report counts ten times.
     PATTERNS = {
         HearsayAgent: {"deaths": r" failed \S+ .* by ", "suspicions": r" suspected \S+ .* by own_probe",
                        "excuses": r" excused \S+ .* by "},
@@ -31,11 +31,11 @@ class Marks:
         return self.lines("deaths")
 
     def suspicions(self):
-        """Of an agent's own probes, not those that it heard of."""
+        """Suspicions of an agent's own probes, without those learned by gossip."""
         return self.lines("suspicions")
 
     def refutations(self):
-        """How often agents objected to what was said of themselves."""
+        """How often agents refuted a report about themselves."""
         if isinstance(self.agents[0], SerfAgent):
             return len(self.lines("refutations"))
         return sum(counters(agent)["refutations"] for agent in self.agents)

@@ -1,11 +1,11 @@
-"""Agents on machines of their own: one network namespace each, joined by a switch, with faults between them.
+"""Gives each agent its own machine: a network namespace. A switch connects them, and the network can have faults.
 
-Nothing is named and nothing lies in the network of the machine that runs the tests: a namespace lives as long as the
-process that holds it, and that process ends with this one, however this one ends. So there is nothing to clean up
-after a test that was killed, and tests that run at the same time do not meet, although all use the same addresses.
+Nothing is named, and nothing appears in the network of the test machine. A namespace exists as long as the process that
+holds it, and that process always ends with this one. So a killed test leaves nothing to clean up, and tests can run at
+the same time although all use the same addresses.
 
-Faults are nft rules on what a machine receives, because a sender must not notice that a packet is lost. So a loss of
-P percent on all machines is P percent per direction.
+Faults are nft rules on what a machine receives, because senders must not notice lost packets. So a loss of P percent on
+all machines means P percent per direction.
 """
 import json
 import subprocess
@@ -44,7 +44,7 @@ class Namespace:
 
 
 class Machine(Namespace):
-    """A namespace with one address, and the faults of what it receives. Port 7946 or not: all its traffic suffers."""
+    """A namespace with one address. Its faults affect everything that it receives, on any port."""
 
     def __init__(self, switch, number):
         super().__init__()
@@ -57,25 +57,26 @@ class Machine(Namespace):
         self.prefix = _end_with_me(*self.enter)
 
     def receive(self, udp_loss=0, tcp_loss=0, nothing_from=(), no_datagrams_from=()):
-        """From now on exactly these faults; losses in percent. Without arguments: none."""
+        """Replaces all faults by these. Losses are in percent. Without arguments: no faults."""
         rules = ["iif lo accept"]
         rules += [f"ip saddr {ip} counter drop" for ip in nothing_from]
         rules += [f"ip saddr {ip} meta l4proto udp counter drop" for ip in no_datagrams_from]
         rules += [f"meta l4proto {kind} numgen random mod 100 < {percent} counter drop"
                   for kind, percent in (("udp", udp_loss), ("tcp", tcp_loss)) if percent]
         chain = "chain received {\ntype filter hook input priority 0;\n" + "\n".join(rules) + "\n}"
-        # One transaction: never a moment without the rules of before or after.
+        # One transaction, so that there is no moment without rules.
         self.run("nft", "-f", "-", text=f"table inet faults\ndelete table inet faults\ntable inet faults {{\n{chain}\n}}\n")
 
     def dropped(self):
-        """How many packets the present faults have cost."""
+        """How many packets the present faults have dropped."""
         rules = json.loads(self.run("nft", "-j", "list", "table", "inet", "faults"))["nftables"]
         return sum(part["counter"]["packets"] for entry in rules for part in entry.get("rule", {}).get("expr", ())
                    if "counter" in part)
 
 
 class NetworkCluster(Cluster):
-    """A cluster whose agents have a machine each. They are asked from inside, over loopback, which has no faults."""
+    """A cluster in which each agent has its own machine. Commands run on that machine over loopback, which has no
+    faults."""
 
     def __init__(self, directory):
         super().__init__(directory)
@@ -93,7 +94,7 @@ class NetworkCluster(Cluster):
         return agent
 
     def move(self, agent, old_stays=False):
-        """Gives an agent that does not run another machine, with a new address. The old one is gone, or refuses."""
+        """Gives a stopped agent another machine with a new address. The old machine is gone, or refuses connections."""
         if not old_stays:
             agent.machine.close()
         agent.machine = Machine(self.switch, len(self.machines) + 11)
@@ -101,7 +102,7 @@ class NetworkCluster(Cluster):
         agent.ip, agent.prefix = agent.machine.ip, agent.machine.prefix
 
     def part(self, *sides):
-        """Splits the network: nothing passes from one side to another."""
+        """Splits the network, so that nothing passes between the sides."""
         for side in sides:
             others = [agent.ip for other in sides if other is not side for agent in other]
             for agent in side:

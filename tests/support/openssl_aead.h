@@ -1,4 +1,4 @@
-// AES-GCM for tests: short and slow. The product's own lies in net/.
+// AES-GCM for tests: short and slow. The real one is in runtime/net/seal.h.
 #pragma once
 
 #include <openssl/evp.h>
@@ -42,7 +42,7 @@ class OpensslAead : public Aead {
   }
 };
 
-// 00 01 02 ... as in the vectors; then it counts on.
+// Begins with 00 01 02 ..., as in the recorded vectors, and counts on.
 class CountingNonces : public NonceSource {
  public:
   void fill(std::span<std::uint8_t> out) override {
@@ -53,7 +53,7 @@ class CountingNonces : public NonceSource {
   std::uint8_t next_ = 0;
 };
 
-// first, first + 1, ...
+// The key first, first + 1, ...
 inline Bytes counting_key(std::size_t size, std::uint8_t first = 0) {
   Bytes key(size);
   for (std::uint8_t& byte : key) byte = first++;

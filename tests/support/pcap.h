@@ -1,4 +1,4 @@
-// Reads recordings of loopback traffic: little-endian pcap of Ethernet frames with IPv4, as tcpdump writes them.
+// Reads recorded loopback traffic: little-endian pcap files of Ethernet frames with IPv4, as written by tcpdump.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ struct Recording {
     Ports ports;
     Bytes bytes;
   };
-  // One direction of one connection, put together by sequence number.
+  // One direction of a connection, assembled by sequence numbers.
   struct Stream {
     Ports ports;
     Bytes bytes;
@@ -37,7 +37,7 @@ inline Recording read_recording(const Bytes& file) {
     bool synced = false;
     std::map<std::uint32_t, Bytes> segments;  // by offset
   };
-  // (address, port) of sender and receiver; connections that reuse ports are told apart by their SYN.
+  // By address and port of sender and receiver. Connections that reuse ports are distinguished by their SYN.
   std::map<std::tuple<std::uint32_t, unsigned, std::uint32_t, unsigned>, std::vector<Half>> halves;
   Recording recording;
 

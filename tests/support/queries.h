@@ -1,11 +1,11 @@
-// The service with which Serf's own queries travel, for tests of the rooms that ask and answer them.
+// Makes Serf's own queries, for tests of the components that ask and answer them.
 #pragma once
 
 #include "services/queries/queries.h"
 
 namespace hearsay::tests {
 
-// What the member at this address, which must outlive it, asks everybody.
+// A query from the member at `from`, which must outlive it.
 inline wire::Query query_of(const Address& from, std::string_view node, std::uint32_t id, std::string_view name) {
   wire::Query query;
   query.time = {7};

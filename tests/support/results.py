@@ -1,8 +1,8 @@
-"""Reads the JUnit files that the test runners write, for script/test.
+"""Reads the JUnit files of the test runners, for script/test.
 
   results.py counts FILE         "TESTS FAULTS": how many ran, and how many of them failed or were skipped
-  results.py faults FILE         each test that failed, and the first line of why
-  results.py slowest DIRECTORY   the ten slowest tests of all files there
+  results.py faults FILE         each failed test, and the first line of its message
+  results.py slowest DIRECTORY   the ten slowest tests of all files in the directory
 """
 import sys
 import xml.etree.ElementTree as xml
@@ -19,7 +19,7 @@ def cases(file: Path) -> list[xml.Element]:
 
 
 def fault_of(case: xml.Element) -> xml.Element | None:
-    """A test that was skipped is one, too: what cannot run has failed."""
+    """The failure of a test. A skipped test counts as failed, because it could not run."""
     return next((part for part in case if part.tag in ("failure", "error", "skipped")), None)
 
 
@@ -29,7 +29,7 @@ def name_of(case: xml.Element) -> str:
 
 def counts(file: Path) -> str:
     found = cases(file)
-    # googletest says of a disabled test that it was not run.
+    # googletest reports disabled tests as "notrun".
     faults = [case for case in found if fault_of(case) is not None or case.get("status") == "notrun"]
     return f"{len(found)} {len(faults)}"
 

@@ -1,4 +1,4 @@
-// What somebody believes of a ring who hears nothing but which ranges moved.
+// The owners of a ring's ranges as known to a listener that only gets the moved ranges.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ namespace hearsay {
 
 class HeardRing {
  public:
-  // Each range must have had the owners that it is said to come from, and get others.
+  // Applies moved ranges. Each must have had the owners that the move names, and get others.
   void hear(const std::vector<MovedRange>& ranges) {
     for (const MovedRange& range : ranges) {
       ASSERT_LE(range.first, range.last);
@@ -28,7 +28,7 @@ class HeardRing {
       }
     }
   }
-  // Neighbours with the same owners are one.
+  // Merges neighbouring ranges with the same owners.
   std::map<std::uint32_t, std::vector<std::string>> owners() const {
     auto joined = owners_;
     std::erase_if(joined, [&](const auto& entry) {
@@ -43,7 +43,7 @@ class HeardRing {
   std::map<std::uint32_t, std::vector<std::string>> owners_{{0, {}}};  // by the first hash
 };
 
-// The same of somebody who sees the whole ring at once.
+// The same, taken from the whole ring at once.
 inline std::map<std::uint32_t, std::vector<std::string>> owners_of(const RingMap& map) {
   HeardRing heard;
   heard.hear(moved({}, map));

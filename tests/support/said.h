@@ -1,4 +1,4 @@
-// What `hearsay` says to these words, in this process.
+// Runs `hearsay` with the given words in this process, and returns its output.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,7 @@ inline Said say(const std::vector<std::string>& words, bool colour = false) {
   return said;
 }
 
-// Words between single spaces.
+// Takes words separated by single spaces.
 inline Said say_line(const std::string& words) {
   std::vector<std::string> parts;
   for (std::size_t at = 0; at < words.size();) {

@@ -1,4 +1,4 @@
-"""What script/soak runs; its manual is there."""
+"""The work of script/soak, whose --help is the manual."""
 import argparse
 import shutil
 import sys
@@ -34,7 +34,7 @@ def table(clusters):
 
 
 def crash(directory, minutes):
-    """Kills those who write the shared configuration, and looks every minute what is left of it."""
+    """Kills agents while clients write the shared configuration, and checks the result every minute."""
     directory.mkdir(parents=True)
     cluster = Cluster(directory)
     try:
@@ -63,7 +63,8 @@ def main():
     clusters = []
     try:
         for udp, tcp in wanted:
-            # Serf is asked where the two are compared: with datagrams alone lost, neither may declare a death.
+            # Serf is compared only if TCP packets are lost as well. If only datagrams are lost, neither may declare a
+            # death.
             for kind in ["hearsay"] + (["serf"] if tcp and not options.without_serf else []):
                 clusters.append(UnderLoss(directory / f"{kind}-{udp}-{tcp}", kind, options.nodes, udp, tcp))
         for cluster in clusters:

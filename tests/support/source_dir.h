@@ -1,5 +1,4 @@
-// Where the sources of this build lie. Known to one object file alone, so that no test's code depends on the length
-// of a path.
+// The path of this build's sources. Only one object file contains it, so that no test's code depends on its length.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Recorded bytes of peers: rows `name | ... | hex` of a file in tests/data/wire/.
+// Reads recorded bytes of peers: rows `name | ... | hex` of a file in tests/data/wire/.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-"""What people wrote against a release keeps working: its programs compile, and its flags, settings, JSON and metrics are
-still there."""
+"""Programs for released versions still compile, and their flags, settings, JSON fields and metrics still exist."""
 import re
 import subprocess
 import urllib.request
@@ -10,7 +9,7 @@ from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT
 
 RELEASED = ROOT / "build/released/hearsay"
 RELEASES = re.findall(r"^Commit ([0-9a-f]{7,40})", (ROOT / "CHANGELOG.md").read_text(), re.M)
-# A program that uses an event loop of Boost hands it over by `deliver` now: the headers know no Boost any more.
+# Removed on purpose: our headers no longer use Boost. A program now passes its event loop with `deliver`.
 GONE = {("7f2e6b0", "own_loop.cc")}
 
 
@@ -19,7 +18,8 @@ def git(*words):
 
 
 def programs_of(release):
-    """{name: source} of its examples and of the programs in its documents, unless they are the present ones."""
+    """{name: source} of the release's examples and of the programs in its documents, without those that are
+    unchanged."""
     found = {}
     for path in git("ls-tree", "-r", "--name-only", release, "README.md", "docs", "examples").splitlines():
         if path.endswith(".cc"):
@@ -43,8 +43,19 @@ def test_a_program_of_a_release_compiles_against_the_present_headers(release, na
     assert done.returncode == 0, done.stderr
 
 
+def test_a_driver_of_its_own_still_names_the_memory_that_nodes_share():
+    source = """#include <hearsay/node.h>
+    struct Driver {
+      std::shared_ptr<hearsay::node::Scratch> scratch = hearsay::make_scratch();
+      hearsay::Resources resources() const { return {.scratch = scratch}; }
+    };"""
+    done = subprocess.run(["g++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-x", "c++", "-"],
+                          input=source, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+
+
 def fields(value, place=""):
-    """The places of all fields: "node.state.version". A list counts as its first element."""
+    """The paths of all fields, such as "node.state.version". Of a list, only the first element counts."""
     if isinstance(value, list):
         return fields(value[0], place) if value else set()
     if not isinstance(value, dict):
@@ -58,7 +69,7 @@ def test_the_api_still_has_each_field_and_metric_of_the_release(cluster):
         agent = cluster.hearsay(name, program=program, tags={"role": "db"}).start()
         agent.ask("state", "publish", "dc=eu")
         answers = {path: agent.api("GET", path) for path in ("/v1/info", "/v1/members", f"/v1/why/{name}", "/v1/settings",
-                                                       "/v1/health", f"/v1/state/{name}")}
+                                                             "/v1/health", f"/v1/state/{name}")}
         with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=ANSWER_SECONDS) as answer:
             metrics = re.findall(r"^(hearsay_\w+)", answer.read().decode(), re.M)
         seen[name] = set(metrics) | {f"{path} {field}" for path, answer in answers.items() for field in fields(answer)}
@@ -68,7 +79,7 @@ def test_the_api_still_has_each_field_and_metric_of_the_release(cluster):
 
 
 def commands_of(program):
-    """{command: its flags}, as the completion for bash knows them."""
+    """{command: its flags}, read from the manual page."""
     manual = subprocess.run([program, "help", "--man"], check=True, capture_output=True, text=True).stdout
     found, command = {}, None
     for line in manual.splitlines():

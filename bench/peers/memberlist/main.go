@@ -1,10 +1,11 @@
-// Measures memberlist as bench/cluster measures hearsay: the same experiment, the same figures, one JSON object.
+// Measures memberlist with the same experiment as bench/cluster, and prints the same figures as a JSON object.
 //
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build -o memberlist-0.2.2 ./bench/peers/memberlist
 //	script/bench cluster --nodes 100 --peer ./memberlist-0.2.2
 //
-// (Debian: golang-go, golang-github-hashicorp-memberlist-dev.) DefaultLANConfig as it is; all nodes in one process,
-// one address of 127/8 each. Bytes are payload, streams counted at the dialler in both directions.
+// (Debian: golang-go, golang-github-hashicorp-memberlist-dev.) Uses DefaultLANConfig unchanged. All nodes are in
+// one process, each on its own address of 127/8. Bytes are payload; a stream's are counted at the dialler, in both
+// directions.
 package main
 
 import (
@@ -67,7 +68,7 @@ func (t countingTransport) DialAddressTimeout(addr memberlist.Address, timeout t
 	return countingConn{conn}, nil
 }
 
-// watch holds who believes what, kept up to date by the nodes' events.
+// watch holds which nodes consider which others alive, updated by the nodes' events.
 type watch struct {
 	sync.Mutex
 	nodes, living, alivePairs int
@@ -174,7 +175,7 @@ func (m *meta) GetBroadcasts(int, int) [][]byte { return nil }
 func (m *meta) LocalState(bool) []byte          { return nil }
 func (m *meta) MergeRemoteState([]byte, bool)   {}
 
-// suspicions counts the log lines that accuse a living node; all else is thrown away.
+// suspicions counts the log lines that accuse a living node, and drops all others.
 type suspicions struct {
 	w     *watch
 	count int64

@@ -1,4 +1,4 @@
-// What an `[[on]]` of the configuration says: which news, of whom, runs which program.
+// One `[[on]]` table of the configuration: which program runs on which news.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ struct Handler {
   enum class Of : std::uint8_t { event, query, member, leader, kv };
   Of of = Of::event;
   std::vector<std::string>
-      names;  // patterns of events, queries, keys or what is led; of members: changes in Serf's words
+      names;  // patterns of events, queries, keys or leaderships; for members, changes in Serf's words
   std::vector<std::string> from;  // patterns of members; empty: all
   std::vector<std::string> run;   // the program and its arguments
   Duration timeout = std::chrono::seconds(30);

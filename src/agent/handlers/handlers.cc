@@ -16,7 +16,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Of what waits for one handler.
+// For the waiting news of one handler.
 constexpr std::size_t kWaitingBytesMax = std::size_t{16} << 20;
 constexpr std::chrono::seconds kWarningPause{10};
 constexpr std::chrono::seconds kStopMercy{1};
@@ -29,7 +29,7 @@ bool wants(const Handler& handler, Handler::Of of, std::string_view name, std::s
   return handler.of == of && fits(handler.names, name) && (handler.from.empty() || fits(handler.from, from));
 }
 
-// "*" stands for what Serf tells its handlers, too, so that its scripts are not surprised.
+// "*" means only the changes that Serf has, so that Serf's scripts get nothing unexpected.
 bool wants_member(const Handler& handler, std::string_view word, std::string_view name) {
   if (word == "restarted" && std::ranges::find(handler.names, word) == handler.names.end()) return false;
   return wants(handler, Handler::Of::member, word, name);
@@ -37,7 +37,8 @@ bool wants_member(const Handler& handler, std::string_view word, std::string_vie
 
 }  // namespace
 
-// A query that handlers may answer. Once none of them is left that could, it is said that no answer will come.
+// A query that handlers may answer. When the last one drops it without an answer, we tell the asker that none will
+// come.
 class Handlers::Ticket {
  public:
   Ticket(Cluster& cluster, std::uint64_t number) : cluster_(cluster), number_(number) {}
@@ -132,7 +133,7 @@ void Handlers::on_notice(const Notice& notice) {
 }
 
 void Handlers::push(Lane& lane, News news) const {
-  // Of events that say so, the last one of a name is enough.
+  // Of events that allow it (coalesce), only the last one with a name is kept.
   if (news.coalesce)
     std::erase_if(lane.waiting, [&](const News& old) { return old.coalesce && old.about == news.about; });
   lane.waiting.push_back(std::move(news));
@@ -140,10 +141,10 @@ void Handlers::push(Lane& lane, News news) const {
 
 void Handlers::push(Lane& lane, const Leader& leader) const {
   if (!wants(lane.handler, Handler::Of::leader, leader.name, leader.member)) return;
-  push(lane, News{"leader " + leader.name, environment_of(leader), {}, {}, true, {}});  // the last one counts
+  push(lane, News{"leader " + leader.name, environment_of(leader), {}, {}, true, {}});  // only the last one counts
 }
 
-// "app/" stands for all keys below. What changes while the program runs is told at once afterwards.
+// "app/" means all keys below it. Changes during a run are collected for the next one.
 void Handlers::push(Lane& lane, const KvChanged& changed) const {
   constexpr std::size_t kNamedMax = 1000;
   if (lane.handler.of != Handler::Of::kv) return;
@@ -153,7 +154,7 @@ void Handlers::push(Lane& lane, const KvChanged& changed) const {
       return base::matches(name.ends_with('/') ? name + "*" : name, key);
     });
   });
-  // More have changed than are named: one may be ours.
+  // If more keys have changed than are listed, one of ours may be among them.
   if (keys.empty() && changed.count <= changed.keys.size()) return;
   if (lane.waiting.empty()) push(lane, News{"kv", {{"SERF_EVENT", "kv"}}, {}, {}, false, {}});
   auto& named = lane.waiting.front().members;
@@ -180,7 +181,7 @@ void Handlers::push(Lane& lane, std::string_view word, const Member& member) con
   same->members[member.name] = line_of(member);
 }
 
-// The oldest gives way.
+// Drops the oldest.
 void Handlers::drop_over_bound(Lane& lane) {
   if (lane.handler.of == Handler::Of::member) return;
   std::size_t kept = 0;
@@ -210,7 +211,7 @@ bool Handlers::can_run(const Lane& lane) const {
 }
 
 void Handlers::run_what_can() {
-  std::size_t idle = 0;  // lanes in a row that had nothing to run
+  std::size_t idle = 0;  // successive lanes with nothing to run
   while (!stopping_ && idle < lanes_.size() && running_.size() < running_max_) {
     const auto lane = lanes_[turn_++ % lanes_.size()];
     idle = can_run(*lane) ? 0 : idle + 1;
@@ -268,7 +269,7 @@ void Handlers::answer(const std::string& program, const std::shared_ptr<Ticket>&
     const Error& error = taken.error();
     warn(*self, error.cause + "; " + error.cure);
     if (error.code != Errc::too_large) return;
-    // It may be answered again: by another handler, or with nothing.
+    // Another handler may still answer. If there is none, we report that no answer will come.
     if (const auto again = others.lock()) {
       again->answered = false;
     } else {
@@ -284,6 +285,36 @@ void Handlers::stop(Duration patience, std::function<void()> done) {
   if (running_.empty()) return done();
   stopped_ = std::move(done);
   for (const auto& [number, program] : running_) program->hurry(patience, kStopMercy);
+}
+
+std::vector<SavedNews> Handlers::take_waiting() {
+  std::vector<SavedNews> taken;
+  for (const auto& lane : lanes_) {
+    if (lane->handler.of == Handler::Of::query || lane->handler.of == Handler::Of::leader) continue;
+    const std::string handler = identity_of(lane->handler);
+    for (News& news : std::exchange(lane->waiting, {})) {
+      taken.push_back({handler, std::move(news.about), std::move(news.environment), std::move(news.input),
+                       std::move(news.members)});
+    }
+  }
+  return taken;
+}
+
+void Handlers::restore(std::vector<SavedNews> saved) {
+  for (const auto& lane : lanes_) {
+    const std::string handler = identity_of(lane->handler);
+    for (SavedNews& news : saved) {
+      if (news.handler != handler) continue;
+      lane->waiting.push_back({std::move(news.about),
+                               std::move(news.environment),
+                               std::move(news.input),
+                               std::move(news.lines),
+                               false,
+                               {}});
+    }
+  }
+  run_what_can();
+  for (const auto& lane : lanes_) drop_over_bound(*lane);
 }
 
 HandlerFigures Handlers::figures() const {

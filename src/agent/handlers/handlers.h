@@ -1,9 +1,9 @@
-// The programs of `[[on]]`: which of them run on what this agent hears, and when.
+// Runs the programs of `[[on]]` when this agent gets news that they are for.
 //
-// Each handler has a queue of its own, so that one that hangs holds back nobody's news but its own. News of events
-// and members is handled in order, one program at a time; what happens to members meanwhile is collected, and of
-// each member the last change counts, so none of that is ever lost. Queries are answered side by side. All together
-// run limits.handlers_max programs, and no handler has more than a quarter of them.
+// Each handler has its own queue, so that a program that hangs delays only its own news. News of events and members
+// is handled in order, one program at a time. Changes of members are collected during a run, and only the last
+// change of each member counts, so none is ever lost. Queries are answered in parallel. At most limits.handlers_max
+// programs run at a time, and each handler has at most a quarter of them.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -21,6 +21,7 @@
 #include "agent/handlers/notices.h"
 #include "agent/handlers/orphans.h"
 #include "agent/handlers/program.h"
+#include "agent/handlers/saved_news.h"
 #include "hearsay/kv.h"
 
 namespace hearsay::agent {
@@ -29,28 +30,34 @@ namespace hearsay::agent {
 class Handlers : public std::enable_shared_from_this<Handlers> {
  public:
   using Tell = std::function<void(Told)>;
-  // All programs get this environment, too. The cluster must outlive this.
+  // All programs also get this environment. The cluster must outlive this object.
   Handlers(boost::asio::io_context& loop, Cluster& cluster, Environment environment, Tell tell)
       : loop_(loop), cluster_(cluster), environment_(std::move(environment)), tell_(std::move(tell)) {}
 
-  // Takes over handlers, limits and what this agent says of itself. Handlers that are as before keep their news;
-  // what runs goes on. New ones hear at once who leads.
+  // Applies new handlers, limits and own tags. Unchanged handlers keep their news, and running programs continue.
+  // New handlers are told the present leaders.
   void configure(const AgentConfig& config, const std::vector<Leader>& leaders = {});
   void on_notice(const Notice& notice);
-  // Starts nothing more. What runs has so long to end, is asked to, and is killed a second later. Then `done` is
-  // called.
+  // Starts no more programs. Running ones get SIGTERM after `patience`, and SIGKILL a second later. `done` is
+  // called after the last has ended.
   void stop(Duration patience, std::function<void()> done);
+
+  // Takes out the events and the changes of members and keys that wait for their programs, for another run of this
+  // agent. Nobody waits any more for an answer to a query, and leaders are told anew.
+  std::vector<SavedNews> take_waiting();
+  // Hands them to the handlers that are the same now. Drops those for others.
+  void restore(std::vector<SavedNews> saved);
 
   HandlerFigures figures() const;
 
  private:
   class Ticket;
-  // What one program runs for.
+  // The news for one run of a program.
   struct News {
     std::string about;  // "event deploy", "member failed"
     Environment environment;
     std::string input;
-    std::map<std::string, std::string> members;  // their lines, by name; or keys
+    std::map<std::string, std::string> members;  // a line for each member, by name; or keys
     bool coalesce = false;
     std::shared_ptr<Ticket> ticket;
     std::chrono::steady_clock::time_point until = std::chrono::steady_clock::time_point::max();
@@ -83,15 +90,15 @@ class Handlers : public std::enable_shared_from_this<Handlers> {
   Environment self_;
   std::size_t running_max_ = 0;
   std::size_t waiting_max_ = 0;
-  std::vector<std::string> taken_;  // the queries that this agent answers
+  std::vector<std::string> taken_;  // names of the queries that this agent answers
   std::vector<std::shared_ptr<Lane>> lanes_;
-  std::size_t turn_ = 0;  // whose it is
+  std::size_t turn_ = 0;  // the lane that is next
   std::map<std::uint64_t, std::shared_ptr<Program>> running_;
   std::uint64_t started_ = 0;
-  HandlerFigures figures_;  // those that only grow
+  HandlerFigures figures_;  // only the counters
   std::function<void()> stopped_;
   bool stopping_ = false;
-  OrphanReaper reaper_{loop_};  // of what the programs leave behind
+  OrphanReaper reaper_{loop_};  // for orphans of the programs
   boost::asio::thread_pool starter_{1};
 };
 

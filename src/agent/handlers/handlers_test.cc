@@ -1,4 +1,4 @@
-// Handlers with real programs, in front of a cluster that is played.
+// Handlers with real programs, and a fake cluster.
 #include "agent/handlers/handlers.h"
 
 #include <gmock/gmock.h>
@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "hearsay/events.h"
+#include "hearsay/kv.h"
 #include "hearsay/queries.h"
 #include "support/api_fixture.h"
 
@@ -19,7 +20,7 @@ using testing::IsEmpty;
 using testing::SizeIs;
 using testing::UnorderedElementsAre;
 
-// Hears which queries are taken, and what is answered.
+// Records which queries the agent offers to answer, and the answers.
 class AnsweredCluster final : public FakeCluster {
  public:
   std::function<void()> ask_any(std::any command, AnyDone done, AnyPart /*part*/) override {
@@ -51,7 +52,7 @@ class HandlersTest : public testing::Test {
   ~HandlersTest() override { std::filesystem::remove_all(directory_); }
 
   std::string file() const { return directory_ + "/out"; }
-  // What programs wrote to "$OUT".
+  // The lines that programs wrote to "$OUT".
   std::vector<std::string> lines() const {
     std::vector<std::string> out;
     std::ifstream in(file());
@@ -79,7 +80,7 @@ class HandlersTest : public testing::Test {
     change.member = make_member(std::move(name), Status::alive, std::move(tags));
     handlers_->on_notice({kNow, change});
   }
-  // Until nothing runs any more.
+  // Runs the loop until no program runs.
   void finish() {
     loop_.restart();
     loop_.run();
@@ -116,7 +117,30 @@ TEST_F(HandlersTest, of_events_that_coalesce_the_last_one_that_waits_counts) {
   EXPECT_THAT(lines(), ElementsAre("v1", "v4"));
 }
 
-TEST_F(HandlersTest, whoever_is_too_slow_loses_the_oldest_news_and_it_is_told) {
+TEST_F(HandlersTest, what_waits_can_be_handed_to_the_next_run_of_the_agent) {
+  const std::vector<Handler> handlers{on(Of::event, {"*"}, "cat >> $OUT"), on(Of::kv, {"app/"}, "cat >> $OUT")};
+  configure(handlers);
+  for (const char* payload : {"1", "2\xff", "3"}) event("tick", payload);
+  KvChanged changed;
+  changed.count = 2;
+  changed.keys = {"app/a", "app/b"};
+  handlers_->on_notice({kNow, changed});
+  handlers_->on_notice({kNow, changed});
+  const auto saved = handlers_->take_waiting();
+  finish();
+  EXPECT_EQ(decode_news(encode_news(saved)), saved);
+  EXPECT_THAT(decode_news("{\"version\":1,\"news\":[7]}"), IsEmpty());
+  EXPECT_EQ(handlers_->figures().dropped, 0u);
+  handlers_->restore(decode_news(encode_news(saved)));
+  finish();
+  EXPECT_THAT(lines(), UnorderedElementsAre("1", "2\xff", "3", "app/a", "app/b", "app/a", "app/b"));
+  config_.handlers = {on(Of::event, {"*"}, "true")};
+  handlers_->configure(config_);
+  handlers_->restore(saved);
+  EXPECT_EQ(handlers_->figures().waiting, 0u) << "the program is another one now";
+}
+
+TEST_F(HandlersTest, a_program_that_is_too_slow_loses_the_oldest_news_and_it_is_told) {
   config_.handlers_waiting_max = 2;
   configure({on(Of::event, {"*"}, "read v; echo $v >> $OUT")});
   for (const char* number : {"1", "2", "3", "4", "5"}) event("tick", number);
@@ -193,13 +217,13 @@ TEST_F(HandlersTest, the_first_that_ends_well_and_says_something_answers) {
              on(Of::query, {"load"}, "printf 0.7")});
   EXPECT_THAT(cluster_.taken, ElementsAre(ElementsAre("load")));
   query(5, "load");
-  query(0, "load");  // it is not ours to answer
+  query(0, "load");  // a query that this agent may not answer
   finish();
   EXPECT_THAT(cluster_.answers, ElementsAre("5 0.7"));
   EXPECT_EQ(ended_, 3);
 }
 
-TEST_F(HandlersTest, whoever_asks_hears_when_nobody_will_answer) {
+TEST_F(HandlersTest, the_asker_hears_when_no_handler_will_answer) {
   Handler handler = on(Of::query, {"lo*"}, "true");
   handler.from = {"web-*"};
   configure({handler});
@@ -250,7 +274,7 @@ TEST_F(HandlersTest, an_end_waits_for_what_runs_and_starts_nothing_more) {
   EXPECT_THAT(lines(), ElementsAre("1"));
 }
 
-TEST_F(HandlersTest, an_end_is_not_held_up_by_who_does_not_end) {
+TEST_F(HandlersTest, an_end_is_not_held_up_by_a_program_that_does_not_end) {
   configure({on(Of::event, {"*"}, "sleep 1000")});
   event("tick", "1");
   bool stopped = false;

@@ -1,4 +1,4 @@
-// What handlers have to tell: to the log, to `hearsay monitor` and to the metrics.
+// Notices about handlers, for the log, `hearsay monitor` and the metrics.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct HandlerEnded {
   Ended ended;       // without its output
 };
 
-// Something is wrong with a handler or what it says.
+// Something is wrong with a handler or its output.
 struct HandlerWarning {
   static constexpr std::string_view kKind = "handler";
   void fields(Fields& to) const;
@@ -41,7 +41,7 @@ struct HandlerFigures {
   std::uint64_t failures = 0;
   std::uint64_t late = 0;
   std::uint64_t dropped = 0;
-  Duration took{};  // all together
+  Duration took{};  // the sum of all runs
 };
 
 }  // namespace hearsay::agent

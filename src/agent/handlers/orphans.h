@@ -1,8 +1,9 @@
-// The first process of a container inherits every process there whose parent has ended, and each stays as a zombie
-// until it is waited for; once the container's limit of processes is reached, no program starts any more.
+// Process 1 of a container inherits every process there whose parent has ended. Each stays a zombie until process 1
+// waits for it. When the container's limit of processes is reached, no program can start.
 //
-// Linux gives orphans to the first thread, and what a thread starts is its own child. So the first thread waits for
-// its own children only, and takes no exit status from Program, whose processes other threads have started.
+// Linux gives orphans to the first thread, and a started process belongs to the thread that started it. So the
+// first thread waits only for its own children. It takes no exit status from Program, which starts its processes on
+// other threads.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -14,13 +15,13 @@ namespace hearsay::agent {
 
 inline constexpr std::chrono::seconds kOrphansPause{1};
 
-// Whether orphans come to this process.
+// Whether this process inherits orphans.
 bool inherits_orphans();
 
-// Lets go of those that have ended. REQUIRES: the first thread, which has started no process itself.
+// Waits for orphans that have ended. REQUIRES: called on the first thread, which has not started a process itself.
 void reap_orphans();
 
-// Does so now and then, where it is needed. REQUIRES: the loop runs on the first thread.
+// Reaps orphans regularly if this process inherits them. REQUIRES: the loop runs on the first thread.
 class OrphanReaper {
  public:
   explicit OrphanReaper(boost::asio::io_context& loop);

@@ -12,7 +12,7 @@
 namespace hearsay::agent {
 namespace {
 
-// A process that ends at once with this status.
+// Starts a process that ends at once with this status.
 pid_t start(int status) {
   const pid_t pid = ::fork();
   if (pid == 0) ::_exit(status);
@@ -25,7 +25,7 @@ void wait_for_zombie(pid_t pid) {
 }
 
 TEST(Orphans, those_that_were_inherited_are_let_go_and_ours_keep_their_status) {
-  ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1), 0);  // as the first process of a container is
+  ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1), 0);  // inherit orphans, like process 1 of a container
   std::promise<pid_t> started;
   std::promise<void> end;
   std::thread starter([&] {

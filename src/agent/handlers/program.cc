@@ -24,13 +24,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
-// Who writes more than is kept is read at so many pieces in a second: 6 MB, which costs next to nothing.
+// After a program has written more than is kept, we read one piece per pause: 6 MB per second, which costs next to
+// nothing.
 constexpr std::chrono::milliseconds kFloodPause{10};
 constexpr std::size_t kLastWordsBytesMax = 500;
-// What a pipe can hold at most (F_SETPIPE_SZ of an ordinary user), in pieces.
+// The largest capacity of a pipe (F_SETPIPE_SZ of an ordinary user), in pieces.
 constexpr int kLastPieces = 16;
 
-// A file descriptor of ours.
+// Owns a file descriptor.
 class Fd {
  public:
   explicit Fd(int fd = -1) : fd_(fd) {}
@@ -59,7 +60,7 @@ Error cannot(const std::string& what, int error) {
                             : "check its rights"};
 }
 
-// Holds the text, to be read from its beginning.
+// A file in memory with this text, to be read from its beginning.
 Result<Fd> file_of(std::string_view text) {
   Fd file(::memfd_create("input", MFD_CLOEXEC));
   if (file.get() < 0) return Failure(cannot("hold its input", errno));
@@ -72,7 +73,7 @@ Result<Fd> file_of(std::string_view text) {
   return file;
 }
 
-// Our end does not block; the program's does, as programs expect.
+// Our end is non-blocking. The program's end blocks, as programs expect.
 Result<std::array<Fd, 2>> make_pipe() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return Failure(cannot("make a pipe", errno));
@@ -81,7 +82,7 @@ Result<std::array<Fd, 2>> make_pipe() {
   return pipe;
 }
 
-// Null-terminated, as system calls want lists. The texts must outlive it.
+// A null-terminated list for system calls. The texts must outlive it.
 std::vector<char*> pointers(std::vector<std::string>& texts) {
   std::vector<char*> out;
   for (std::string& text : texts) out.push_back(text.data());
@@ -89,7 +90,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
   return out;
 }
 
-// That of this process, under that of the job.
+// The environment of this process, with the job's variables replacing equal names.
 std::vector<std::string> whole_environment(const Environment& more) {
   std::vector<std::string> out;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -107,12 +108,12 @@ std::string last_line(std::string_view text) {
 
 }  // namespace
 
-// One that runs, and our ends of it. Whoever destroys it kills it and all that is left of its group.
+// A running process, and our ends of its pipes. The destructor kills it and the rest of its process group.
 struct Program::Process {
   ~Process() {
     if (pid == 0) return;
     ::kill(-pid, SIGKILL);
-    ::waitpid(pid, nullptr, WNOHANG);  // one that hangs in the kernel must not hold us, too
+    ::waitpid(pid, nullptr, WNOHANG);  // must not block if the process hangs in the kernel
   }
   static Result<std::shared_ptr<Process>> spawn(const Job& job);
 
@@ -142,7 +143,7 @@ Result<std::shared_ptr<Program::Process>> Program::Process::spawn(const Job& job
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
   ::posix_spawnattr_setpgroup(&attributes, 0);
   sigset_t signals;
-  ::sigfillset(&signals);  // we ignore SIGPIPE; it shall not
+  ::sigfillset(&signals);  // we ignore SIGPIPE, but the program must not inherit that
   ::posix_spawnattr_setsigdefault(&attributes, &signals);
   ::sigemptyset(&signals);
   ::posix_spawnattr_setsigmask(&attributes, &signals);
@@ -157,7 +158,8 @@ Result<std::shared_ptr<Program::Process>> Program::Process::spawn(const Job& job
   ::posix_spawnattr_destroy(&attributes);
   if (error != 0) return Failure(cannot("run " + words.front(), error));
   process->pid = pid;
-  process->end = Fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));  // glibc 2.36 has no header for C++
+  // The header of glibc 2.36 for this call does not work with C++.
+  process->end = Fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (process->end.get() < 0) return Failure(cannot("watch a program, which takes Linux 5.3", errno));
   process->out = std::move((*out)[0]);
   process->err = std::move((*err)[0]);
@@ -209,7 +211,7 @@ void Program::wait_for_end() {
                   [weak = weak_from_this()](const boost::system::error_code& error) {
                     const auto self = weak.lock();
                     if (!self || error || !self->process_) return;
-                    // The loop may still tell what it heard of another descriptor that had this number before.
+                    // The loop may report an event of an older descriptor with the same number.
                     siginfo_t ended{};
                     const auto pid = static_cast<id_t>(self->process_->pid);
                     const int looked = ::waitid(P_PID, pid, &ended, WEXITED | WNOHANG | WNOWAIT);
@@ -243,7 +245,7 @@ bool Program::take(Pipe& pipe) {
   pipe.bytes += text.size();
   if (&pipe == &out_) {
     pipe.kept += text.substr(0, kOutputBytesMax - pipe.kept.size());
-  } else {  // its end counts
+  } else {  // only the last bytes are kept
     pipe.kept += text;
     if (pipe.kept.size() > kLastWordsBytesMax) pipe.kept.erase(0, pipe.kept.size() - kLastWordsBytesMax);
   }
@@ -272,7 +274,7 @@ void Program::on_deadline() {
 }
 
 void Program::on_end() {
-  // Before it is waited for, the number of its group cannot be anybody else's.
+  // Until waitpid(), the number of its group cannot be used again.
   ::kill(-process_->pid, SIGKILL);
   int how = 0;
   ::waitpid(std::exchange(process_->pid, 0), &how, 0);
@@ -284,7 +286,7 @@ void Program::on_end() {
   ended.hurried = late_ && hurried_;
   ended.took = Clock::now() - process_->began;
   process_.reset();
-  // Whoever left its group may hold the pipes open: what is there now is all.
+  // A process that left the group may still hold the pipes open, so we only read what is there now.
   for (Pipe* pipe : {&out_, &err_}) {
     for (int i = 0; i < kLastPieces && take(*pipe); ++i) continue;
     pipe->pause.cancel();

@@ -1,9 +1,9 @@
-// A program that is not ours, run to its end. It is held to have faults: it may hang, flood its output, leave
-// children behind or ignore signals, and the loop that runs it never waits for it.
+// Runs an external program until it ends. The program may hang, write too much, leave children behind or ignore
+// signals; the loop never waits for it.
 //
-// It is given a process group of its own and nothing of ours but what it reads and writes: a socket that it
-// inherited would outlive this process, and others would take that for a sign of life. What it reads lies in
-// memory, so nobody has to feed it. Whatever is left of its group when it ends is killed.
+// It gets its own process group, and no descriptors except its standard streams. An inherited socket would outlive
+// this process, and others would take that for a sign of life. Its input is in memory, so nobody has to write it.
+// When the program ends, the rest of its group is killed.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -21,47 +21,47 @@
 
 namespace hearsay::agent {
 
-// What is kept of standard output; the rest is thrown away. An answer to a query is no longer.
+// How much of the standard output is kept. An answer to a query is no longer than this.
 inline constexpr std::size_t kOutputBytesMax = std::size_t{256} << 10;
 
 struct Job {
   std::vector<std::string> run;  // the path of the program, and its arguments
-  Environment environment;       // beside that of this process
+  Environment environment;       // in addition to that of this process
   std::string input;
-  Duration timeout{};                        // then SIGTERM to its group
-  Duration mercy = std::chrono::seconds(5);  // then SIGKILL
+  Duration timeout{};                        // after this, its group gets SIGTERM
+  Duration mercy = std::chrono::seconds(5);  // after this, SIGKILL
 };
 
 struct Ended {
   std::string fault;     // why it could not be started; empty: it was
-  int status = 0;        // that it gave; with a signal 0
-  int signal = 0;        // that ended it
-  bool late = false;     // its time was up
-  bool hurried = false;  // ... because somebody could not wait for as long as it had (Program::hurry)
+  int status = 0;        // exit status; 0 if a signal ended it
+  int signal = 0;        // the signal that ended it
+  bool late = false;     // the timeout has passed
+  bool hurried = false;  // ... because Program::hurry shortened it
   Duration took{};
   std::string output;
-  bool more_output = false;  // than is kept
+  bool more_output = false;  // more than is kept
   std::string last_words;    // the last line on standard error
 
   bool well() const { return fault.empty() && status == 0 && signal == 0 && !late; }
 };
 
-// Belongs to the loop's thread. Whoever destroys it kills what runs.
+// Belongs to the loop's thread. The destructor kills the program.
 class Program : public std::enable_shared_from_this<Program> {
  public:
-  // `done` is called once, later. The starter must end before the loop does.
+  // `done` is called once, later. `starter` must end before the loop does.
   static std::shared_ptr<Program> start(boost::asio::io_context& loop, boost::asio::thread_pool& starter, Job job,
                                         std::function<void(Ended)> done);
   ~Program();
   Program(const Program&) = delete;
   Program& operator=(const Program&) = delete;
 
-  // It has no longer than this from now on.
+  // Shortens the timeouts, counted from now.
   void hurry(Duration timeout, Duration mercy);
 
  private:
   struct Process;
-  // One of its outputs.
+  // One of the program's output pipes.
   struct Pipe {
     explicit Pipe(boost::asio::io_context& loop) : end(loop), pause(loop) {}
     boost::asio::posix::stream_descriptor end;
@@ -74,7 +74,7 @@ class Program : public std::enable_shared_from_this<Program> {
   void on_started(Result<std::shared_ptr<Process>> process);
   void wait_for_end();
   void wait_for(Pipe& pipe);
-  // Takes one piece, if there is one; false: none will come.
+  // Reads one piece, if there is one. False: there will be no more.
   bool take(Pipe& pipe);
   void set_deadline(std::chrono::steady_clock::time_point at);
   void on_deadline();
@@ -83,7 +83,7 @@ class Program : public std::enable_shared_from_this<Program> {
   std::function<void(Ended)> done_;
   Duration timeout_;
   Duration mercy_;
-  std::shared_ptr<Process> process_;           // none: it is not started yet, or has ended
+  std::shared_ptr<Process> process_;           // null: not started yet, or ended
   boost::asio::posix::stream_descriptor end_;  // readable once it has ended
   Pipe out_;
   Pipe err_;

@@ -1,5 +1,4 @@
-// Real programs, good and bad. None of these tests waits longer than it must: the loop runs until the program has
-// ended.
+// Real programs, good and bad. No test sleeps: the loop runs until the program has ended.
 #include "agent/handlers/program.h"
 
 #include <gmock/gmock.h>
@@ -32,7 +31,7 @@ Ended run(Job job) {
   return ends.empty() ? Ended{} : ends.front();
 }
 
-// A process that has this number, if it is no zombie.
+// Whether a process with this number runs, and is no zombie.
 bool runs(const std::string& pid) {
   std::ifstream file("/proc/" + pid + "/stat");
   std::string number, name, state;
@@ -60,7 +59,7 @@ TEST(Program, input_that_nobody_reads_holds_nobody_up) {
 TEST(Program, it_inherits_none_of_our_files_and_no_ignored_signal) {
   boost::asio::io_context loop;
   const boost::asio::posix::stream_descriptor ours(loop,
-                                                   ::dup(0));  // not closed by exec, as sockets of Asio are not
+                                                   ::dup(0));  // not close-on-exec, unlike Asio's sockets
   const auto before = ::signal(SIGPIPE, SIG_IGN);
   EXPECT_EQ(run(shell("ls /proc/$$/fd | tr '\\n' ' '")).output, "0 1 2 ");
   const std::string ignored = run(shell("grep SigIgn /proc/self/status | cut -f 2")).output;
@@ -68,7 +67,7 @@ TEST(Program, it_inherits_none_of_our_files_and_no_ignored_signal) {
   ::signal(SIGPIPE, before);
 }
 
-TEST(Program, whoever_hangs_is_asked_to_end_and_then_killed) {
+TEST(Program, a_program_that_hangs_is_asked_to_end_and_then_killed) {
   const Ended polite = run(shell("trap 'echo bye; exit 4' TERM; while :; do sleep 0.01; done", kShort));
   EXPECT_TRUE(polite.late);
   EXPECT_EQ(polite.output, "bye\n");
@@ -82,11 +81,11 @@ TEST(Program, children_left_behind_are_killed_and_not_waited_for) {
   const Ended ended = run(shell("sleep 1000 & echo $!"));
   EXPECT_TRUE(ended.well());
   const std::string pid = ended.output.substr(0, ended.output.size() - 1);
-  while (runs(pid)) continue;  // the kill is on its way
+  while (runs(pid)) continue;  // until the kill has had its effect
 }
 
 TEST(Program, a_child_that_fled_its_group_holds_no_output_open) {
-  // The sixth field is its session: it has fled once that is its own.
+  // The sixth field is its session, which equals its process number once it has left the group.
   const std::string flee =
       "setsid sleep 1000 & while [ $(cut -d ' ' -f 6 /proc/$!/stat) != $! ]; do :; done; echo $!";
   const Ended ended = run(shell(flee));
@@ -110,18 +109,18 @@ TEST(Program, what_cannot_be_started_says_why) {
   EXPECT_THAT(run({{"/etc/passwd"}, {}, {}, kLong}).fault, EndsWith("check its rights"));
 }
 
-TEST(Program, whoever_forgets_it_ends_it) {
+TEST(Program, dropping_its_handle_ends_the_program) {
   boost::asio::io_context loop;
   boost::asio::thread_pool starter{1};
   auto program = Program::start(loop, starter, shell("sleep 1000"), [](const Ended&) { FAIL(); });
-  loop.run_one();  // it is started
+  loop.run_one();  // until it has started
   program.reset();
   loop.run();
   program = Program::start(loop, starter, shell("sleep 1000"), [](const Ended&) { FAIL(); });
-  program.reset();  // perhaps before it is
+  program.reset();  // perhaps before it has started
   loop.restart();
   loop.run();
-  while (::waitpid(-1, nullptr, 0) > 0) continue;  // it would take a thousand seconds
+  while (::waitpid(-1, nullptr, 0) > 0) continue;  // it would run for a thousand seconds
 }
 
 }  // namespace

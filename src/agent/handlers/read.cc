@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 #include "agent/handlers/serf_script.h"
 #include "agent/setting_kinds.h"
 #include "agent/text.h"
+#include "agent/words.h"
 #include "base/listed.h"
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
@@ -91,6 +93,10 @@ Read read_handler(const Entry& entry, Handler& handler) {
       kinds.push_back(key);
       handler.of = static_cast<Handler::Of>(known - kKeys.begin());
       handler.names = texts;
+      for (std::string& name : handler.names) {
+        const auto word = find_word(name, kMemberWords);
+        if (handler.of == Handler::Of::member && !word.empty()) name = word;
+      }
     }
   }
   if (kinds.empty())
@@ -133,10 +139,11 @@ std::optional<Complaint> read_handlers(AgentConfig& config, const Given& given) 
     }
     handlers.push_back(std::move(handler));
   }
-  if (handlers.size() > kHandlersMax)
-    return Complaint{std::to_string(handlers.size()) + " handlers are too many",
+  const std::size_t all = config.handlers.size() + handlers.size();
+  if (all > kHandlersMax)
+    return Complaint{std::to_string(all) + " handlers are too many",
                      "use at most " + std::to_string(kHandlersMax) + "; one program may look at SERF_EVENT"};
-  config.handlers = std::move(handlers);
+  std::ranges::move(handlers, std::back_inserter(config.handlers));  // after those of earlier files
   return std::nullopt;
 }
 

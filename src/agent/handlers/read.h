@@ -1,4 +1,4 @@
-// `[[on]]` as it is read and shown.
+// Reads and prints `[[on]]` tables.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace hearsay::agent {
 
-// Looks whether the programs are there, too.
+// Also checks that the programs exist.
 std::optional<Complaint> read_handlers(AgentConfig& config, const Given& given);
 std::string show_handlers(const AgentConfig& config);
 

@@ -18,7 +18,7 @@ event = "deploy"
 run = ["/bin/echo", "a b"]
 timeout = "5m"
 [[on]]
-member = ["join", "failed"]
+member = ["join", "Failed"]
 from = "web-*"
 run = "/bin/true"
 )");

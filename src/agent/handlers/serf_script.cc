@@ -10,14 +10,14 @@ std::string tag(const Tags& tags, std::string_view key) {
   return found == tags.end() ? std::string() : found->second;
 }
 
-// Tabs and newlines separate: within a field they are \t and \n.
+// Tabs and newlines separate fields, so they become \t and \n within one.
 std::string field(std::string_view text) {
   std::string out;
   for (const char c : text) out += c == '\t' ? "\\t" : c == '\n' ? "\\n" : std::string(1, c);
   return out;
 }
 
-// Of letters, digits and '_' only.
+// Replaces everything except letters, digits and '_'.
 std::string variable(std::string_view key) {
   std::string out = "SERF_TAG_";
   for (const char c : key) {

@@ -1,5 +1,5 @@
-// What a program is given of the news that it runs for: environment and standard input exactly as Serf's agent
-// gives them, so that its scripts work unchanged. Source: Serf's documentation of event handlers, and invoke.go.
+// The environment and standard input of handlers, exactly as Serf's agent gives them, so that its scripts work
+// unchanged. Source: Serf's documentation of event handlers, and invoke.go.
 #pragma once
 
 #include <array>
@@ -16,10 +16,10 @@ namespace hearsay::agent {
 
 using Environment = std::map<std::string, std::string, std::less<>>;
 
-// Changes of members: Serf's, and `restarted`, which Serf does not know.
+// Serf's names for changes of members, and `restarted`, which Serf does not have.
 inline constexpr std::array<std::string_view, 6> kMemberWords{"join",   "leave", "failed",
                                                               "update", "reap",  "restarted"};
-// Empty: no handler hears of it.
+// Empty: handlers are not told of this change.
 std::string_view word_of(MemberChange::What what);
 
 // SERF_SELF_NAME, SERF_SELF_ROLE, SERF_TAG_*
@@ -28,10 +28,10 @@ Environment self_environment(const std::string& name, const Tags& tags);
 Environment environment_of(const UserEvent& event);
 Environment environment_of(const QueryAsked& query);
 Environment environment_of_members(std::string_view word);
-// Unknown to Serf: HEARSAY_LEADER, HEARSAY_LEADER_ADDRESS, ...
+// Serf does not have these: HEARSAY_LEADER, HEARSAY_LEADER_ADDRESS, ...
 Environment environment_of(const Leader& leader);
 
-// Ends in a newline, unless it is empty.
+// Adds a newline at the end, unless the payload is empty.
 std::string input_of(std::string payload);
 // "n7 TAB 10.0.0.7 TAB web TAB role=web,dc=eu"
 std::string line_of(const Member& member);

@@ -1,4 +1,4 @@
-// What a `[[leader]]` of the configuration says: what is led, and who elects.
+// A [[leader]] table of the configuration: what is led, and where the leader is elected.
 #pragma once
 
 #include <chrono>
@@ -7,19 +7,24 @@
 #include <vector>
 
 #include "hearsay/time.h"
+#include "http/tls.h"
 
 namespace hearsay::agent {
 
 struct Election {
-  // Take part, or tell the others whom etcd names: the winner of `etcdctl elect`, or Patroni's leader.
+  // Take part in the election, or only tell the members whom etcd names: the winner of `etcdctl elect`, or
+  // Patroni's leader.
   enum class Of : std::uint8_t { election, watch, patroni };
   std::string name;
-  std::vector<std::string> etcd;  // "http://10.0.0.1:2379", the places of one cluster
+  std::vector<std::string> etcd;  // "https://10.0.0.1:2379"; the addresses of one etcd cluster
   Of of = Of::election;
   std::string key;      // where in etcd: "scheduler", "/service/main"
-  std::string address;  // whom the others are sent to; ":9000" and nothing: this node's own
+  std::string address;  // where the leader is reached; ":9000" or empty: at this node's IP address
   Duration lease = std::chrono::seconds(10);
-  std::uint64_t first_epoch = 0;  // is added to etcd's revisions
+  std::uint64_t first_epoch = 0;  // added to etcd's revisions
+  http::TlsFiles tls{};           // for addresses that begin with https://
+  std::string username{};         // in etcd; empty: no login
+  std::string password_file{};
 
   bool operator==(const Election&) const = default;
 };

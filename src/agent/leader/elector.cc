@@ -16,22 +16,17 @@ namespace {
 namespace asio = boost::asio;
 using std::chrono::milliseconds;
 
-constexpr std::uint16_t kEtcdPort = 2379;
-// How often etcd is asked, at most; a short lease needs it more often.
+// The pause between two requests to etcd. It is shorter if the lease is short.
 constexpr milliseconds kPause{1000};
 constexpr milliseconds kPatience{2000};
-// It grows by one with each write.
+// etcd's revision grows by one with each write, so it does not get this far.
 constexpr std::uint64_t kRevisionMax = std::uint64_t{1} << 53;
-// So long an agent that ends goes on, for the others to hear that it does not lead any more.
+// A leader that ends keeps running for this time, so that the others hear that it no longer leads.
 constexpr milliseconds kFarewell{500};
 
 std::vector<http::Endpoint> places_of(const Election& election) {
   std::vector<http::Endpoint> places;
-  for (const std::string& text : election.etcd) {
-    http::Endpoint place = http::parse_endpoint(text, kEtcdPort).value();
-    place.who = "etcd";
-    places.push_back(std::move(place));
-  }
+  for (const std::string& text : election.etcd) places.push_back(parse_etcd_place(text, election.tls).value());
   return places;
 }
 
@@ -39,7 +34,8 @@ milliseconds patience_of(const Election& election) {
   return std::min(kPatience, std::chrono::duration_cast<milliseconds>(election.lease / 3));
 }
 
-// Our clock and etcd's may run at slightly different rates, and the others hear a little later that we gave up.
+// The part of the lease for which we lead. Our clock and etcd's may run at slightly different rates, and the others
+// learn a little later that we have given up.
 Duration safe(Duration lease) { return lease * 4 / 5; }
 
 }  // namespace
@@ -52,7 +48,7 @@ Elector::Elector(asio::io_context& loop, Cluster& cluster, Log& log, std::functi
       here_(std::move(here)),
       election_(std::move(election)),
       next_(loop),
-      etcd_(places_of(election_), patience_of(election_)) {}
+      etcd_(places_of(election_), patience_of(election_), {election_.username, election_.password_file}) {}
 
 Elector::~Elector() {
   thread_.stop();
@@ -84,31 +80,52 @@ Elector::Answer Elector::campaign(Time asked, const std::string& address) {
   const auto lease = lease_.id == 0 ? etcd_.grant(election_.lease) : etcd_.keep(lease_.id);
   if (!lease) return Failure(lease.error());
   lease_ = lease->lasts == Duration{} ? Etcd::Lease{} : *lease;
-  if (lease_.id == 0) return std::nullopt;  // it ran out; the next turn brings another one
+  if (lease_.id == 0) return std::nullopt;  // it has expired; the next turn requests another one
   const auto first = etcd_.stand(election_.key, lease_.id, address);
   if (!first) return Failure(first.error());
   if (!*first || (*first)->key != Etcd::candidate(election_.key, lease_.id)) return std::nullopt;
   return Winner{(*first)->revision, address, asked, safe(lease_.lasts)};
 }
 
-// /service/SCOPE/leader holds the name of a member, /service/SCOPE/members/NAME what it says of itself.
+// /service/SCOPE/leader has the name of the leader. /service/SCOPE/members/NAME has its address, in JSON.
 Elector::Answer Elector::ask_patroni(Time asked) {
   const auto leader = etcd_.find(election_.key + "/leader");
   if (!leader) return Failure(leader.error());
-  if (!*leader) return std::nullopt;
+  if (!*leader) return find_patroni();
   const std::string& member = (*leader)->value;
-  const auto entry = etcd_.find(election_.key + "/members/" + member);
+  const std::string place = election_.key + "/members/" + member;
+  const auto entry = etcd_.find(place);
   if (!entry) return Failure(entry.error());
-  const auto facts = *entry ? http::parse_json((*entry)->value) : fail(Errc::not_found, "");
+  if (!*entry) {
+    return fail(Errc::wrong_state,
+                "Patroni's leader " + member + " has not said yet where it is: there is no " + place,
+                "wait until it has; if it does not, look at its log");
+  }
+  const auto facts = http::parse_json((*entry)->value);
   const auto* url = facts && facts->is_object() ? facts->get_object().if_contains("conn_url") : nullptr;
   if (url == nullptr || !url->is_string()) {
-    return fail(Errc::not_found,
-                "Patroni's leader " + member + " does not say where it is: " + election_.key + "/members/" +
-                    member + " has no conn_url",
-                "wait until it has started, or look at its log");
+    return fail(Errc::wrong_state,
+                "Patroni's leader " + member + " does not say where it is: " + place + " has no conn_url",
+                "look at its log");
   }
   const auto& text = url->get_string();
   return Winner{(*leader)->revision, std::string(text.data(), text.size()), asked, election_.lease};
+}
+
+// Call if there is no leader. Returns an error if Patroni does not write these keys at all.
+Elector::Answer Elector::find_patroni() {
+  const auto any = etcd_.has_any(election_.key + "/");
+  if (!any) return Failure(any.error());
+  if (*any) return std::nullopt;
+  if (etcd_.has_in_v2(election_.key + "/leader")) {
+    return fail(Errc::not_found,
+                "Patroni writes " + election_.key + " with etcd's API v2, whose keys are not seen with v3",
+                "let Patroni use v3: the section `etcd3:` in place of `etcd:` (its manual says how to change)");
+  }
+  return fail(
+      Errc::not_found, "etcd has no key that begins with " + election_.key + "/",
+      "look for the scope and the namespace in Patroni's configuration, and for its section `etcd3:`: what it "
+      "writes with `etcd:` is not seen here");
 }
 
 std::string Elector::address() const {
@@ -128,7 +145,11 @@ void Elector::on_answer(const Answer& answer) {
     const auto self = weak.lock();
     if (self && !cancelled) self->turn();
   });
-  if (!answer) return complain(&answer.error());
+  if (!answer) {
+    // This error also means that nobody leads.
+    if (election_.of == Election::Of::patroni && answer.error().code == Errc::not_found) step_down();
+    return complain(&answer.error());
+  }
   if (!*answer) {
     complain(nullptr);
     return step_down();
@@ -145,7 +166,7 @@ void Elector::on_answer(const Answer& answer) {
   cluster_.ask(std::move(lead), [weak = weak_from_this(), epoch = said_](const Result<Leader>& taken) {
     const auto self = weak.lock();
     if (self && !taken && taken.error().code == Errc::wrong_state) self->stand_anew(epoch);
-    // Too late is no fault: the next answer counts.
+    // timed_out: etcd's answer came too late. The next one counts.
     if (self) self->complain(taken || taken.error().code == Errc::timed_out ? nullptr : &taken.error());
   });
 }
@@ -174,7 +195,8 @@ void Elector::stop(std::function<void()> done) {
   const bool leads = !std::exchange(stopping_, true) && said_ != 0;
   if (leads) step_down();
   next_.cancel();
-  // `done` may hold the last reference to this, which the thread must not keep.
+  // `done` may hold the last reference to this object, whose destructor waits for the thread. So it must be
+  // destroyed on the loop.
   asio::post(thread_, [this, leads, done = std::move(done)]() mutable {
     if (lease_.id != 0) static_cast<void>(etcd_.revoke(std::exchange(lease_, {}).id));
     if (leads) std::this_thread::sleep_for(kFarewell);

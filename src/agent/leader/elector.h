@@ -1,9 +1,9 @@
-// Asks etcd again and again who leads, on a thread of its own, and tells the node. In an election of ours it keeps
-// a candidate there.
+// Asks etcd regularly who leads, on its own thread, and tells the node. If this agent takes part in the election,
+// it keeps a candidate in etcd.
 //
-// What etcd said holds no longer than the lease, counted from before the question, and the node's own clock ends it
-// (hearsay/leader.h: TakeLead::lasts). So a leader that cannot reach etcd stops before another one can win, and one
-// that stood still says nothing until etcd has answered again.
+// An answer of etcd is valid for the lease at most, counted from before the request. Then the node's own clock ends
+// the leadership (hearsay/leader.h: TakeLead::lasts). So a leader that cannot reach etcd stops before another one
+// can win. A leader that was paused declares nothing until etcd has answered again.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -17,24 +17,24 @@
 #include "agent/leader/election.h"
 #include "agent/leader/etcd.h"
 #include "agent/log.h"
-#include "net/clock.h"
+#include "runtime/net/clock.h"
 
 namespace hearsay::agent {
 
 class Elector : public std::enable_shared_from_this<Elector> {
  public:
-  // `here` is this node's address. All of them must outlive this. REQUIRES: a shared pointer, and places that can
-  // be read (read_elections).
+  // `here` returns this node's address. All arguments passed by reference must outlive this object. REQUIRES: a
+  // shared pointer owns it, and the addresses of etcd are valid (read_elections).
   Elector(boost::asio::io_context& loop, Cluster& cluster, Log& log, std::function<Address()> here,
           Election election);
-  // Waits for etcd's present answer.
+  // Waits until the running request to etcd is over.
   ~Elector();
 
   const Election& election() const { return election_; }
-  // Asks, and goes on asking.
+  // Asks now, and then regularly.
   void turn();
-  // Gives up what is led, here and in etcd, so that the next one need not wait for the lease to end. Then `done` is
-  // called on the loop.
+  // Ends the leadership here and in etcd, so that the next leader need not wait until the lease expires. Then calls
+  // `done` on the loop.
   void stop(std::function<void()> done);
 
  private:
@@ -46,16 +46,18 @@ class Elector : public std::enable_shared_from_this<Elector> {
   };
   using Answer = Result<std::optional<Winner>>;
 
-  // On the thread; `address` is ours.
+  // These run on the thread. `address` is this node's.
   Answer ask(const std::string& address);
   Answer campaign(Time asked, const std::string& address);
   Answer ask_patroni(Time asked);
+  Answer find_patroni();
 
-  // On the loop.
+  // These run on the loop.
   std::string address() const;
   void on_answer(const Answer& answer);
   void step_down();
-  // This epoch is over for all members, or somebody else's, though etcd gave it to us: another one is needed.
+  // Requests a new epoch. Call if the members refuse the one that etcd gave us, because it is over or belongs to
+  // another program.
   void stand_anew(std::uint64_t epoch);
   void complain(const Error* error);
 
@@ -65,12 +67,12 @@ class Elector : public std::enable_shared_from_this<Elector> {
   std::function<Address()> here_;
   const Election election_;
 
-  std::uint64_t said_ = 0;  // the epoch that we say leads; 0: none
+  std::uint64_t said_ = 0;  // the epoch that we have declared; 0: none
   std::string fault_;       // the last one that was logged
   bool stopping_ = false;
   boost::asio::steady_timer next_;
 
-  // The thread's own.
+  // Only the thread uses these.
   Etcd etcd_;
   net::SystemClock clock_;
   Etcd::Lease lease_;
@@ -82,7 +84,7 @@ class Elections {
  public:
   using Make = std::function<std::shared_ptr<Elector>(const Election&)>;
   explicit Elections(Make make) : make_(std::move(make)) {}
-  // Those that are as before go on.
+  // Elections that have not changed continue.
   void configure(const std::vector<Election>& elections);
   void stop(const std::function<void()>& done);
 

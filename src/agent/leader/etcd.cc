@@ -2,14 +2,17 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 #include <chrono>
+#include <iterator>
 
 #include "base/base64.h"
 #include "http/json.h"
+#include "runtime/disk/file.h"
 
 namespace hearsay::agent {
 namespace {
@@ -18,10 +21,12 @@ namespace json = boost::json;
 
 constexpr std::size_t kAnswerMax = 64u << 10;
 constexpr std::size_t kErrorToldMax = 300;
+// The pause after a wrong password. Each check costs etcd a tenth of a second of computing.
+constexpr std::chrono::seconds kLoginPause{10};
 
 std::string coded(std::string_view text) { return base::to_base64(as_bytes(text)); }
 
-// etcd writes numbers of 64 bits as texts, and leaves out what is zero.
+// etcd writes 64-bit numbers as strings, and omits zeros.
 std::int64_t whole(const json::object& object, const char* key) {
   const auto* value = object.if_contains(key);
   std::int64_t number = 0;
@@ -44,7 +49,7 @@ const json::object* inner(const json::object& object, const char* key) {
   return value != nullptr && value->is_object() ? &value->get_object() : nullptr;
 }
 
-// Each answer names the cluster.
+// Every answer of etcd has the cluster's id.
 bool is_of_etcd(const json::object& answer) {
   const json::object* result = inner(answer, "result");
   const json::object* header = inner(result == nullptr ? answer : *result, "header");
@@ -61,14 +66,19 @@ Etcd::Found first_of(const json::object& range) {
                      static_cast<std::uint64_t>(whole(entry, "create_revision"))};
 }
 
+// A range of all keys that begin with `prefix`, which ends with a slash.
+json::object below(std::string prefix) {
+  json::object range{{"key", coded(prefix)}, {"limit", "1"}};
+  ++prefix.back();  // the first key after them
+  range["range_end"] = coded(prefix);
+  return range;
+}
+
 json::object oldest_of(std::string_view election) {
-  std::string end(election);
-  end += '/' + 1;  // the first key behind those that begin with a slash there
-  return {{"key", coded(std::string(election) + "/")},
-          {"range_end", coded(end)},
-          {"sort_target", "CREATE"},
-          {"sort_order", "ASCEND"},
-          {"limit", "1"}};
+  json::object range = below(std::string(election) + "/");
+  range["sort_target"] = "CREATE";
+  range["sort_order"] = "ASCEND";
+  return range;
 }
 
 Etcd::Lease lease_of(const json::object& answer) {
@@ -76,44 +86,132 @@ Etcd::Lease lease_of(const json::object& answer) {
 }
 
 Failure<Error> no_etcd(const http::Endpoint& place, const std::string& why) {
-  return fail(Errc::refused, "what answers at " + to_string(place) + " is no etcd: " + why,
-              "give the address for clients of an etcd 3.4 or later, which usually has port 2379");
+  return fail(Errc::unreachable, "what answers at " + to_string(place) + " is no etcd: " + why,
+              std::string("give the address for clients of an etcd 3.4 or later, which usually has port 2379") +
+                  (place.tls ? "" : "; write https:// before it if it wants TLS"));
+}
+
+// The text of an error of etcd. Its JSON is {"error", "message", "code"}, from 3.6 on without "error"; in a stream,
+// "error" is an object with the others. One error is plain text. Returns an empty text if this is no etcd.
+std::string words_of(const http::Response& response) {
+  if (response.body.starts_with("CommonName of client")) return response.body;
+  const auto answer = http::parse_json(response.body);
+  if (!answer || !answer->is_object()) return {};
+  const json::object* inside = inner(answer->get_object(), "error");
+  const json::object& said = inside == nullptr ? answer->get_object() : *inside;
+  const auto* text = said.if_contains("message");
+  if (text == nullptr) text = said.if_contains("error");
+  if (text == nullptr || !text->is_string()) return {};
+  return std::string(text->get_string().data(), text->get_string().size());
+}
+
+struct KnownWords {
+  std::string_view words;  // a part of etcd's text
+  Errc code;
+  const char* cure;
+};
+constexpr KnownWords kRefusals[] = {
+    {"invalid auth token", Errc::outdated, "it is tried again"},
+    {"revision of auth store is old", Errc::outdated, "it is tried again"},
+    {"user name is empty", Errc::outdated, "give username and password_file"},
+    {"CommonName of client", Errc::refused,
+     "give username and password_file, and a certificate whose subject has no CN"},
+    {"authentication failed", Errc::invalid_argument, "look at username and password_file"},
+    {"authentication is not enabled", Errc::wrong_state, "remove username and password_file"},
+    {"permission denied", Errc::refused,
+     "let this user read the keys of the election, and write them to take part (`etcdctl role grant-permission`)"},
+};
+
+Failure<Error> refused(const http::Endpoint& place, unsigned status, std::string_view words) {
+  const auto* known =
+      std::ranges::find_if(kRefusals, [&](const KnownWords& one) { return words.find(one.words) != words.npos; });
+  const bool is_known = known != std::end(kRefusals);
+  const Errc code = is_known ? known->code : status == 404 ? Errc::not_found : Errc::refused;
+  return fail(code, "etcd at " + to_string(place) + " refuses: " + http::clean_text(words.substr(0, kErrorToldMax)),
+              is_known ? known->cure : "etcd's log says more");
 }
 
 }  // namespace
 
+Result<http::Endpoint> parse_etcd_place(std::string_view text, const http::TlsFiles& tls) {
+  constexpr std::uint16_t kPort = 2379;
+  auto place = http::parse_endpoint(text, kPort, tls);
+  if (place) place->who = "etcd";
+  return place;
+}
+
+Result<void> Etcd::log_in() {
+  if (login_refused_ && Clock::now() < login_again_) return Failure(*login_refused_);
+  auto password = disk::read_text_file(user_.password_file);
+  if (!password)
+    return fail(Errc::invalid_config, "password_file: " + password.error().cause, password.error().cure);
+  password->erase(std::min(password->find_last_not_of("\r\n") + 1, password->size()));
+  token_.reset();
+  const auto answer = ask("auth/authenticate", {{"name", user_.name}, {"password", *password}}, login_patience_);
+  // etcd hashes the password, which is slow on purpose. A busy one would otherwise never be done in time.
+  const bool is_late = !answer && answer.error().code == Errc::timed_out;
+  login_patience_ = is_late ? std::min(2 * login_patience_, 8 * patience_) : patience_;
+  if (answer) {
+    const auto* token = answer->if_contains("token");
+    token_ = token != nullptr && token->is_string() ? std::string(token->get_string()) : std::string();
+  } else if (answer.error().code == Errc::wrong_state) {
+    token_ = "";
+  } else {
+    if (answer.error().code == Errc::invalid_argument) {
+      login_refused_ = answer.error();
+      login_again_ = Clock::now() + kLoginPause;
+    }
+    return Failure(answer.error());
+  }
+  login_refused_.reset();
+  return {};
+}
+
 Result<json::object> Etcd::call(std::string_view path, const json::object& body) {
+  if (user_.name.empty()) return ask(path, body, patience_);
+  const bool is_old = token_.has_value();
+  if (!is_old) {
+    if (auto done = log_in(); !done) return Failure(done.error());
+  }
+  auto answer = ask(path, body, patience_);
+  if (answer || answer.error().code != Errc::outdated || !is_old) return answer;
+  // A token expires after a while, and when etcd restarts.
+  if (auto done = log_in(); !done) return Failure(done.error());
+  return ask(path, body, patience_);
+}
+
+Result<json::object> Etcd::ask(std::string_view path, const json::object& body,
+                               std::chrono::milliseconds patience) {
   Result<json::object> last = fail(Errc::unreachable, "there is no etcd to ask");
-  const auto until = std::chrono::steady_clock::now() + patience_;
+  const auto until = Clock::now() + patience;
   for (std::size_t tried = 0; tried < places_.size(); ++tried, next_ = (next_ + 1) % places_.size()) {
-    // The next question begins with the next place.
-    if (tried > 0 && std::chrono::steady_clock::now() >= until) break;
+    // If the time is up, the next request begins with the next address.
+    if (tried > 0 && Clock::now() >= until) break;
     const http::Endpoint& place = places_[next_];
-    const auto response = http::Client(place).call(
-        {"POST", "/v3/" + std::string(path), json::serialize(body), patience_, kAnswerMax});
+    http::Call call{"POST", "/v3/" + std::string(path), json::serialize(body), patience, kAnswerMax};
+    if (token_ && !token_->empty()) call.fields.emplace_back("Authorization", *token_);
+    const auto response = http::Client(place).call(call);
     if (!response) {
-      last = response.error().code == Errc::refused
-                 ? no_etcd(place, response.error().cause)
-                 : fail(response.error().code, response.error().cause, "it is tried again and again");
+      const Error& error = response.error();
+      last = error.code == Errc::refused          ? no_etcd(place, error.cause)
+             : error.code == Errc::invalid_config ? Failure(error)
+                                                  : fail(error.code, error.cause, "it is tried again and again");
       continue;
     }
-    const auto answer = http::parse_json(response->body);
-    const json::object* said = answer && answer->is_object() ? &answer->get_object() : nullptr;
-    if (response->status == 200 && said != nullptr && is_of_etcd(*said)) return *said;
-    const auto* error = said == nullptr ? nullptr : said->if_contains("error");
-    if (error == nullptr || !error->is_string()) {
+    if (response->status == 200) {
+      const auto answer = http::parse_json(response->body);
+      if (answer && answer->is_object() && is_of_etcd(answer->get_object())) return answer->get_object();
+    }
+    const std::string words = words_of(*response);
+    if (words.empty()) {
       last = no_etcd(place, "its answer is " + std::to_string(response->status) +
                                 (response->status == 200 ? ", and not etcd's JSON" : ""));
       continue;
     }
-    // Other places would say the same, unless this one has lost the others.
-    last = fail(
-        response->status == 404 ? Errc::not_found : Errc::refused,
-        "etcd at " + to_string(place) + " refuses: " +
-            http::clean_text(
-                std::string_view(error->get_string().data(), error->get_string().size()).substr(0, kErrorToldMax)),
-        "etcd's log says more");
-    if (response->status == 404) return last;
+    // Other members of etcd would answer the same. Only a refusal may have another reason: this one may be cut off
+    // from the others.
+    last = refused(place, response->status, words);
+    if (last.error().code != Errc::refused) return last;
   }
   return last;
 }
@@ -142,6 +240,23 @@ Result<Etcd::Found> Etcd::find(std::string_view key) {
   const auto answer = call("kv/range", {{"key", coded(key)}});
   if (!answer) return Failure(answer.error());
   return first_of(*answer);
+}
+
+Result<bool> Etcd::has_any(std::string_view prefix) {
+  json::object range = below(std::string(prefix));
+  range["keys_only"] = true;
+  const auto answer = call("kv/range", range);
+  if (!answer) return Failure(answer.error());
+  return first_of(*answer).has_value();
+}
+
+bool Etcd::has_in_v2(std::string_view key) {
+  std::string target = "/v2/keys";
+  for (const char c : key) target += c == '/' ? "/" : http::percent_encode({&c, 1});
+  const auto response = http::Client(places_[next_]).call({"GET", target, "", patience_, kAnswerMax});
+  const auto answer =
+      response && response->status == 200 ? http::parse_json(response->body) : fail(Errc::refused, "");
+  return answer && answer->is_object() && inner(answer->get_object(), "node") != nullptr;
 }
 
 Result<Etcd::Found> Etcd::oldest(std::string_view election) {

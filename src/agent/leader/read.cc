@@ -3,33 +3,40 @@
 #include <algorithm>
 #include <array>
 
+#include "agent/leader/etcd.h"
 #include "agent/setting_kinds.h"
 #include "agent/text.h"
 #include "base/listed.h"
 #include "hearsay/leader.h"
-#include "http/client.h"
 
 namespace hearsay::agent {
 namespace {
 
-// Each has a thread.
+// Limited, because each election has a thread.
 constexpr std::size_t kElectionsMax = 16;
 constexpr std::size_t kPlacesMax = 16;
 constexpr Duration kLeaseMin = std::chrono::seconds(1);
 constexpr Duration kLeaseMax = std::chrono::hours(1);
-constexpr std::array<std::string_view, 8> kElectionKeys{"name",  "etcd",    "address", "election",
-                                                        "watch", "patroni", "lease",   "first_epoch"};
+constexpr std::array<std::string_view, 13> kElectionKeys{
+    "name",        "etcd",    "address",   "election", "watch",    "patroni",      "lease",
+    "first_epoch", "ca_file", "cert_file", "key_file", "username", "password_file"};
+
+// Returns the field of `election` that stores this key's text unchanged; null for other keys.
+template <class AnyElection>
+auto plain_text(std::string_view key, AnyElection& election) -> decltype(&election.username) {
+  if (key == "ca_file") return &election.tls.ca_file;
+  if (key == "cert_file") return &election.tls.cert_file;
+  if (key == "key_file") return &election.tls.key_file;
+  if (key == "username") return &election.username;
+  return key == "password_file" ? &election.password_file : nullptr;
+}
 
 Read read_places(const std::vector<std::string>& texts, Election& election) {
   static const std::string kCure = "write for example etcd = [\"http://10.0.0.1:2379\"]";
   if (texts.empty() || texts.size() > kPlacesMax)
     return Complaint{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
   for (const std::string& text : texts) {
-    if (text.starts_with("https:")) {
-      return Complaint{"\"" + text + "\" wants TLS, which is not spoken here",
-                       "run `etcd grpc-proxy start` or another proxy on this machine, and give its address"};
-    }
-    if (const auto place = http::parse_endpoint(text, 0); !place)
+    if (const auto place = parse_etcd_place(text, {}); !place)
       return Complaint{"\"" + text + "\" is no address: " + place.error().cause, kCure};
   }
   election.etcd = texts;
@@ -37,6 +44,10 @@ Read read_places(const std::vector<std::string>& texts, Election& election) {
 }
 
 Read read_one(std::string_view key, const std::string& text, Election& election) {
+  if (std::string* plain = plain_text(key, election); plain != nullptr) {
+    *plain = text;
+    return std::nullopt;
+  }
   if (key == "name") {
     election.name = text;
     return to_complaint(fault_of_leader_name(text));
@@ -64,8 +75,22 @@ Read read_one(std::string_view key, const std::string& text, Election& election)
   election.of = key == "watch"     ? Election::Of::watch
                 : key == "patroni" ? Election::Of::patroni
                                    : Election::Of::election;
-  // Patroni's own default for what stands before the scope.
+  // Patroni's default namespace, if only the scope is given.
   election.key = (key == "patroni" && text.front() != '/' ? "/service/" : "") + text;
+  return std::nullopt;
+}
+
+// Checks that the keys for TLS and the login are complete.
+Read fault_of_access(const Election& election) {
+  const http::TlsFiles& tls = election.tls;
+  if (tls.cert_file.empty() != tls.key_file.empty())
+    return Complaint{"it has only one of cert_file and key_file", "give both"};
+  if (election.username.empty() != election.password_file.empty())
+    return Complaint{"it has only one of username and password_file", "give both"};
+  const bool has_files = !tls.ca_file.empty() || !tls.cert_file.empty();
+  if (has_files && std::ranges::none_of(election.etcd, http::is_https))
+    return Complaint{"it has certificates, and speaks plaintext with etcd",
+                     "write https:// before the places in \"etcd\""};
   return std::nullopt;
 }
 
@@ -92,6 +117,7 @@ Read read_election(const Entry& entry, Election& election) {
   if (election.name.empty()) return Complaint{"it has no name", "say what is led: name = \"scheduler\""};
   if (election.etcd.empty())
     return Complaint{"it does not say who elects", "add etcd = [\"http://127.0.0.1:2379\"]"};
+  if (auto fault = fault_of_access(election)) return fault;
   if (kinds.size() > 1)
     return Complaint{"it has " + base::in_words(kinds), "one name has one election: keep one of them"};
   if (election.of != Election::Of::election && !election.address.empty())
@@ -112,11 +138,12 @@ std::optional<Complaint> read_elections(AgentConfig& config, const Given& given)
   const auto* entries = std::get_if<std::vector<Entry>>(&given.value);
   if (entries == nullptr && (none == nullptr || !none->empty()))
     return Complaint{"it is not a list of elections", "write [[leader]] tables in the file"};
-  std::vector<Election> elections;
+  std::vector<Election> elections = config.elections;  // of earlier files
   for (const Entry& entry : entries == nullptr ? std::vector<Entry>() : *entries) {
     Election election;
     if (auto complaint = read_election(entry, election)) {
-      complaint->cause = "leader " + std::to_string(elections.size() + 1) + ": " + complaint->cause;
+      complaint->cause =
+          "leader " + std::to_string(elections.size() - config.elections.size() + 1) + ": " + complaint->cause;
       return complaint;
     }
     if (std::ranges::find(elections, election.name, &Election::name) != elections.end())
@@ -140,6 +167,10 @@ std::string show_elections(const AgentConfig& config) {
     if (!election.address.empty()) out += ", address = " + toml_text(election.address);
     out += ", lease = " + toml_text(duration_text(election.lease));
     if (election.first_epoch != 0) out += ", first_epoch = " + toml_text(std::to_string(election.first_epoch));
+    for (const std::string_view key : kElectionKeys) {
+      if (const std::string* plain = plain_text(key, election); plain != nullptr && !plain->empty())
+        out += ", " + std::string(key) + " = " + toml_text(*plain);
+    }
     out += " }";
   }
   return "[" + out + "]";

@@ -1,4 +1,4 @@
-// Reading `[[leader]]` tables, and showing them.
+// Reads and prints `[[leader]]` tables.
 #pragma once
 
 #include <optional>

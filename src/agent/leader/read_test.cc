@@ -20,10 +20,18 @@ etcd = ["10.0.0.1", "10.0.0.2"]
 patroni = "main"
 lease = "30s"
 first_epoch = "1000"
+[[leader]]
+name = "jobs"
+etcd = "https://etcd1.example"
+ca_file = "/etc/etcd/ca.pem"
+cert_file = "/etc/etcd/me.pem"
+key_file = "/etc/etcd/me.key"
+username = "hearsay"
+password_file = "/etc/etcd/password"
 )");
   ASSERT_THAT(loaded.faults, IsEmpty());
   const auto& elections = loaded.config.elections;
-  ASSERT_EQ(elections.size(), 2u);
+  ASSERT_EQ(elections.size(), 3u);
   EXPECT_EQ(elections[0],
             (Election{"scheduler", {"http://10.0.0.1:2379"}, Election::Of::election, "scheduler", ":9000"}));
   EXPECT_EQ(elections[1], (Election{"pg",
@@ -33,6 +41,8 @@ first_epoch = "1000"
                                     "",
                                     std::chrono::seconds(30),
                                     1000}));
+  EXPECT_EQ(elections[2].tls, (http::TlsFiles{"/etc/etcd/ca.pem", "/etc/etcd/me.pem", "/etc/etcd/me.key"}));
+  EXPECT_EQ(elections[2].username + " " + elections[2].password_file, "hearsay /etc/etcd/password");
   const auto again = load_config_text(print_config(loaded.config), "a.toml", {});
   EXPECT_THAT(again.faults, IsEmpty());
   EXPECT_EQ(again.config.elections, elections);
@@ -47,8 +57,10 @@ TEST(ReadElections, a_mistake_is_named_with_its_cure) {
   EXPECT_THAT(fault("etcd = [\"10.0.0.1\"]"), HasSubstr("leader 1: it has no name; say what is led"));
   EXPECT_THAT(fault("name = \"db\""), HasSubstr("it does not say who elects; add etcd = "));
   EXPECT_THAT(fault("name = \"a/b\""), HasSubstr("holds a character that it may not"));
-  EXPECT_THAT(fault("name = \"db\"\netcd = [\"https://e\"]"),
-              HasSubstr("wants TLS, which is not spoken here; run"));
+  EXPECT_THAT(fault(good + "cert_file = \"a\""), HasSubstr("it has only one of cert_file and key_file; give both"));
+  EXPECT_THAT(fault(good + "username = \"a\""), HasSubstr("only one of username and password_file"));
+  EXPECT_THAT(fault(good + "ca_file = \"a\""),
+              HasSubstr("it has certificates, and speaks plaintext with etcd; write"));
   EXPECT_THAT(fault("name = \"db\"\netcd = []"), HasSubstr("names 0 places"));
   EXPECT_THAT(fault(good + "leas = \"10s\""), HasSubstr("it has no key \"leas\"; did you mean lease?"));
   EXPECT_THAT(fault(good + "lease = \"10\""), HasSubstr("no time that a lease may have"));

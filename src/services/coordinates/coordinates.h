@@ -1,9 +1,11 @@
-// Network coordinates behind the door of services (Serf ping_delegate.go): our own travels in every answer to a
-// ping, and the answers to our probes bring those of others, with the time that they took.
+// The service of network coordinates (Serf ping_delegate.go). Every ack carries the coordinate of its sender. So
+// the acks to our probes bring the coordinates of others, together with the round trip.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/rng.h"
 #include "hearsay/coordinates.h"
@@ -16,12 +18,15 @@ class Coordinates final : public Service {
  public:
   Coordinates(const Config& config, base::Rng rng);
 
-  std::any read(const std::any& question, Time now) const override;
+  std::optional<Coordinate> read(const ReadCoordinate& question, Time now) const;
+  std::optional<Duration> read(const ReadRoundTrip& question, Time now) const;
+  std::vector<Distance> read(const ReadNearest& question, Time now) const;
+
   ByteView ack_payload() const override { return told_; }
-  void on_probe(Step& step, const room::ProbeReport& report) override;
-  void on_outcome(Step& step, const room::Outcome& outcome) override;
+  void on_probe(Context& context, const component::ProbeReport& report) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
   void fill(NodeInfo& info) const override;
-  void hash(room::HashArchive& archive) override;
+  void hash(component::HashArchive& archive) override;
 
  private:
   struct Peer {
@@ -33,14 +38,14 @@ class Coordinates final : public Service {
       archive(at.position, at.height, at.adjustment, at.error, latency, up);
     }
   };
-  // Null: it is not known. An empty name is ours.
+  // Null: unknown. An empty name stands for this node.
   const Coordinate* find(const std::string& member) const;
   void write_own();
 
   std::string self_;
   Vivaldi vivaldi_;
-  Bytes told_;                                      // our own, encoded; always in the same place
-  std::map<std::string, Peer, std::less<>> peers_;  // members of the table, and no others
+  Bytes told_;                                      // our own coordinate, encoded; always at the same address
+  std::map<std::string, Peer, std::less<>> peers_;  // only members of the table
 };
 
 }  // namespace hearsay::services

@@ -1,6 +1,6 @@
 #include "services/coordinates/coordinates.h"
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 #include "wire/coordinate.h"
 
 namespace hearsay::services {
@@ -9,7 +9,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class CoordinatesTest : public tests::RoomFixture {
+class CoordinatesTest : public tests::ComponentFixture {
  protected:
   // The member n<last> answered our probe.
   void answer(std::uint8_t last, Duration taken, const Coordinate& at = {}, int helpers = 0) {
@@ -19,19 +19,19 @@ class CoordinatesTest : public tests::RoomFixture {
     answer(last, taken, payload, helpers);
   }
   void answer(std::uint8_t last, Duration taken, const Bytes& payload, int helpers = 0) {
-    room::ProbeReport report;
+    component::ProbeReport report;
     report.member = id("n" + std::to_string(last));
     report.began = steady;
     report.ended = steady + taken;
     report.answer = OwnProbe::Answer::direct;
     report.helpers = static_cast<std::uint8_t>(helpers);
     report.payload = payload;
-    auto now_step = step();
-    coordinates.on_probe(now_step, report);
+    auto now_context = context();
+    coordinates.on_probe(now_context, report);
   }
   template <class Question>
   typename Question::Answer read(const Question& question) const {
-    return answer_in<Question>(coordinates.read(question, steady));
+    return coordinates.read(question, steady);
   }
   std::string nearest(std::string from = {}) const {
     std::string names;
@@ -78,17 +78,17 @@ TEST_F(CoordinatesTest, members_are_listed_by_distance_while_they_are_up) {
   EXPECT_EQ(nearest(), "n4 n3 n2 ");
   EXPECT_EQ(nearest("n2"), "n3 n4 self ");
   EXPECT_EQ(nearest("n5"), "") << "it has not answered yet";
-  const auto offer = [&](const room::Outcome& outcome) {
-    auto now_step = step();
-    coordinates.on_outcome(now_step, outcome);
+  const auto offer = [&](const component::Outcome& outcome) {
+    auto now_context = context();
+    coordinates.on_outcome(now_context, outcome);
   };
-  offer(submit(members::DeadClaim{"n4", {1}, "n3"}));
+  offer(submit(table::DeadClaim{"n4", {1}, "n3"}));
   EXPECT_EQ(nearest(), "n3 n2 ");
   EXPECT_TRUE(read(ReadCoordinate{"n4"})) << "it may come back";
   offer(submit(alive("n4", 2, 4)));
   EXPECT_EQ(nearest(), "n4 n3 n2 ");
-  offer(submit(members::DeadClaim{"n4", {2}, "n3"}));
-  offer(submit(members::ForgetClaim{"n4"}));
+  offer(submit(table::DeadClaim{"n4", {2}, "n3"}));
+  offer(submit(table::ForgetClaim{"n4"}));
   EXPECT_FALSE(read(ReadCoordinate{"n4"}));
 }
 

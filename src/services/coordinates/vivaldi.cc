@@ -9,10 +9,10 @@ namespace hearsay::services {
 
 namespace {
 
-constexpr double kErrorShare = 0.25;   // Vivaldi's c_e: how fast the error follows
+constexpr double kErrorShare = 0.25;   // Vivaldi's c_e: how fast the error adapts
 constexpr double kForceShare = 0.25;   // c_c: how far one round trip moves us
-constexpr double kNothing = 1e-6;      // less is taken for zero
-constexpr double kGravityReach = 150;  // at this distance the origin pulls with a second's force
+constexpr double kNothing = 1e-6;      // smaller values count as zero
+constexpr double kGravityReach = 150;  // at this distance, the origin pulls with the force of a second
 
 using Vector = std::array<double, Coordinate::kDimensions>;
 
@@ -44,7 +44,7 @@ double in_seconds(Duration duration) { return std::chrono::duration<double>(dura
 }  // namespace
 
 bool is_possible(const Coordinate& coordinate) {
-  const auto near = [](double part) { return std::abs(part) <= kFarthest; };  // what is no number is not
+  const auto near = [](double part) { return std::abs(part) <= kFarthest; };  // false for NaN, too
   return std::ranges::all_of(coordinate.position, near) && near(coordinate.adjustment) && near(coordinate.height) &&
          coordinate.height >= 0 && coordinate.error >= 0 && coordinate.error <= Coordinate::kErrorMax;
 }
@@ -62,7 +62,7 @@ Duration LatencyFilter::add(Duration round_trip) {
   }
   last_[count_++] = round_trip;
   const auto& [one, two, three] = last_;
-  if (count_ < last_.size()) return std::max(one, two);  // the only one, or the larger one
+  if (count_ < last_.size()) return std::max(one, two);  // the only value, or the larger of two
   return std::max(std::min(one, two), std::min(std::max(one, two), three));
 }
 
@@ -79,9 +79,9 @@ void Vivaldi::update(const Coordinate& other, Duration taken) {
   next_miss_ = (next_miss_ + 1) % kWindow;
   double sum = 0;
   for (const double miss : misses_) sum += miss;
-  own_.adjustment = sum / (2.0 * kWindow);  // the other half is theirs
+  own_.adjustment = sum / (2.0 * kWindow);  // the other node's adjustment covers the other half
 
-  // Springs know no place, so all nodes together would drift away.
+  // Springs only fix distances, so without this pull all nodes together would drift away.
   const Coordinate origin;
   const double away = in_seconds(round_trip(origin, own_)) / kGravityReach;
   push(-(away * away), origin);

@@ -1,8 +1,8 @@
-// Where this node is, learned from round trips (Dabek, Cox, Kaashoek, Morris: Vivaldi, SIGCOMM 2004; Serf
-// coordinate/client.go, whose every step and constant this follows).
+// This node's network coordinate, learned from round trips (Dabek, Cox, Kaashoek, Morris: Vivaldi, SIGCOMM 2004).
+// Follows every step and constant of Serf's coordinate/client.go.
 //
-// Each round trip is a spring between two nodes: when it took longer than their coordinates say, it pushes this one
-// away, else it pulls it near. Who knows little moves far, who knows much hardly moves.
+// Each round trip acts as a spring between two nodes. If it took longer than their coordinates predict, it pushes
+// this node away, otherwise it pulls it closer. The larger this node's estimated error, the further it moves.
 #pragma once
 
 #include <array>
@@ -14,18 +14,18 @@
 
 namespace hearsay::services {
 
-// A longer round trip says nothing about the way.
+// Longer round trips are ignored, because the network is not the reason for them.
 inline constexpr Duration kRoundTripMax = std::chrono::seconds(10);
-// Nobody is as far from anything as this, in seconds.
+// The largest believable distance, in seconds.
 inline constexpr double kFarthest = 60;
 
-// False: numbers that no honest member has. Serf refuses those that are not finite; with a negative error or a
-// height of a year, one ack could throw us anywhere.
+// False for numbers that no honest member sends. Serf only refuses those that are not finite. But with a negative
+// error or a height of a year, a single ack could move us anywhere.
 bool is_possible(const Coordinate& coordinate);
-// As the two say, in whole nanoseconds. REQUIRES: both are possible.
+// The predicted round trip, in whole nanoseconds. REQUIRES: both are possible.
 Duration round_trip(const Coordinate& a, const Coordinate& b);
 
-// The middle of the last three round trips to one member: a late answer counts for nothing.
+// The median of the last three round trips to one member, so that a single late answer does not count.
 class LatencyFilter {
  public:
   Duration add(Duration round_trip);
@@ -45,7 +45,8 @@ class Vivaldi {
 
   const Coordinate& own() const { return own_; }
   std::uint64_t resets() const { return resets_; }
-  // A member there answered after this time. REQUIRES: is_possible(other), 0 <= taken <= kRoundTripMax.
+  // Applies a round trip to a member with this coordinate. REQUIRES: is_possible(other), 0 <= taken <=
+  // kRoundTripMax.
   void update(const Coordinate& other, Duration taken);
 
   template <class Archive>
@@ -57,13 +58,13 @@ class Vivaldi {
   static constexpr std::size_t kWindow = 20;
   using Vector = std::array<double, Coordinate::kDimensions>;
 
-  // Moves us by so much, away from there.
+  // Moves us this far away from `from`.
   void push(double force, const Coordinate& from);
   Vector any_direction();
 
   base::Rng rng_;
   Coordinate own_;
-  std::array<double, kWindow> misses_{};  // round trips without what position and height say of them
+  std::array<double, kWindow> misses_{};  // round trips minus the distance by position and height
   std::size_t next_miss_ = 0;
   std::uint64_t resets_ = 0;
 };

@@ -14,8 +14,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 
-// A Serf 0.10.1 agent after its first round trip, to a fresh one, and another one after its first, to the former.
-// The first way is drawn; what follows from it is not.
+// Two agents of Serf 0.10.1. The first has made one round trip to a new agent, the second one to the first. The
+// direction of a first step is random; everything after it follows from the algorithm.
 const Coordinate kFirst{
     {-8.609817287212166e-06, -2.42060890854834e-05, 2.4095664425245334e-05, 9.164236758769493e-07,
      -1.729533261442529e-05, -9.484074757411666e-06, 2.410203393997429e-05, 2.4264644056973318e-05},
@@ -51,16 +51,16 @@ TEST(Vivaldi, it_goes_where_a_serf_agent_went) {
     EXPECT_NEAR(second.own().position[i], kSecond.position[i], 1e-19) << i;
 }
 
-// ---- how good the estimates become ----
+// ---- accuracy of the estimates ----
 
-using Truth = std::function<Duration(int, int)>;  // the first is the lower one
+using Truth = std::function<Duration(int, int)>;  // the first is the lower number
 
 struct Wrong {
   double mean = 0;
   double most = 0;
 };
 
-// Each asks a random other one a thousand times, as in Serf's tests.
+// Each node measures a thousand round trips to random others, as in Serf's tests.
 Wrong settle(int nodes, const Truth& truth) {
   std::vector<Vivaldi> all;
   for (int i = 0; i < nodes; ++i) all.emplace_back(base::Rng(1).fork(std::to_string(i)));
@@ -86,7 +86,7 @@ Wrong settle(int nodes, const Truth& truth) {
   return wrong;
 }
 
-// The bounds are those of Serf's own tests.
+// The limits are those of Serf's own tests.
 TEST(Vivaldi, estimates_become_as_good_as_serfs) {
   const auto expect = [](const char* what, int nodes, const Truth& truth, double mean, double most) {
     const Wrong wrong = settle(nodes, truth);
@@ -100,7 +100,7 @@ TEST(Vivaldi, estimates_become_as_good_as_serfs) {
       "a grid", 25, [&](int a, int b) { return apart(a % 5 - b % 5, a / 5 - b / 5); }, 0.0016, 0.023);
   const Truth two_places = [](int a, int b) { return milliseconds((a < 12) == (b < 12) ? 1 : 11); };
   expect("two places", 25, two_places, 0.00006, 0.0005);
-  // One of them has a slow line: no place on the plane would be as far from all others.
+  // One node has a slow line. No point on a plane is that far from all others.
   const Truth circle = [&](int a, int b) {
     const double x = 2 * M_PI * a / 25, y = 2 * M_PI * b / 25;
     return a == 0 ? milliseconds(200) : apart(10 * (std::cos(x) - std::cos(y)), 10 * (std::sin(x) - std::sin(y)));
@@ -109,7 +109,7 @@ TEST(Vivaldi, estimates_become_as_good_as_serfs) {
   base::Rng rng(7);
   std::vector<Duration> drawn;
   for (int i = 0; i < 25 * 25; ++i) {
-    double sum = -6;  // nearly normal, around 100 ms
+    double sum = -6;  // approximately normal, around 100 ms
     for (int j = 0; j < 12; ++j) sum += rng.unit();
     drawn.push_back(nanoseconds(std::lround(1e8 + 1e7 * sum)));
   }
@@ -118,7 +118,7 @@ TEST(Vivaldi, estimates_become_as_good_as_serfs) {
       0.33);
 }
 
-// ---- what cannot be ----
+// ---- impossible coordinates ----
 
 TEST(Vivaldi, absurd_coordinates_are_told_from_possible_ones) {
   EXPECT_TRUE(is_possible({}));
@@ -149,7 +149,7 @@ TEST(Vivaldi, peers_that_lie_as_much_as_they_may_leave_it_possible) {
   for (int i = 0; i < 20000; ++i) {
     Coordinate said;
     for (double& part : said.position) part = rng.chance(0.5) ? 0 : kFarthest * (2 * rng.unit() - 1);
-    if (rng.chance(0.3)) {  // as near as counts, and then the height explodes
+    if (rng.chance(0.3)) {  // as close as counts, so that the height explodes
       said = liar_beside_us.own();
       said.position[0] += 1.1e-6;
     }

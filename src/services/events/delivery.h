@@ -1,7 +1,8 @@
-// When this node's application hears of an event: at once, or in its turn.
+// Decides when this node's application gets an event: at once, or in order.
 //
-// Of a burst of one name, if its events allow it (UserEvent::coalesce), the first is told at once and then the last
-// one, so nothing waits that comes alone. With EventsConfig::order_window all events wait for those before them.
+// If events allow it (UserEvent::coalesce), only the first and the last event of a burst with the same name are
+// delivered. The first is delivered at once, so a single event never waits. With EventsConfig::order_window, all
+// events wait for earlier ones.
 #pragma once
 
 #include <map>
@@ -9,21 +10,22 @@
 #include <string>
 
 #include "hearsay/events.h"
-#include "room/step.h"
+#include "membership/component/context.h"
 
 namespace hearsay::services {
 
 // Serf's user-quiescent-period and user-coalesce-period.
 inline constexpr Duration kBurstPause = std::chrono::seconds(1);
 inline constexpr Duration kBurstMax = std::chrono::seconds(3);
-// Names with a burst, and events that wait for their turn; beyond it they are told at once.
+// Limits for names with a burst, and for events that wait for earlier ones. Above them, events are delivered at
+// once.
 inline constexpr std::size_t kBurstsMax = 256;
 inline constexpr std::size_t kTurnsMax = 1024;
 
 class Delivery {
  public:
-  void take(room::Step& step, UserEvent event);
-  void on_time(room::Step& step);
+  void take(component::Context& context, UserEvent event);
+  void on_time(component::Context& context);
   Time next_deadline() const { return due_; }
 
   template <class Archive>
@@ -33,7 +35,7 @@ class Delivery {
 
  private:
   struct Burst {
-    Time until{};  // it ends, or the last one is told
+    Time until{};  // the burst ends, or its last event is delivered
     Time at_latest{};
     LamportTime newest{};
     std::optional<UserEvent> last{};
@@ -42,13 +44,13 @@ class Delivery {
     UserEvent event;
     Time due{};
   };
-  void queue(room::Step& step, UserEvent event);
-  void tell(room::Step& step, UserEvent event);
+  void queue(component::Context& context, UserEvent event);
+  void tell(component::Context& context, UserEvent event);
 
   std::map<std::string, Burst> bursts_;
   std::multimap<LamportTime, Turn> turns_;
-  LamportTime told_{};  // the latest that was told
-  Time due_ = kNever;   // something may be due
+  LamportTime told_{};  // the latest time that was delivered
+  Time due_ = kNever;   // next time to check
 };
 
 }  // namespace hearsay::services

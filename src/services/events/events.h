@@ -1,14 +1,16 @@
-// User events (Serf serf.go UserEvent, handleUserEvent): short news that everybody hears once. They are Serf's own
-// messages, so real Serf agents take part, and both families carry them as rumors.
+// User events (Serf serf.go UserEvent, handleUserEvent): short messages that every member gets once. They are
+// Serf's own messages, so Serf agents take part, and both membership protocols carry them as rumors.
 //
-// What a rumor missed is found by comparing: for a while after news, a node tells a random peer its clock and the
-// hash of the events that it keeps. Where the hashes differ, both exchange their lists on a stream. After a few
-// quiet comparisons nothing is sent. With Serf agents the same comes by the table exchange of the swim family.
+// Comparisons find events that a rumor missed. For a while after a new event, each node sends its clock and the
+// hash of its recent events to a random peer. If the hashes differ, both exchange their lists on a stream. After a
+// few comparisons without differences, nothing is sent. With Serf agents, the push/pull of the swim protocol does
+// the same.
 //
-// What fits no packet is offered, and fetched by who lacks it (fetches.h). Who waits until others have heard an
-// event asks them by a query of this service (WatchEvent).
+// If an event does not fit into a packet, it is offered, and nodes that lack it fetch it (fetches.h). To wait until
+// other members have an event, a node asks them by a query of this service (WatchEvent).
 //
-// A newcomer learns the clock first. What is older than that is no news to it; and its own first event would be
+// A new member first learns the clock. It ignores events that are older than its join. Other members would take its
+// own first events for old ones, so these wait until it knows the clock.
 // taken for old by everybody, so it waits until the clock is known.
 #pragma once
 
@@ -18,139 +20,147 @@
 #include "base/pace.h"
 #include "base/rng.h"
 #include "hearsay/events.h"
-#include "room/lamport_clock.h"
-#include "room/seen.h"
+#include "membership/component/lamport_clock.h"
+#include "membership/component/queries.h"
+#include "membership/component/seen.h"
 #include "services/events/delivery.h"
 #include "services/events/fetches.h"
 #include "services/events/recent.h"
 #include "services/service.h"
 #include "wire/events.h"
+#include "wire/serf.h"
 
 namespace hearsay::services {
 
-// The pause between two comparisons after news, ten gossip intervals at most; it doubles, and after so many quiet
-// ones there are none: one member of a large cluster is then missed by all others once in e^8, some 3000 times.
-// While news comes and comes, it is waited for its end, but no longer than this.
+// The first pause between comparisons after a new event, at most ten gossip intervals. It doubles each time, and
+// after kQuietMax comparisons without changes there are no more. So in a large cluster, all others miss a given
+// member only once in e^8, which is about 3000 times. During a series of events, the comparison waits for its end,
+// but not longer than kCompareAtLatest.
 inline constexpr Duration kComparePause = std::chrono::seconds(2);
 inline constexpr Duration kCompareAtLatest = std::chrono::seconds(10);
 inline constexpr unsigned kQuietMax = 8;
-// A newcomer asks so often for the clock, at growing pauses, and again when somebody else appears: members of an
-// older release do not answer.
+// How often a new member asks for the clock, at growing pauses, and again when another member appears. Members with
+// an older release do not answer.
 inline constexpr unsigned kAsksMax = 8;
-// Between two exchanges of lists that we begin. While they bring nothing new, and there is no news, it doubles: who
-// makes us compare again and again gains nothing.
+// The pause between two exchanges of lists that this node begins. It doubles while they bring nothing new, so that
+// a peer cannot cause many of them.
 inline constexpr Duration kExchangePause = std::chrono::seconds(1);
 inline constexpr Duration kExchangePauseMax = std::chrono::minutes(1);
-// More events within a second are refused if they are ours; if they are of all, some members may miss some: who
-// hears the newest first takes what is older than the last 512 for old.
+// Limit for events within a second. Above it, our own events are refused. If the whole cluster exceeds it, some
+// members may miss events: a node that gets the newest one first takes everything before the last 512 for old.
 inline constexpr std::uint64_t kEventsASecond = 250;
-// So long after it could not tell on all events of others, a node says of its own that some may miss them.
+// For this long after it had to drop events of others, a node warns that some members may miss its own events.
 inline constexpr Duration kCrowdedFor = std::chrono::seconds(10);
-// Events of ours that wait for the clock, and how long.
+// How many of our events wait for the clock, and for how long.
 inline constexpr std::size_t kFiresMax = 64;
 inline constexpr Duration kClockPatience = std::chrono::seconds(2);
-// Events of ours that can be watched, and questions of others for events that are not here yet.
+// How many of our events can be watched, and how many questions of others for missing events are kept.
 inline constexpr std::size_t kWatchableMax = 64;
 inline constexpr std::size_t kAskedForMax = 64;
-// Whoever is asked for an event that it lacks takes it from who asks, after a random part of this for each member:
-// a large event spreads by itself meanwhile, and not all members of a large cluster fetch it from one.
+// If a node is asked for an event that it lacks, it fetches it from the node that asked. Before that it waits for a
+// random part of this time per member. Meanwhile a large event spreads by itself, and not all members fetch it from
+// the same node.
 inline constexpr Duration kAskerPause = std::chrono::milliseconds(5);
 
-class Events final : public Service, public room::EventExchange {
+class Events final : public Service {
  public:
-  Events(LamportTime start, base::Rng rng) : rng_(rng), clock_(start) {
-    if (start > LamportTime{1}) since_ = start;
+  Events(const Config& config, base::Rng rng) : rng_(rng), clock_(config.first_event_time) {
+    if (config.first_event_time > LamportTime{1}) since_ = config.first_event_time;
   }
 
-  void meet(Hub& hub) override { hub_ = &hub; }
-  bool on_command(Step& step, const Ask& ask) override;
-  Hub::Reply on_own_query(Step& step, std::string_view asker, std::uint64_t ticket, std::string_view name,
-                          ByteView payload) override;
-  std::any read(const std::any& question, Time now) const override;
-  bool on_message(Step& step, const Origin& origin, wire::HearsayType type, ByteView body) override;
-  void on_stream_end(Step& step, StreamId stream, const std::string& why) override;
-  void on_outcome(Step& step, const room::Outcome& outcome) override;
-  void on_time(Step& step) override;
+  void on_command(Context& context, CommandId id, const FireEvent& event);
+  void on_command(Context& context, CommandId id, const WatchEvent& watch);
+  std::vector<UserEvent> read(const ReadEvents& question, Time now) const;
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
+                                      std::string_view name, ByteView payload) override;
+  bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
+  void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_time(Context& context) override;
   Time next_deadline() const override { return first_of(tick_, clock_due_, fetch_due_, delivery_.next_deadline()); }
   void fill(NodeInfo& info) const override;
-  void hash(room::HashArchive& archive) override;
+  void hash(component::HashArchive& archive) override;
 
-  room::EventExchange* event_exchange() override { return this; }
-  LamportTime reading() const override { return clock_.reading(); }
-  std::vector<wire::SerfEvents> recent() const override { return recent_.all(kSerfEventBytesMax); }
-  std::uint64_t version() const override { return clock_.reading().value + recent_.version(); }
-  void merge(Step& step, const Origin& origin, LamportTime time,
-             const std::vector<wire::SerfEvents>& events) override;
+  // ---- for Serf's push/pull (membership/serf/sync) ----
+
+  // The clock's present time, which the next event gets.
+  LamportTime reading() const { return clock_.reading(); }
+  // Sorted by time. The views are valid until the next event.
+  std::vector<wire::SerfEvents> recent() const { return recent_.all(kSerfEventBytesMax); }
+  // While this number is unchanged, so are both.
+  std::uint64_t version() const { return clock_.reading().value + recent_.version(); }
+  // Applies the clock and events of a peer. Call it by Services::merge_events.
+  void merge(Context& context, const Origin& origin, LamportTime time, const std::vector<wire::SerfEvents>& events);
 
  private:
   struct Fire {
     CommandId id;
     FireEvent event;
   };
-  void on_command(Step& step, CommandId id, const FireEvent& event);
-  void on_command(Step& step, CommandId id, const WatchEvent& watch);
-  void fire(Step& step, const Fire& fire);
-  // Those that waited for the clock.
-  void fire_waiting(Step& step);
-  // True the first time that this event comes.
-  bool take(Step& step, const wire::UserEvent& event);
-  void tell(Step& step, const wire::UserEvent& event);
-  // One that came in a list.
-  void hear(Step& step, const wire::UserEvent& event);
-  // A peer offers one, or wants one.
-  void on_offer(Step& step, const Origin& origin, const wire::EventName& event);
-  bool on_wanted(Step& step, const Origin& origin, const wire::EventName& event);
-  bool on_list(Step& step, const Origin& origin, const wire::SerfPushPull& list);
-  void on_view(Step& step, MemberId sender, const wire::EventView& theirs);
-  // A peer has told its clock; the first one tells a newcomer what is old.
-  void learn(Step& step, const Origin& origin, LamportTime time);
+  void fire(Context& context, const Fire& fire);
+  // Sends the events that waited for the clock.
+  void fire_waiting(Context& context);
+  // True for the first arrival of this event.
+  bool take(Context& context, const wire::UserEvent& event);
+  void tell(Context& context, const wire::UserEvent& event);
+  // Handles an event from a list.
+  void hear(Context& context, const wire::UserEvent& event);
+  // A peer offers an event, or requests one.
+  void on_offer(Context& context, const Origin& origin, const wire::EventName& event);
+  bool on_wanted(Context& context, const Origin& origin, const wire::EventName& event);
+  bool on_list(Context& context, const Origin& origin, const wire::SerfPushPull& list);
+  void on_view(Context& context, MemberId sender, const wire::EventView& theirs);
+  // A peer has sent its clock. For a new member, the first such time decides which events are old.
+  void learn(Context& context, const Origin& origin, LamportTime time);
   // There may be something to compare.
-  void wake(const Step& step);
-  // There is: something that we know of has not come.
-  void look_again(const Step& step);
-  // Asks those who have asked us.
-  void fetch_asked_for(Step& step);
-  // Whether an event of others is told on.
-  bool tells_on(Step& step);
-  void compare(Step& step);
-  wire::EventView view(const Step& step, bool asks) const;
-  void exchange(Step& step, MemberId peer);
-  // For a stream.
+  void wake(const Context& context);
+  // Compares again, because an event is known to be missing.
+  void look_again(const Context& context);
+  // Requests missing events from the nodes that asked for them.
+  void fetch_asked_for(Context& context);
+  // Whether to pass on an event of another node.
+  bool tells_on(Context& context);
+  void compare(Context& context);
+  wire::EventView view(const Context& context, bool asks) const;
+  void exchange(Context& context, MemberId peer);
+  // The list as a message on a stream.
   Bytes list_of(std::vector<wire::SerfEvents> events) const;
 
   base::Rng rng_;
-  room::LamportClock clock_;
-  room::Seen seen_;
+  component::LamportClock clock_;
+  component::Seen seen_;
   RecentEvents recent_;
   Fetches fetches_;
   Delivery delivery_;
-  Hub* hub_ = nullptr;
-  std::map<LamportTime, std::uint64_t> own_;  // the hashes of ours of late
+  ServiceRegistry* registry_ = nullptr;
+  std::map<LamportTime, std::uint64_t> own_;  // hashes of our recent events
   struct AskedFor {
     LamportTime time;
     std::uint64_t hash = 0;
     std::uint64_t ticket = 0;
-    Address asker{};    // it holds the event
-    Time due = kNever;  // when it is asked for it
+    Address asker{};    // has the event
+    Time due = kNever;  // when to request it
   };
-  std::vector<AskedFor> asked_for_;  // by others, and not here yet
-  bool knows_clock_ = false;         // of the cluster; a peer has told it
-  // Older ones are no news here: those of before this node joined, or of before its last life ended. 0: not known.
+  std::vector<AskedFor> asked_for_;  // events that others asked for, and that are not here yet
+  bool knows_clock_ = false;         // a peer has sent the cluster's clock
+  // Earlier events are ignored: those from before the join, or from before the end of the last run. 0: not known.
   LamportTime since_{};
-  std::vector<Fire> fires_;  // they wait for the clock
-  Time clock_due_ = kNever;  // ... no longer than this
-  Time fetch_due_ = kNever;  // the first of those asked for
-  Time tick_ = kNever;       // compare with a peer
-  Time latest_ = kNever;     // ... at the latest, however much news comes
-  unsigned quiet_ = 0;       // comparisons since there was news, or questions for the clock
-  std::uint64_t fired_ = 0;  // events of ours
+  std::vector<Fire> fires_;  // waiting for the clock
+  Time clock_due_ = kNever;  // until then at the latest
+  Time fetch_due_ = kNever;  // when to request the first missing event
+  Time tick_ = kNever;       // when to compare with a peer
+  Time latest_ = kNever;     // until then at the latest, even if events keep coming
+  unsigned quiet_ = 0;       // comparisons since the last new event, or requests for the clock
+  std::uint64_t fired_ = 0;  // number of our events
   base::Pace own_pace_;
   base::Pace pace_;  // of all events
   Time crowded_until_{};
   StreamId exchange_;
   Time exchange_after_{};
   Duration exchange_pause_ = kExchangePause;
-  std::vector<MemberId> picked_;  // scratch
+  std::vector<MemberId> picked_;  // reused buffer
 };
 
 }  // namespace hearsay::services

@@ -1,6 +1,6 @@
 #include "services/events/events.h"
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 #include "wire/events.h"
 
 namespace hearsay::services {
@@ -11,37 +11,37 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 using wire::HearsayType;
 
-class EventsTest : public tests::RoomFixture {
+class EventsTest : public tests::ComponentFixture {
  protected:
   void fire(std::string name, std::string payload = {}, std::uint64_t id = 7) {
-    auto now_step = step();
-    EXPECT_TRUE(events.on_command(now_step, Ask(CommandId{id}, FireEvent{std::move(name), std::move(payload)})));
+    auto now_context = context();
+    events.on_command(now_context, CommandId{id}, FireEvent{std::move(name), std::move(payload)});
   }
   // As Serf writes it, from a member at n2's address.
   void hear(const wire::UserEvent& event) {
     Bytes payload;
     base::ByteWriter writer(payload);
     wire::encode(writer, event);
-    auto now_step = step();
+    auto now_context = context();
     auto origin = from(tests::ip(2));
     origin.verbatim = as_bytes("verbatim");
-    events.on_message(now_step, origin, HearsayType::serf_user_event, payload);
+    events.on_message(now_context, origin, HearsayType::serf_user_event, payload);
   }
   void hear(const wire::EventView& view) {
     Bytes message;
     base::ByteWriter writer(message);
     wire::encode(writer, view);
-    auto now_step = step();
-    events.on_message(now_step, from(tests::ip(2)), HearsayType::event_view, ByteView(message).subspan(3));
+    auto now_context = context();
+    events.on_message(now_context, from(tests::ip(2)), HearsayType::event_view, ByteView(message).subspan(3));
   }
-  void pass(Duration time) { RoomFixture::pass(events, time); }
+  void pass(Duration time) { ComponentFixture::pass(events, time); }
   void meet_n2() {
     const auto outcome = add(2);
-    auto now_step = step();
-    events.on_outcome(now_step, outcome);
+    auto now_context = context();
+    events.on_outcome(now_context, outcome);
   }
   using Lines = std::vector<std::string>;
-  Events events{LamportTime{1}, base::Rng(1)};
+  Events events{config, base::Rng(1)};
 };
 
 TEST_F(EventsTest, an_event_is_told_to_all_and_to_our_own_application) {
@@ -81,7 +81,7 @@ TEST_F(EventsTest, one_of_others_is_heard_once_and_told_on_as_it_came) {
   EXPECT_EQ(counters[Count::user_events], 2u);
 }
 
-TEST_F(EventsTest, whoever_fires_one_hears_that_there_are_more_than_the_cluster_can_tell_on) {
+TEST_F(EventsTest, a_member_that_fires_one_hears_that_there_are_more_than_the_cluster_can_tell_on) {
   meet_n2();
   hear(wire::EventView{"n2", {9}, 0, false});
   config.limits.rumors_max = 400;
@@ -109,15 +109,16 @@ TEST_F(EventsTest, more_of_ours_than_others_can_tell_apart_from_old_ones_are_ref
   EXPECT_EQ(sent().size(), 2u);
 }
 
-TEST_F(EventsTest, whoever_is_asked_for_an_event_that_it_lacks_looks_for_it_soon) {
+TEST_F(EventsTest, a_member_that_is_asked_for_an_event_that_it_lacks_looks_for_it_soon) {
   add(2);
   table->heard_extension(id("n2"), true, true);
   hear(wire::EventView{"n2", {10}, 0, false});
   pass(seconds(60));
   sent();
-  auto now_step = step();
+  auto now_context = context();
   const std::string event = std::string(7, '\0') + '\x14' + std::string(8, '\1');
-  EXPECT_EQ(events.on_own_query(now_step, "n2", 1, "_hearsay_event", as_bytes(event)), Hub::Reply::later);
+  EXPECT_EQ(events.on_own_query(now_context, "n2", 1, "_hearsay_event", as_bytes(event)),
+            ServiceRegistry::Reply::later);
   pass(milliseconds(10));
   const Lines asked = sent();
   ASSERT_EQ(asked.size(), 1u) << "from who asks: it has the event";
@@ -160,27 +161,28 @@ TEST_F(EventsTest, where_nobody_tells_the_time_events_are_fired_all_the_same) {
 
 TEST_F(EventsTest, a_newcomer_hears_none_of_before_and_all_that_it_missed_since) {
   meet_n2();
-  auto now_step = step();
+  auto now_context = context();
   const wire::SerfUserEvent old{"old", {}}, late{"late", {}};
-  events.merge(now_step, on_stream(tests::ip(2), 2), {40}, {{{39}, {old}}});
+  events.merge(now_context, on_stream(tests::ip(2), 2), {40}, {{{39}, {old}}});
   EXPECT_TRUE(sent().empty());
-  events.merge(now_step, on_stream(tests::ip(2), 2), {42}, {{{39}, {old}}, {{41}, {late}}});
+  events.merge(now_context, on_stream(tests::ip(2), 2), {42}, {{{39}, {old}}, {{41}, {late}}});
   EXPECT_EQ(sent(), Lines{"notify event late time=41"});
 }
 
 TEST_F(EventsTest, a_newcomer_that_wants_to_hears_those_of_before) {
   config.events.replay = true;
   meet_n2();
-  auto now_step = step();
-  events.merge(now_step, on_stream(tests::ip(2), 2), {40}, {{{39}, {wire::SerfUserEvent{"old", {}}}}});
+  auto now_context = context();
+  events.merge(now_context, on_stream(tests::ip(2), 2), {40}, {{{39}, {wire::SerfUserEvent{"old", {}}}}});
   EXPECT_EQ(sent(), Lines{"notify event old time=39"});
 }
 
 // Its disk kept the clock.
 TEST_F(EventsTest, after_a_restart_it_hears_what_it_missed_and_nothing_again) {
-  Events again{LamportTime{40}, base::Rng(1)};
-  auto now_step = step();
-  again.merge(now_step, on_stream(tests::ip(2), 2), {45},
+  config.first_event_time = LamportTime{40};
+  Events again{config, base::Rng(1)};
+  auto now_context = context();
+  again.merge(now_context, on_stream(tests::ip(2), 2), {45},
               {{{39}, {wire::SerfUserEvent{"heard", {}}}}, {{41}, {wire::SerfUserEvent{"missed", {}}}}});
   EXPECT_EQ(sent(), Lines{"notify event missed time=41"});
   EXPECT_EQ(again.reading(), LamportTime{45});
@@ -198,22 +200,22 @@ TEST_F(EventsTest, while_exchanges_bring_nothing_new_they_become_rare) {
     hear(wire::EventView{"n2", {2}, 12345, false});
     if (!out->items().empty()) {
       ++exchanges;
-      const auto stream = std::get<room::Outbox::Request>(out->items()[0]).stream;
+      const auto stream = std::get<component::Outbox::Request>(out->items()[0]).stream;
       wire::SerfPushPull list;
       list.event_time = {2};
       Bytes body;
       base::ByteWriter writer(body);
       wire::encode(writer, list);
-      auto now_step = step();
+      auto now_context = context();
       EXPECT_TRUE(
-          events.on_message(now_step, on_stream(tests::ip(2), stream.value), HearsayType::event_list, body));
+          events.on_message(now_context, on_stream(tests::ip(2), stream.value), HearsayType::event_list, body));
     }
     steady += seconds(1);
   }
   EXPECT_LT(exchanges, 20) << "in ten minutes";
 }
 
-TEST_F(EventsTest, whoever_knows_others_exchanges_lists_and_then_there_is_silence) {
+TEST_F(EventsTest, a_member_that_knows_others_exchanges_lists_and_then_there_is_silence) {
   meet_n2();
   table->heard_extension(id("n2"), true, true);
   hear(wire::EventView{"n2", {1}, 0, false});
@@ -238,15 +240,15 @@ class LargeEventsTest : public EventsTest {
  protected:
   LargeEventsTest() {
     meet_n2();
-    auto now_step = step();
-    events.merge(now_step, on_stream(tests::ip(2), 2), {1}, {});
+    auto now_context = context();
+    events.merge(now_context, on_stream(tests::ip(2), 2), {1}, {});
   }
-  void hear(HearsayType type, const wire::EventName& event, const room::Origin& origin) {
+  void hear(HearsayType type, const wire::EventName& event, const component::Origin& origin) {
     Bytes message;
     base::ByteWriter writer(message);
     wire::encode(writer, type, event);
-    auto now_step = step();
-    events.on_message(now_step, origin, type, ByteView(message).subspan(3));
+    auto now_context = context();
+    events.on_message(now_context, origin, type, ByteView(message).subspan(3));
   }
   // The list that answers our request.
   void bring(std::uint64_t stream, const wire::EventName& event) {
@@ -256,14 +258,14 @@ class LargeEventsTest : public EventsTest {
     Bytes body;
     base::ByteWriter writer(body);
     wire::encode(writer, list);
-    auto now_step = step();
-    EXPECT_TRUE(events.on_message(now_step, on_stream(tests::ip(2), stream), HearsayType::event_list, body));
+    auto now_context = context();
+    EXPECT_TRUE(events.on_message(now_context, on_stream(tests::ip(2), stream), HearsayType::event_list, body));
   }
   // What our only request in the outbox is called; empties it.
   std::uint64_t requested() {
     std::uint64_t stream = 0;
     for (const auto& item : out->items()) {
-      if (const auto* request = std::get_if<room::Outbox::Request>(&item)) stream = request->stream.value;
+      if (const auto* request = std::get_if<component::Outbox::Request>(&item)) stream = request->stream.value;
     }
     out->clear();
     return stream;
@@ -272,7 +274,7 @@ class LargeEventsTest : public EventsTest {
   wire::EventName name{{9}, hash_of("deploy", as_bytes(payload)), 5006};
 };
 
-TEST_F(LargeEventsTest, ours_is_offered_and_given_to_who_wants_it) {
+TEST_F(LargeEventsTest, ours_is_offered_and_given_to_a_member_that_wants_it) {
   fire("deploy", payload);
   EXPECT_EQ(queued(), Lines{"event-offer time=1 bytes=5006"});
   sent();
@@ -304,8 +306,8 @@ TEST_F(LargeEventsTest, if_who_offered_it_does_not_give_it_another_one_is_asked)
   hear(HearsayType::event_offer, name, from(tests::ip(2)));
   hear(HearsayType::event_offer, name, from(tests::ip(3)));
   const std::uint64_t stream = requested();
-  auto now_step = step();
-  events.on_stream_end(now_step, StreamId{stream}, "");
+  auto now_context = context();
+  events.on_stream_end(now_context, StreamId{stream}, "");
   const auto lines = sent();
   ASSERT_EQ(lines.size(), 1u);
   EXPECT_TRUE(lines[0].starts_with("request 10.0.0.3:7946 event-wanted")) << lines[0];
@@ -317,8 +319,8 @@ TEST_F(LargeEventsTest, if_nobody_gives_what_was_offered_members_are_compared) {
   EXPECT_EQ(events.next_deadline(), kNever);
   hear(HearsayType::event_offer, name, from(tests::ip(2)));
   const std::uint64_t stream = requested();
-  auto now_step = step();
-  events.on_stream_end(now_step, StreamId{stream}, "refused");
+  auto now_context = context();
+  events.on_stream_end(now_context, StreamId{stream}, "refused");
   pass(seconds(5));
   EXPECT_EQ(sent(), Lines{"10.0.0.2:7946 event-view self time=10 crc"});
 }
@@ -351,18 +353,18 @@ TEST_F(LargeEventsTest, serf_s_tables_hold_no_larger_ones_than_serf_s) {
 
 // ---- when the application hears of it ----
 
-class DeliveryTest : public tests::RoomFixture {
+class DeliveryTest : public tests::ComponentFixture {
  protected:
   void take(std::uint64_t time, std::string payload, bool coalesce) {
-    auto now_step = step();
-    delivery.take(now_step, {{time}, "deploy", std::move(payload), coalesce});
+    auto now_context = context();
+    delivery.take(now_context, {{time}, "deploy", std::move(payload), coalesce});
   }
   std::string told_within(Duration time) {
     const Time end = steady + time;
     while (delivery.next_deadline() <= end) {
       steady = std::max(steady, delivery.next_deadline());
-      auto now_step = step();
-      delivery.on_time(now_step);
+      auto now_context = context();
+      delivery.on_time(now_context);
     }
     steady = end;
     std::string text;

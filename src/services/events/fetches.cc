@@ -6,9 +6,9 @@
 
 namespace hearsay::services {
 
-using room::Step;
+using component::Context;
 
-void Fetches::on_offer(Step& step, const Address& holder, const wire::EventName& event) {
+void Fetches::on_offer(Context& context, const Address& holder, const wire::EventName& event) {
   auto wanted = std::ranges::find_if(
       wanted_, [&](const Wanted& one) { return one.event.time == event.time && one.event.hash == event.hash; });
   if (wanted == wanted_.end()) {
@@ -16,16 +16,16 @@ void Fetches::on_offer(Step& step, const Address& holder, const wire::EventName&
       return one.from == holder || std::ranges::find(one.holders, holder) != one.holders.end();
     });
     if (wanted_.size() >= kWantedMax || static_cast<std::size_t>(of_one) >= kWantedOfOneMax)
-      return step.counters.add(Count::dropped_events);
+      return context.counters.add(Count::dropped_events);
     wanted = wanted_.insert(wanted, {event, {}});
   }
   if (wanted->holders.size() < kFetchHoldersMax && wanted->from != holder &&
       std::ranges::find(wanted->holders, holder) == wanted->holders.end())
     wanted->holders.push_back(holder);
-  fetch(step);
+  fetch(context);
 }
 
-void Fetches::fetch(Step& step) {
+void Fetches::fetch(Context& context) {
   auto running = std::ranges::count_if(wanted_, [](const Wanted& one) { return one.stream.value != 0; });
   for (Wanted& wanted : wanted_) {
     if (static_cast<std::size_t>(running) >= kFetchesMax) return;
@@ -36,8 +36,8 @@ void Fetches::fetch(Step& step) {
     base::ByteWriter writer(message);
     wire::encode(writer, wire::HearsayType::event_wanted, wanted.event);
     wanted.from = *holder;
-    wanted.stream = step.out.request(wanted.from, step.after(step.config.swim.stream_timeout),
-                                     wire::OnStream{ByteView(message).subspan(1)});
+    wanted.stream = context.out.request(wanted.from, context.after(context.config.swim.stream_timeout),
+                                        wire::OnStream{ByteView(message).subspan(1)});
     wanted.holders.erase(holder);
     ++running;
   }
@@ -48,22 +48,22 @@ bool Fetches::is_busy(const Address& holder) const {
                              [&](const Wanted& one) { return one.stream.value != 0 && one.from == holder; });
 }
 
-void Fetches::on_event(Step& step, LamportTime time, std::uint64_t hash) {
+void Fetches::on_event(Context& context, LamportTime time, std::uint64_t hash) {
   if (std::erase_if(wanted_, [&](const Wanted& one) { return one.event.time == time && one.event.hash == hash; }) >
       0)
-    fetch(step);
+    fetch(context);
 }
 
 bool Fetches::opened(StreamId stream) const {
   return std::ranges::find(wanted_, stream, &Wanted::stream) != wanted_.end();
 }
 
-bool Fetches::on_stream_end(Step& step, StreamId stream) {
+bool Fetches::on_stream_end(Context& context, StreamId stream) {
   const auto wanted = std::ranges::find(wanted_, stream, &Wanted::stream);
   wanted->stream = {};
   const bool may_come = !wanted->holders.empty();
   if (!may_come) wanted_.erase(wanted);
-  fetch(step);
+  fetch(context);
   return may_come;
 }
 

@@ -36,7 +36,7 @@ std::uint64_t RecentEvents::share_of(LamportTime time, const Event& event) {
   return share.value();
 }
 
-// Of the oldest time. One event alone is always within the bounds.
+// Drops an event with the oldest time. A single event always stays within the limits.
 void RecentEvents::drop_first() {
   const auto oldest = events_.begin();
   const Event& first = oldest->second.front();

@@ -1,6 +1,6 @@
-// The user events of late (Serf's event buffer), for whoever missed them. Bounded in time and in bytes.
+// Recent user events (Serf's event buffer), for nodes that missed them. Limited in number and in bytes.
 //
-// Sorted, whatever the order in which they came: then the tables of two nodes that know the same are equal.
+// Sorted independently of their arrival, so that two nodes with the same events have equal tables.
 #pragma once
 
 #include <cstdint>
@@ -15,25 +15,25 @@
 namespace hearsay::services {
 
 inline constexpr std::uint64_t kEventTimesMax = 512;         // Serf's EventBuffer
-inline constexpr std::size_t kSerfEventBytesMax = 9 * 1024;  // of one event in Serf's tables
-inline constexpr std::size_t kEventsBytesMax = 256 * 1024;   // of all, each with kEventExtraBytes, or
-inline constexpr std::size_t kLargestKept = 4;               // so many of the largest
+inline constexpr std::size_t kSerfEventBytesMax = 9 * 1024;  // the largest event in Serf's tables
+inline constexpr std::size_t kEventsBytesMax = 256 * 1024;   // for all events, each with kEventExtraBytes; or
+inline constexpr std::size_t kLargestKept = 4;               // this many of the largest size, if that is more
 inline constexpr std::size_t kEventExtraBytes = 64;
 
-// Of name and payload: what tells events of the same time apart.
+// A hash of name and payload, which distinguishes events of the same time.
 std::uint64_t hash_of(std::string_view name, ByteView payload);
 
 class RecentEvents {
  public:
-  // REQUIRES: it was not added before. `bytes_max`: of one event; larger ones are not kept.
+  // REQUIRES: not added before. Drops the event if it is larger than `bytes_max`.
   void add(const wire::UserEvent& event, std::size_t bytes_max);
-  // By time, without those that are larger; views into this object.
+  // All events by time, except larger ones. The result has views into this object.
   std::vector<wire::SerfEvents> all(std::size_t bytes_max = SIZE_MAX) const;
-  // This one alone, in the same form; empty: it is not here.
+  // Only this event, in the same form; empty if it is not here.
   std::vector<wire::SerfEvents> find(LamportTime time, std::uint64_t hash) const;
   // Grows with each event.
   std::uint64_t version() const { return version_; }
-  // The same for the same events, in whatever order they came.
+  // Equal for the same events, whatever their order of arrival.
   std::uint64_t hash() const { return hash_; }
   std::size_t size() const { return size_; }
 
@@ -53,7 +53,7 @@ class RecentEvents {
       archive(name, payload);
     }
   };
-  // Of one event, for the sum over all.
+  // What an event adds to hash().
   static std::uint64_t share_of(LamportTime time, const Event& event);
   void drop_first();
 

@@ -1,9 +1,9 @@
-// The time of writes: a hybrid logical clock (Kulkarni et al. 2014), which is later than everything that this node
-// has seen, and near the wall clock where it can be.
+// The time of writes: a hybrid logical clock (Kulkarni et al. 2014). It is later than every time that this node has
+// seen, and close to the wall clock if possible.
 //
-// A machine whose clock is wrong by hours would win or lose against everybody else's writes. So members tell each
-// other what their clocks show, and whoever differs from most by more than some seconds goes by theirs. A clock
-// that is set while the node runs counts only when it has been compared again.
+// A machine whose clock is wrong by hours would win or lose against all other writes. So members tell each other
+// their clocks. If a clock differs from most others by more than a few seconds, the node uses their time. If a
+// clock is set while the node runs, the new time counts only after the next comparison.
 #pragma once
 
 #include <algorithm>
@@ -16,22 +16,22 @@
 
 namespace hearsay::services::kv {
 
-// A write that is later than now by more than this is nobody's honest doing, and is not taken.
+// No honest write is later than now by more than this, so such writes are refused.
 inline constexpr std::uint64_t kAheadMaxMs = 24 * 3'600'000;
 
 class Clock {
  public:
-  // Milliseconds since 1970, as most members see it.
+  // Milliseconds since 1970, according to most members.
   std::uint64_t now_ms(const Now& now) const {
     const bool is_set = !ahead_.empty() && std::abs(own_ahead(now) - own_ahead_) >= kToleratedMs;
     const std::int64_t ms = steady_ms(now) + (is_set ? own_ahead_ : own_ahead(now)) + wrong_by_;
     return ms > 0 ? static_cast<std::uint64_t>(ms) : 0;
   }
-  // For a write of ours; the clock goes on.
+  // Returns the time for a write of this node, and advances the clock.
   std::uint64_t tick(const Now& now) { return last_ = next(now); }
-  // The latest time that a write of somebody else may have.
+  // The latest acceptable time for a write of another node.
   std::uint64_t latest(const Now& now) const { return (now_ms(now) + kAheadMaxMs) << 16; }
-  // The same as other members see it: more than half of those whose clocks are known take nothing later.
+  // The same for most other members: more than half of those with known clocks accept nothing later.
   std::uint64_t latest_of_most(const Now& now) const {
     std::vector<std::int64_t> all;
     for (const auto& [who, ahead] : ahead_) all.push_back(ahead);
@@ -45,9 +45,9 @@ class Clock {
   // The time of the next write.
   std::uint64_t next(const Now& now) const { return std::max(last_ + 1, now_ms(now) << 16); }
   void witness(std::uint64_t time) { last_ = std::max(last_, time); }
-  // What was seen after this was nobody's honest time.
+  // Ignores later times that were seen, because no honest node wrote them.
   void set_back(std::uint64_t time) { last_ = std::min(last_, time); }
-  // A member's clock shows this.
+  // Applies the present time of a member's clock.
   void compare(std::uint64_t member, std::uint64_t ms, const Now& now) {
     if (ahead_.size() >= kCompared && !ahead_.contains(member)) ahead_.erase(ahead_.begin());
     ahead_[member] = static_cast<std::int64_t>(std::min(ms, std::uint64_t{1} << 47)) - steady_ms(now);
@@ -58,18 +58,18 @@ class Clock {
     std::ranges::nth_element(all, middle);
     const std::int64_t low = *middle;
     const std::int64_t high = *std::ranges::min_element(middle + (std::ssize(all) % 2 == 0 ? 1 : 0), all.end());
-    // Of an even number the one that is nearer to ours.
+    // Of an even number of clocks, the median closer to ours.
     const std::int64_t most = std::abs(low) <= std::abs(high) ? low : high;
     wrong_by_ = std::abs(most) >= kToleratedMs ? most : 0;
-    // A clock that shows a time before this program was written is wrong by any measure. Others that invented
-    // members speak against are not moved by more than two days.
+    // A clock that shows a time before this program was written is wrong in any case. Other clocks are moved by at
+    // most two days, so that invented members cannot do more.
     if (now.wall.time_since_epoch() / kMs > kWrittenMs)
       wrong_by_ = std::clamp(wrong_by_, -kMovedMaxMs, kMovedMaxMs);
   }
   bool is_compared() const { return !ahead_.empty(); }
-  // This member is gone, and its clock counts no more.
+  // The member is gone, so its clock no longer counts.
   void forget(std::uint64_t member) { ahead_.erase(member); }
-  // What most others' clocks show beyond ours; 0: about the same.
+  // By how much most other clocks are ahead of ours; 0: about equal.
   std::int64_t wrong_by_ms() const { return wrong_by_; }
 
   template <class Archive>
@@ -87,7 +87,7 @@ class Clock {
   static std::int64_t own_ahead(const Now& now) { return now.wall.time_since_epoch() / kMs - steady_ms(now); }
   std::uint64_t last_ = 0;
   std::int64_t wrong_by_ = 0;
-  // How far clocks are ahead of our steady one: ours when it was last compared, and those of members.
+  // How far wall clocks are ahead of our steady clock: ours at the last comparison, and those of members.
   std::int64_t own_ahead_ = 0;
   std::map<std::uint64_t, std::int64_t> ahead_;
 };

@@ -16,7 +16,7 @@ class KvClock : public testing::Test {
   static std::uint64_t ms(const Now& now) {
     return static_cast<std::uint64_t>(now.wall.time_since_epoch() / std::chrono::milliseconds(1));
   }
-  // Members whose clocks are right.
+  // Compares with members whose clocks are right.
   void compare(const Now& now, Duration since) {
     for (std::uint64_t member = 1; member <= 3; ++member) clock.compare(member, ms(at(since)), now);
   }

@@ -10,7 +10,7 @@ namespace hearsay::services::kv {
 
 namespace {
 
-// On average a leaf holds up to so many, then there is another level.
+// If leaves hold more than this on average, a level is added.
 constexpr std::size_t kLeafMax = 16;
 constexpr unsigned kDepthMax = 5;
 

@@ -1,4 +1,4 @@
-// Against a model that adds everything up anew.
+// Compares the tree with a model that adds up everything again.
 #include "services/kv/hash_tree.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ class PlainSums {
   explicit PlainSums(std::uint64_t seed) : rng_(seed) {}
 
   void insert() {
-    // Some lie close together, and some at the ends.
+    // Some positions are close together, and some at the ends.
     std::uint64_t position = rng_.next();
     if (rng_.chance(0.2)) position >>= 40;
     if (rng_.chance(0.1)) position = UINT64_MAX - (position >> 50);

@@ -30,13 +30,13 @@ bool History::insert(FormerKv former) {
   auto& of_key = by_key_[former.what.key];
   bytes_ += bytes;
   of_key.push_back(all_.insert(all_.end(), std::move(former)));
-  if (of_key.size() >= kKvHistoryMax) forget(of_key.front());  // the present one counts
+  if (of_key.size() >= kKvHistoryMax) forget(of_key.front());  // the present value counts, too
   return true;
 }
 
 void History::forget(All::iterator one) {
   const auto of_key = by_key_.find(one->what.key);
-  of_key->second.pop_front();  // of a key, too, the oldest goes first
+  of_key->second.pop_front();  // within a key, too, the oldest goes first
   if (of_key->second.empty()) by_key_.erase(of_key);
   bytes_ -= bytes_of(one->what);
   if (one->number <= saved_) forgotten_.push_back(one->number);

@@ -1,4 +1,4 @@
-// What keys were before: former values and deletions, the oldest of all forgotten first.
+// Former values and deletions of keys. When there are too many, the oldest of all keys is forgotten.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@
 
 namespace hearsay::services::kv {
 
-// A value and its own end have the same version.
+// Equal only if both are values or both are ends, because a value and its expiry have the same version.
 inline bool is_same_past(const KvUpdate& a, const KvUpdate& b) {
   return a.version == b.version && a.value.has_value() == b.value.has_value();
 }
@@ -21,33 +21,34 @@ class History {
  public:
   void set_bytes_max(std::uint64_t bytes_max);
   bool is_kept() const { return bytes_max_ > 0; }
-  // Nothing happens when it is the latest one already.
+  // Does nothing if it equals the latest former value.
   void add(KvUpdate former);
-  // In the order in which they came.
+  // In the order in which they were added.
   std::vector<KvUpdate> of(std::string_view key) const;
-  // The first key from here on that has a past; null: none.
+  // The first key from `from` on that has former values; null: none.
   const std::string* next_key(std::string_view from) const;
-  // When its latest past value was written; 0: it has none.
+  // When the latest former value was written; 0: there is none.
   std::uint64_t latest_ms(std::string_view key) const;
 
-  // What the disk lacks, and what it need not have any more: at most so many of each.
+  // Adds former values that are not on the disk yet, and numbers of forgotten ones to delete there: at most `most`
+  // of each.
   void take_unsaved(KvToKeep& to, std::size_t most);
-  // The disk did not take it.
+  // Undoes take_unsaved() after the disk has failed.
   void put_back(const KvToKeep& what);
-  // What was kept, in its order.
+  // Restores former values from the disk, in their order.
   void restore(const std::vector<FormerKv>& kept);
 
  private:
   using All = std::list<FormerKv>;
-  // False: it is larger than all that may be kept.
+  // False: it is larger than the whole history may be.
   bool insert(FormerKv former);
   void forget(All::iterator one);
 
   std::uint64_t bytes_max_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t last_ = 0;                // the number of the latest
-  std::uint64_t saved_ = 0;               // up to this one they are on the disk, or on their way
-  std::vector<std::uint64_t> forgotten_;  // of those
+  std::uint64_t saved_ = 0;               // up to this number they are on the disk, or on their way
+  std::vector<std::uint64_t> forgotten_;  // numbers of forgotten ones that are on the disk
   All all_;
   std::map<std::string, std::deque<All::iterator>, std::less<>> by_key_;
 };

@@ -1,4 +1,4 @@
-// What is known of writes is what was told, whatever the order: a write that was never told is never taken for
+// The known writes are exactly those that were added, in any order. A write that was never added must not count as
 // known, or it would be refused for ever.
 #include "services/kv/known.h"
 
@@ -15,7 +15,7 @@ class ToldWrites {
     std::uint64_t time = 0;
     for (int i = 0; i < 60; ++i) times_.push_back(time += 1 + (rng_.chance(0.3) ? 0 : rng_.bounded(1000)));
   }
-  // Some of them, in any order, with the one before or without.
+  // Adds some of them in random order, with or without the previous write.
   void tell(Known& known, std::set<std::uint64_t>& told) {
     for (int i = 0; i < 40; ++i) {
       const std::size_t which = rng_.bounded(times_.size());

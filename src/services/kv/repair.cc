@@ -5,11 +5,11 @@
 
 namespace hearsay::services::kv {
 
-using room::Step;
+using component::Context;
 
 namespace {
 
-// Entries with all that belongs to their writes.
+// Collects entries together with all others of the same write.
 class Records {
  public:
   Records(const Store& store, std::vector<wire::KvRecord>& out) : store_(store), out_(out) {}
@@ -32,13 +32,14 @@ class Records {
   std::size_t bytes_ = 0;
 };
 
-// From so many differences on the tree is cheaper than a sketch that may not reach.
+// If this many differences are expected, the tree costs less than a sketch, which might not be enough.
 constexpr std::uint64_t kSymbolsWorth = 2500;
 
-// Messages of so many bytes take a while on a slow line.
+// Messages of this size take a while on a slow line.
 constexpr std::size_t kMuch = kPieceBytesAim / 16;
 
-// Entries that one answer looks at, about: those that belong to a write that is told already cost no bytes.
+// Roughly how many entries one answer may check. The message's size does not limit that, because entries of a write
+// that is already included add no bytes.
 constexpr std::size_t kLooksMax = std::size_t{1} << 18;
 
 wire::KvAnswer::List list_for(const Store& store, const wire::KvAsk::List& asked, Records& records,
@@ -118,11 +119,12 @@ NotTaken take_all(Store& store, const std::vector<wire::KvRecord>& records, std:
   return rest;
 }
 
-void Repair::begin(Step& step, const Store& store, MemberId peer, CommandId command, std::uint64_t differences) {
-  peer_ = std::string(step.members.name(peer));
-  at_ = step.members.address(peer);
+void Repair::begin(Context& context, const Store& store, MemberId peer, CommandId command,
+                   std::uint64_t differences) {
+  peer_ = std::string(context.members.name(peer));
+  at_ = context.members.address(peer);
   command_ = command;
-  began_ = step.now.steady;
+  began_ = context.now.steady;
   to_ask_.clear();
   ranges_.clear();
   lists_.clear();
@@ -140,19 +142,19 @@ void Repair::begin(Step& step, const Store& store, MemberId peer, CommandId comm
   wanted_.clear();
   lacking_.clear();
   const bool few = store.tree().all().count <= kListMax;
-  const RepairBy by = step.config.kv.repair_by;
+  const RepairBy by = context.config.kv.repair_by;
   const bool by_sketch = by == RepairBy::sketch || (by == RepairBy::choice && !few && differences < kSymbolsWorth);
   if (by_sketch) {
     symbols_to_ = kSymbolsFirst;
   } else {
     to_ask_.push_back({0, UINT64_MAX, 0, few});
   }
-  ask(step, store);
+  ask(context, store);
 }
 
-void Repair::ask(Step& step, const Store& store) {
+void Repair::ask(Context& context, const Store& store) {
   wire::KvAsk question;
-  question.sender = step.config.name;
+  question.sender = context.config.name;
   question.known = !knows_theirs_;
   ranges_.clear();
   lists_.clear();
@@ -167,7 +169,7 @@ void Repair::ask(Step& step, const Store& store) {
     auto& list = question.lists.emplace_back(wire::KvAsk::List{part.first, part.last, {}});
     store.tree().each(part.first, part.last, [&](const HashTree::Item& item) {
       list.ids.push_back(item.id);
-      return list.ids.size() < 2 * kListMax;  // more may have come since
+      return list.ids.size() < 2 * kListMax;  // more may have been added since
     });
   }
   question.symbols_from = static_cast<std::uint16_t>(symbols_to_ == 0 ? 0 : symbols_.size());
@@ -186,9 +188,9 @@ void Repair::ask(Step& step, const Store& store) {
   encode(writer, question);
   found_.bytes += message.size();
   next_ = kNever;
-  stream_ = step.out.request(at_, step.after(step.config.swim.stream_timeout),
-                             wire::OnStream{ByteView(message).subspan(1)},
-                             message.size() < kMuch ? step.after(kSilenceMax) : kNever);
+  stream_ = context.out.request(at_, context.after(context.config.swim.stream_timeout),
+                                wire::OnStream{ByteView(message).subspan(1)},
+                                message.size() < kMuch ? context.after(kSilenceMax) : kNever);
 }
 
 void Repair::look_at(const Store& store, const Part& part,
@@ -203,25 +205,25 @@ void Repair::look_at(const Store& store, const Part& part,
   }
 }
 
-void Repair::look_at(Step& step, Store& store, const std::string& key, std::vector<std::string>& changed) {
+void Repair::look_at(Context& context, Store& store, const std::string& key, std::vector<std::string>& changed) {
   const Entry* entry = store.find(key);
   const Known::Writer writer = theirs_.find(store.known.name(entry->writer), store.known.life(entry->writer));
-  // Nobody's mere word deletes what only a signature may.
+  // A signed entry needs a signed deletion. A peer's claim is not enough.
   if (writer == Known::kNobody || !theirs_.has(writer, entry->time) || store.is_guarded(key)) {
     to_send_.insert(key);
     return;
   }
-  // One member that is wrong must not delete what all others hold; but if all others were away, it is the only one
-  // that can know.
-  const Doubt now{entry->time, entry->writer, peer_, step.now.steady};
+  // A single faulty member must not delete an entry that all others hold, so a second one must confirm the
+  // deletion. If only two members are up, one is enough.
+  const Doubt now{entry->time, entry->writer, peer_, context.now.steady};
   const auto doubt = doubts_.find(key);
   const bool is_old = doubt != doubts_.end() && doubt->second.is_about(*entry);
-  // Whoever deleted it may have forgotten that by a clock that ours will reach in hours only. What has been here
-  // for so long is old enough by any clock.
-  const bool for_long = is_old && now.since - doubt->second.since >= step.config.kv.tombstone_age;
+  // The member that deleted the entry may already have forgotten the deletion, while our clock is hours behind. An
+  // entry that has been in doubt for this long is old enough by any clock.
+  const bool for_long = is_old && now.since - doubt->second.since >= context.config.kv.tombstone_age;
   const bool may_be_forgotten = store.may_be_forgotten(entry->time, now_ms_);
   const bool is_sure =
-      for_long || (may_be_forgotten && (step.members.up() <= 2 || (is_old && doubt->second.peer != peer_)));
+      for_long || (may_be_forgotten && (context.members.up() <= 2 || (is_old && doubt->second.peer != peer_)));
   if (is_sure) {
     if (doubt != doubts_.end()) doubts_.erase(doubt);
     ++found_.dropped;
@@ -230,7 +232,7 @@ void Repair::look_at(Step& step, Store& store, const std::string& key, std::vect
     return;
   }
   if (may_be_forgotten && (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax))) return;
-  to_send_.insert(key);  // then it says what it knows later, if it remembers
+  to_send_.insert(key);  // if the peer remembers the deletion, it answers with that
   if (is_old) ++again_;
   if (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax)) return;
   doubts_[key] = now;
@@ -241,7 +243,7 @@ void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
   const std::size_t asked = symbols_to_ - symbols_.size();
   if (symbols_.empty()) symbols_of_ = answer.hash;
   symbols_to_ = 0;
-  // Symbols of before and after a write do not go together.
+  // Symbols from before and after a write cannot be combined.
   const bool good = answer.symbols.size() == asked && answer.hash == symbols_of_;
   if (good) symbols_.insert(symbols_.end(), answer.symbols.begin(), answer.symbols.end());
   if (const auto found = good ? store.sketch().difference(symbols_) : std::nullopt) {
@@ -249,7 +251,7 @@ void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
     lacking_ = found->ours;
     return;
   }
-  // Some 1.4 symbols for each difference are needed, and the estimate is good to a fifth.
+  // About 1.4 symbols per difference are needed, and the estimate is within a fifth.
   const double needed =
       std::max(1.5 * static_cast<double>(symbols_.size()), 1.8 * store.sketch().estimate(symbols_));
   if (good && needed <= static_cast<double>(Sketch::kSymbols)) {
@@ -259,7 +261,7 @@ void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
   }
 }
 
-bool Repair::on_answer(Step& step, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
+bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
                        std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed) {
   stream_ = {};
   now_ms_ = now_ms;
@@ -275,8 +277,8 @@ bool Repair::on_answer(Step& step, Store& store, const wire::KvAnswer& answer, s
     if (not_signed_.size() < kNotSignedMax) not_signed_.emplace(key);
   }
   found_.not_signed = not_signed_.size();
-  step.counters.add(Count::dropped_unsigned, rest.not_signed.size());
-  if (lists_.empty()) rest.outranked.clear();  // it was said just now, and they stay
+  context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
+  if (lists_.empty()) rest.outranked.clear();  // without lists, our entries were sent already, or are in lacking_
   for (const std::string_view key : rest.outranked) {
     const Entry* entry = store.find(key);
     if (entry == nullptr) holds_dead_ = true;
@@ -305,14 +307,14 @@ bool Repair::on_answer(Step& step, Store& store, const wire::KvAnswer& answer, s
       if (std::ranges::binary_search(list.lacking, item.id)) lacking.push_back(*item.key);
       return lacking.size() < list.lacking.size();
     });
-    for (const std::string& key : lacking) look_at(step, store, key, changed);
+    for (const std::string& key : lacking) look_at(context, store, key, changed);
   }
   wanted_.erase(wanted_.begin(), wanted_.begin() + std::min<std::ptrdiff_t>(answer.done, std::ssize(wanted_)));
   if (symbols_to_ != 0) look_at(store, answer);
   if (wanted_.empty()) {
     for (const std::uint64_t id : std::exchange(lacking_, {})) {
       if (const HashTree::Item* item = store.tree().find(id); item != nullptr)
-        look_at(step, store, std::string(*item->key), changed);
+        look_at(context, store, std::string(*item->key), changed);
     }
   }
   if (to_ask_.empty() && to_send_.empty() && wanted_.empty() && symbols_to_ == 0) {
@@ -322,26 +324,26 @@ bool Repair::on_answer(Step& step, Store& store, const wire::KvAnswer& answer, s
       return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
     });
     doubts_anew_ = doubts_anew_ && !doubts_.empty();
-    found_.took = step.now.steady - began_;
+    found_.took = context.now.steady - began_;
     end();
     return true;
   }
   if (found_.round_trips >= kRoundTripsMax) {
-    step.counters.add(Count::dropped_unexpected);
+    context.counters.add(Count::dropped_unexpected);
     complete_ = false;
     end();
     return true;
   }
   if (bytes < kMuch) {
-    ask(step, store);
+    ask(context, store);
   } else {
-    next_ = step.after(std::chrono::nanoseconds(1'000'000'000 / kPieceBytesPerSecond) * bytes);
+    next_ = context.after(std::chrono::nanoseconds(1'000'000'000 / kPieceBytesPerSecond) * bytes);
   }
   return false;
 }
 
-void Repair::on_time(Step& step, const Store& store) {
-  if (step.now.steady >= next_) ask(step, store);
+void Repair::on_time(Context& context, const Store& store) {
+  if (context.now.steady >= next_) ask(context, store);
 }
 
 std::uint8_t Repair::progress() const {

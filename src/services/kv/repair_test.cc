@@ -1,10 +1,10 @@
-// Comparing two stores without a network: messages are handed over here.
+// Compares two stores without a network: the tests deliver the messages.
 #include "services/kv/repair.h"
 
 #include <algorithm>
 
 #include "base/rng.h"
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services::kv {
 namespace {
@@ -12,14 +12,14 @@ namespace {
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-// Members that write, hear of each other's writes by chance, and compare what they hold.
-class Histories : public tests::RoomFixture {
+// Members that write, learn of some of each other's writes, and compare their entries.
+class Histories : public tests::ComponentFixture {
  protected:
   struct Member {
     Store store;
     Repair repair;
-    std::uint64_t last = 0;  // write
-    std::uint64_t seen = 0;  // the latest time of anybody's
+    std::uint64_t last = 0;  // time of the last write
+    std::uint64_t seen = 0;  // the latest time of all that it has seen
   };
 
   void begin(std::size_t members, std::uint64_t seed) {
@@ -38,7 +38,7 @@ class Histories : public tests::RoomFixture {
     return static_cast<std::uint64_t>(now().wall.time_since_epoch() / seconds(1)) * 1000;
   }
 
-  // All changes in one write; others hear of it with that chance.
+  // Makes all changes in one write. Each other member learns of it with the probability `heard`.
   void write(std::size_t at, const std::vector<std::string>& keys, bool deleted, double heard) {
     Member& writer = *members_[at];
     const std::uint64_t time = std::max(writer.seen + 1, now_ms() << 16);
@@ -61,22 +61,22 @@ class Histories : public tests::RoomFixture {
     }
   }
 
-  // One asks the other until it has no more questions.
+  // Lets one member ask the other until it has no more questions.
   KvRepair compare(std::size_t at, std::size_t with) {
     Member& one = *members_[at];
     Member& other = *members_[with];
-    // To the fixture the one that asks is always itself, and the other has the number that is left.
+    // For the fixture, the node that asks is always itself, and the other node gets the remaining number.
     const MemberId peer = id(name_of(with == 0 ? at : with));
-    auto first_step = step();
+    auto first_step = context();
     one.repair.begin(first_step, one.store, peer, {});
     while (one.repair.runs()) {
       if (one.repair.next_deadline() != kNever) {
         steady = std::max(steady, one.repair.next_deadline());
-        auto next = step();
+        auto next = context();
         one.repair.on_time(next, one.store);
         continue;
       }
-      const auto& request = std::get<room::Outbox::Request>(out->items().back());
+      const auto& request = std::get<component::Outbox::Request>(out->items().back());
       const Bytes question = to_bytes(out->message(request.message));
       out->clear();
       const auto ask = wire::decode_kv_ask(body_of(question, wire::HearsayType::kv_ask));
@@ -86,7 +86,7 @@ class Histories : public tests::RoomFixture {
       base::ByteWriter writer(answered);
       encode(writer, answer_to(other.store, *ask, rest.outranked));
       const auto answer = wire::decode_kv_answer(body_of(answered, wire::HearsayType::kv_answer));
-      auto next = step();
+      auto next = context();
       one.repair.on_answer(next, one.store, *answer, answered.size(), now_ms(), UINT64_MAX, changed);
     }
     one.seen = other.seen = std::max(one.seen, other.seen);
@@ -101,8 +101,8 @@ class Histories : public tests::RoomFixture {
       return member->store.tree().all().hash == members_[0]->store.tree().all().hash;
     });
   }
-  // The latest write of each key. If that is a deletion and forgotten, a write that its writer had not heard of may
-  // stand there instead.
+  // Expects the latest write of each key. If that is a forgotten deletion, another write may be there instead whose
+  // writer did not know of the deletion.
   void expect_latest(std::size_t at) {
     for (const auto& [key, writes] : written_) {
       const Written& latest = *std::ranges::max_element(writes, {}, &Written::version);
@@ -123,12 +123,12 @@ class Histories : public tests::RoomFixture {
   struct Written {
     KvVersion version;
     bool deleted = false;
-    bool replaced = false;  // by somebody who knew of it
+    bool replaced = false;  // by a writer that knew of it
   };
   std::map<std::string, std::vector<Written>> written_;
 
  private:
-  // Behind whatever a stream puts in front of a message.
+  // Skips everything that a stream puts before the message.
   static ByteView body_of(const Bytes& message, wire::HearsayType type) {
     const std::uint8_t marks[] = {wire::kHearsayUserType, static_cast<std::uint8_t>(type)};
     const auto found = std::search(message.begin(), message.end(), std::begin(marks), std::end(marks));

@@ -1,8 +1,9 @@
-// Keys that keep every value that nobody has read and replaced (KvConfig::siblings).
+// Keys that keep concurrent values until somebody has read and replaced them (KvConfig::siblings).
 //
-// Each value is an entry of its own, named by the key, a mark and the write that made it. A write adds one and
-// deletes those that it replaces, all together. So of two writes at the same time each deletes what both had read,
-// and neither the other's value: what dotted version vectors tell (Preguiça et al. 2012), with nothing to merge.
+// Each value is its own entry. Its name is made of the key, a mark, and the write. A write adds one value, and
+// deletes those that it replaces, all in one step. So of two concurrent writes, each deletes the values that both
+// had read, but not the other's new value. That gives the result of dotted version vectors (Preguiça et al. 2012),
+// without any merging.
 #pragma once
 
 #include <string>
@@ -25,7 +26,7 @@ inline std::string sibling_key(std::string_view key, const KvVersion& version) {
 }
 
 inline bool is_sibling(std::string_view key) { return key.find(wire::kKvSiblingMark) != std::string_view::npos; }
-// The key as people know it, of an entry.
+// The key of an entry as users see it.
 inline std::string_view key_of_people(std::string_view key) {
   return key.substr(0, key.find(wire::kKvSiblingMark));
 }

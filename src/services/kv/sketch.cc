@@ -15,7 +15,7 @@ std::uint32_t check_of(std::uint64_t id) {
   return static_cast<std::uint32_t>(hash.value());
 }
 
-// Shows the numbers of the symbols that an id belongs to, below `end`.
+// Calls `show` for the numbers below `end` of the symbols that contain this id.
 template <class Show>
 void each_symbol(std::uint64_t id, std::size_t end, Show show) {
   base::Hasher draws;
@@ -23,7 +23,7 @@ void each_symbol(std::uint64_t id, std::size_t end, Show show) {
   std::uint64_t state = draws.value() | 1;
   for (std::uint64_t at = 0; at < end;) {
     show(static_cast<std::size_t>(at));
-    state *= 0xda942042e4dd58b5u;  // a multiplicative generator (Steele and Vigna 2021); its upper half is good
+    state *= 0xda942042e4dd58b5u;  // a multiplicative generator (Steele and Vigna 2021), whose upper half is good
     const double share = (static_cast<double>(state >> 32) + 1) / 4294967296.0;
     const double gap = std::ceil((static_cast<double>(at) + 1.5) * (1 / std::sqrt(share) - 1));
     at += std::max<std::uint64_t>(1, static_cast<std::uint64_t>(gap));
@@ -55,7 +55,7 @@ std::optional<Sketch::Difference> Sketch::difference(std::vector<KvSymbol> their
     to_see.pop_back();
     const bool is_theirs = one.count == 1;
     if ((!is_theirs && one.count != UINT32_MAX) || one.check != check_of(one.sum)) continue;
-    if (found.theirs.size() + found.ours.size() >= theirs.size()) return std::nullopt;  // no honest symbols
+    if (found.theirs.size() + found.ours.size() >= theirs.size()) return std::nullopt;  // these symbols are forged
     (is_theirs ? found.theirs : found.ours).push_back(one.sum);
     each_symbol(one.sum, theirs.size(), [&](std::size_t at) {
       apply(theirs[at], one.sum, one.check, 0 - one.count);
@@ -69,8 +69,8 @@ std::optional<Sketch::Difference> Sketch::difference(std::vector<KvSymbol> their
 }
 
 double Sketch::estimate(const std::vector<KvSymbol>& theirs) const {
-  // Each entry that differs adds or takes 1 with the chance p of the symbol, so the variance of its count is p (1 -
-  // p) for each. Symbol 0 tells the mean.
+  // Each differing entry changes the count of a symbol by 1 with the symbol's probability p. So the variance of the
+  // count is p (1 - p) per entry. Symbol 0 gives the mean.
   const auto surplus = [&](std::size_t i) {
     return static_cast<double>(
         static_cast<std::int32_t>(theirs[i].count - (i < symbols_.size() ? symbols_[i].count : 0)));

@@ -1,9 +1,9 @@
-// The entries of a node in a few kilobytes, from which somebody who has almost the same finds what differs: coded
-// symbols of a rateless IBLT (Yang, Gilad, Alizadeh, SIGCOMM 2024).
+// A summary of a node's entries in a few kilobytes: coded symbols of a rateless IBLT (Yang, Gilad, Alizadeh,
+// SIGCOMM 2024). A node with almost the same entries can find the differences in it.
 //
-// Each entry belongs to symbol 0 and then to ever fewer: to symbol j with a chance of 1 / (1 + j/2). The difference
-// of two nodes' symbols is that of what only one of them has, and some 1.4 symbols for each such entry are enough
-// to name them all, however many entries both share.
+// Each entry is part of symbol 0, and of symbol j with the probability 1 / (1 + j/2). If the symbols of two nodes
+// are subtracted, common entries cancel out. About 1.4 symbols per differing entry are enough to find all their
+// ids, however many entries both nodes share.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +18,21 @@ using wire::KvSymbol;
 
 class Sketch {
  public:
-  // Enough for some 2,900 differences; more are found quicker by the tree.
+  // Enough for about 2,900 differences. The tree finds more differences faster.
   static constexpr std::size_t kSymbols = wire::kKvSymbolsMax;
 
   void add(std::uint64_t id) { change(id, 1); }
   void remove(std::uint64_t id) { change(id, UINT32_MAX); }
-  // Empty: there was no entry yet.
+  // Empty if there has never been an entry.
   const std::vector<KvSymbol>& symbols() const { return symbols_; }
 
   struct Difference {
-    std::vector<std::uint64_t> theirs, ours;  // ids that only they have, and only we
+    std::vector<std::uint64_t> theirs, ours;  // ids that only the other node has, and ids that only we have
   };
-  // What differs, from as many symbols of another node as are at hand; none: they are not enough. REQUIRES: at most
-  // kSymbols.
+  // The differences, found with as many symbols of the other node as we have; none: they are not enough. REQUIRES:
+  // at most kSymbols.
   std::optional<Difference> difference(std::vector<KvSymbol> theirs) const;
-  // About how many entries differ, from some dozens of symbols, which need not be enough to name them.
+  // Estimates how many entries differ. A few dozen symbols are enough for that, even if they cannot find the ids.
   double estimate(const std::vector<KvSymbol>& theirs) const;
 
  private:

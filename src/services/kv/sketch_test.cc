@@ -9,7 +9,7 @@
 namespace hearsay::services::kv {
 namespace {
 
-// Two sketches that share 1,000 ids; half of the others are in each.
+// Two sketches that share 1,000 ids. Each has half of the others.
 struct Pair {
   Pair(std::size_t differences, std::uint64_t seed) : rng(seed) {
     for (int i = 0; i < 1000; ++i) {
@@ -22,7 +22,7 @@ struct Pair {
       (i % 2 == 0 ? ours : theirs).add(only[i % 2].back());
     }
   }
-  // How many symbols it takes.
+  // How many symbols are needed to find all differences.
   std::size_t needed() const {
     std::vector<KvSymbol> symbols;
     do {
@@ -36,7 +36,7 @@ struct Pair {
 };
 
 TEST(Sketch, as_many_symbols_as_the_paper_says_name_all_differences) {
-  // The means of Yang, Gilad and Alizadeh 2024: symbols for each difference.
+  // The means from Yang, Gilad and Alizadeh 2024: symbols per difference.
   for (const auto& [differences, each] : {std::pair{10u, 1.722}, std::pair{100u, 1.4545}}) {
     double sum = 0;
     constexpr int kRuns = 60;

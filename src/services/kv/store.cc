@@ -11,7 +11,7 @@ namespace hearsay::services::kv {
 
 namespace {
 
-// An answer about what has changed: keys that it names, and those that it looks at.
+// Limits for an answer about recent changes: the keys in it, and the keys to check.
 constexpr std::size_t kPastsMax = 1000;
 constexpr std::size_t kPastLooksMax = std::size_t{1} << 16;
 
@@ -55,7 +55,7 @@ bool Store::is_permitted(const wire::KvRecord& record) const {
   const KvSigners* signers = signers_of(record.key);
   if (signers == nullptr) return true;
   const auto value = read_signed(record.value);
-  // That it ends would be nobody's signed word.
+  // An expiry would not be covered by the signature.
   if (!value || record.deleted || record.ends_ms != 0 ||
       std::ranges::find(signers->keys, value->signer) == signers->keys.end())
     return false;
@@ -66,7 +66,7 @@ bool Store::is_permitted(const wire::KvRecord& record) const {
 }
 
 bool Store::keeps_siblings(std::string_view key) const {
-  return !is_guarded(key) &&  // its signers order its values
+  return !is_guarded(key) &&  // its signers decide the order of its values
          std::ranges::any_of(siblings_, [&](const auto& prefix) { return key.starts_with(prefix); });
 }
 
@@ -83,7 +83,7 @@ std::string_view Store::value_of(const Entry& entry) {
 std::uint64_t Store::id_of(std::uint64_t position, const Entry& entry) const {
   base::Hasher hash;
   hash.add(position);
-  if (read_signed(entry.value)) {  // it is the same one whoever writes it
+  if (read_signed(entry.value)) {  // a signed value stays the same, whichever member writes it
     hash.add(entry.value);
   } else {
     hash.add(entry.time);
@@ -93,7 +93,7 @@ std::uint64_t Store::id_of(std::uint64_t position, const Entry& entry) const {
 }
 
 bool Store::outranks(const wire::KvRecord& record, const Entry& entry) const {
-  if (is_guarded(record.key)) {  // an old value that is written again is an old one
+  if (is_guarded(record.key)) {  // an old signed value stays old if it is written again
     const auto told = read_signed(record.value);
     const auto held = read_signed(entry.value);
     return std::pair(told ? told->time : 0, record.value) >
@@ -141,7 +141,8 @@ bool Store::has_room(std::span<const wire::KvRecord> write) const {
     after += record.key.size() + record.value.size() + kKvEntryBytes;
     grows = grows || !record.deleted;
   }
-  // What deletes something here is taken all the same, or a full store could never be emptied.
+  // Accepts changes of existing entries that do not grow, even above the limit. Otherwise a full store could never
+  // be emptied.
   return after <= bytes_max_ ||
          (!grows && std::ranges::all_of(write, [this](const auto& record) { return find(record.key) != nullptr; }));
 }
@@ -176,16 +177,17 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
   for (const wire::KvRecord& record : write) {
     const Entry* held = find(record.key);
     if (is_same(record, held)) {
-      // Its time is over for one of the two already. By which clock, nobody knows: ours must agree, or one that is
-      // ahead would end what all others hold.
+      // For one of the two nodes, the entry has already expired, and its clock may be wrong. So our clock must
+      // agree. Otherwise a clock that is ahead would delete the entries of all members.
       const bool agrees = held->ends_ms == 0 || held->ends_ms <= now_ms + kEndToleratedMs;
       if (record.deleted && !held->deleted && agrees) news.push_back(&record);
       has_ended = has_ended || (held->deleted && !record.deleted);
       continue;
     }
     is_held = false;
-    // A deletion may be known from somebody who has forgotten it, and what it deleted is still here. Signed values
-    // are ordered by who signs, and never forgotten: nobody else's word that one is known counts.
+    // A deletion may be known through a node that has forgotten the deletion itself, while the deleted entry is
+    // still here. Signed values are ordered by their signatures, and never forgotten, so another node's claim to
+    // know one does not count.
     if (is_known && !is_guarded(record.key) && !(record.deleted && held != nullptr && !held->deleted)) continue;
     if (held != nullptr && !outranks(record, *held)) {
       if (held->time > believed_ && record.time <= believed_ && !is_guarded(record.key)) return Taken::blocked;
@@ -254,7 +256,7 @@ void Store::remember(std::string_view key, const Entry& entry) {
 void Store::restore(const KeptKv& kept) {
   const Known::Writer writer = known.writer(kept.version.writer, kept.version.life);
   if (writer == Known::kNobody || entries_.contains(kept.key)) return;
-  // A deletion of ours was kept before it was known when it is forgotten.
+  // This node saved its deletion before it knew when the deletion may be forgotten.
   const std::uint64_t ends_ms =
       !kept.value && kept.ends_ms == 0 ? (kept.version.time >> 16) + tombstone_ms_ : kept.ends_ms;
   const auto place = entries_
@@ -353,7 +355,7 @@ Store::Seen Store::see_next(Place& place) const {
   const bool guarded = is_guarded(seen.key);
   std::uint32_t values = 0;
   for (; place != entries_.end() && key_of_people(place->first) == seen.key; ++place) {
-    if (guarded && is_sibling(place->first)) continue;  // nobody has signed it
+    if (guarded && is_sibling(place->first)) continue;  // it has no signature
     const Entry& entry = place->second;
     const bool is_there = is_visible(entry);
     values += is_there ? 1 : 0;
@@ -393,6 +395,32 @@ KvUpdate Store::update_of(std::string_view key, const Entry& entry, std::uint32_
   return update;
 }
 
+std::vector<KvEntry> Store::list(const ListKv& question) const {
+  std::vector<KvEntry> found;
+  std::size_t bytes = 0;
+  Place place = question.after < question.prefix ? entries_.lower_bound(question.prefix) : behind(question.after);
+  while (place != entries_.end() && place->first.starts_with(question.prefix)) {
+    if (found.size() >= question.most || bytes >= kListBytesMax) break;
+    const Seen seen = see_next(place);
+    const bool is_signed_away = question.raw && seen.entry != nullptr && !seen.entry->deleted;
+    if (!seen.is_there() && !is_signed_away) continue;
+    found.push_back(read(seen, question.values));
+    bytes += found.back().key.size() + found.back().value.size();
+  }
+  return found;
+}
+
+std::vector<KvEntry> Store::siblings_of(const ReadKvSiblings& question) const {
+  std::vector<KvEntry> values;
+  for (const Place& place : values_of(question.key, question.raw)) {
+    values.push_back(read({question.key, &place->second}));
+    if (question.raw) values.back().value = place->second.value;
+  }
+  std::ranges::sort(values, std::greater(), &KvEntry::version);
+  if (!values.empty()) values.front().siblings = static_cast<std::uint32_t>(values.size() - 1);
+  return values;
+}
+
 std::vector<KvUpdate> Store::history_of(std::string_view key) const {
   std::vector<KvUpdate> all;
   for (auto place = entries_.lower_bound(key); place != entries_.end() && key_of_people(place->first) == key;
@@ -400,7 +428,8 @@ std::vector<KvUpdate> Store::history_of(std::string_view key) const {
     const auto& [name, entry] = *place;
     const KvVersion version = version_of(entry);
     const std::string made = sibling_key(key, version);
-    // A value that another one replaced has ended with that one's version, and several were deleted at once.
+    // If a value was replaced, its deletion has the version of the new value, and several values may have been
+    // deleted at once.
     if (entry.deleted && is_sibling(name) && name != made &&
         (entries_.contains(made) || std::ranges::find(all, version, &KvUpdate::version) != all.end()))
       continue;
@@ -409,14 +438,14 @@ std::vector<KvUpdate> Store::history_of(std::string_view key) const {
   const std::vector<KvUpdate> former = history.of(key);
   all.insert(all.end(), former.rbegin(), former.rend());
   std::ranges::stable_sort(all, std::greater(), &KvUpdate::version);
-  // A value that was taken back may be dated later than what replaced it.
+  // A value that was taken back may have a later time than the one that replaced it.
   if (const Entry* present = find(key); present != nullptr && !keeps_siblings(key)) {
     const auto first = std::ranges::find(all, version_of(*present), &KvUpdate::version);
     std::rotate(all.begin(), first, first == all.end() ? first : first + 1);
   }
-  // What the disk did not let replace is in both.
+  // If the disk refused a replacement, the value is in both lists.
   all.erase(std::unique(all.begin(), all.end(), is_same_past), all.end());
-  for (std::size_t i = 0; i < all.size(); ++i) {  // what has ended stands above its own value
+  for (std::size_t i = 0; i < all.size(); ++i) {  // an expiry comes before its own value
     if (i + 1 == all.size() || all[i + 1].version != all[i].version) all[i].ended.reset();
   }
   return all;

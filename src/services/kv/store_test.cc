@@ -1,4 +1,4 @@
-// Which of two writes counts does not depend on who told what to whom, in which order and how often.
+// Which of two writes wins does not depend on the path, the order, or the number of their messages.
 #include "services/kv/store.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ constexpr std::uint64_t kNowMs = 1'800'000'000'000;
 constexpr std::string_view kKeys[] = {"a", "b", "c", "d", "e", "f"};
 constexpr std::string_view kWriters[] = {"n1", "n2", "n3"};
 
-// Some changes that were written together.
+// Some changes of one write.
 struct Told {
   std::vector<wire::KvRecord> records;
   std::uint64_t before = 0;
@@ -27,7 +27,7 @@ std::vector<Told> some_writes(base::Rng& rng) {
   std::uint64_t time = (kNowMs - 10'000) << 16;
   for (int i = 0; i < 30; ++i) {
     const std::size_t writer = rng.bounded(std::size(kWriters));
-    time += rng.bounded(2);  // two may write at the same time
+    time += rng.bounded(2);  // two writes may have the same time
     if (time == last[writer]) ++time;
     Told write{{}, std::exchange(last[writer], time)};
     const std::size_t count = 1 + rng.bounded(3);
@@ -60,7 +60,7 @@ void take(Store& store, const Told& write) {
   store.take(write.records, write.before, kNowMs, changed);
 }
 
-// All that one holds and knows, deleted keys included.
+// Copies all entries and knowledge of one store to another, deleted keys included.
 void merge(Store& into, const Store& from) {
   std::vector<wire::KvRecord> records;
   std::set<std::string_view> told;
@@ -151,7 +151,7 @@ TEST(KvStore, stores_that_know_different_writes_merge_in_any_order) {
   }
 }
 
-// A signature is a hash of what was signed.
+// A fake signature: a hash of the text.
 Bytes toy_signature(ByteView text) {
   base::Hasher hash;
   hash.add(text);
@@ -202,7 +202,7 @@ TEST(GuardedKeys, take_only_what_is_signed_and_an_old_value_never_replaces_a_new
   EXPECT_EQ(store.values_of("app/a", true).size(), 1u) << "a copy needs the deletion, or an old value could return";
   EXPECT_EQ(write("app/a", made("app/a", 5, "5")), Store::Taken::older) << "it was deleted since";
 
-  // A member that holds the cluster's key only, and says what another one has written.
+  // A member that has only the cluster's key claims that another one wrote this.
   const auto forged = [&](std::string_view key, const std::string& value, std::uint64_t at) {
     std::vector<std::string> changed;
     const wire::KvRecord record{.key = key, .value = value, .writer = "n2", .time = at};
@@ -273,7 +273,7 @@ TEST(KvStore, what_has_changed_since_then_is_told_by_key_with_what_it_was_before
   for (const std::string_view key : {"a", "b", "c/1", "c/2", "c/ends", "gone"}) write(key, "old", kNowMs);
   write("c/ends", "flag", kNowMs + 1000, kNowMs + 3'700'000);
   write("gone", "", kNowMs + 1000);
-  store.expire(kNowMs + 3'700'000, changed);  // and that "gone" was there is forgotten
+  store.expire(kNowMs + 3'700'000, changed);  // also forgets that "gone" existed
   ASSERT_EQ(store.find("gone"), nullptr);
   const std::uint64_t last_night = kNowMs + 3'650'000;
   write("c/1", "1", last_night);

@@ -6,14 +6,14 @@ namespace hearsay::services::kv {
 
 namespace {
 
-// What is there is told in parts of so many bytes, about.
+// Existing entries are sent in parts of about this size.
 constexpr std::size_t kPartBytesAim = std::size_t{1} << 20;
 
 }  // namespace
 
-void Watches::add(room::Step& step, const Store& store, CommandId command, const WatchKv& watch) {
+void Watches::add(component::Context& context, const Store& store, CommandId command, const WatchKv& watch) {
   if (by_command_.size() >= kKvWatchesMax) {
-    return refuse(step, command,
+    return refuse(context, command,
                   {Errc::wrong_state, std::to_string(kKvWatchesMax) + " watches run already", "end some of them"});
   }
   const Watched watched{watch.prefix, watch.whole};
@@ -31,11 +31,11 @@ void Watches::add(room::Step& step, const Store& store, CommandId command, const
     part.updates.push_back(store.update_of(seen.key, *seen.entry, seen.siblings));
     bytes += seen.key.size() + seen.entry->value.size() + kKvEntryBytes;
     if (bytes < kPartBytesAim) continue;
-    tell_part<WatchKv>(step, command, std::exchange(part, {{}, true}));
+    tell_part<WatchKv>(context, command, std::exchange(part, {{}, true}));
     bytes = 0;
   }
   part.last = true;
-  tell_part<WatchKv>(step, command, std::move(part));
+  tell_part<WatchKv>(context, command, std::move(part));
 }
 
 bool Watches::withdraw(CommandId command) {
@@ -50,7 +50,7 @@ bool Watches::withdraw(CommandId command) {
   return true;
 }
 
-void Watches::tell(room::Step& step, const Store& store, const std::vector<std::string>& keys) const {
+void Watches::tell(component::Context& context, const Store& store, const std::vector<std::string>& keys) const {
   if (by_command_.empty()) return;
   std::map<std::uint64_t, KvUpdates> told;
   for (const std::string& key : keys) {
@@ -69,7 +69,7 @@ void Watches::tell(room::Step& step, const Store& store, const std::vector<std::
     }
     add({key, true});
   }
-  for (auto& [command, updates] : told) tell_part<WatchKv>(step, CommandId{command}, std::move(updates));
+  for (auto& [command, updates] : told) tell_part<WatchKv>(context, CommandId{command}, std::move(updates));
 }
 
 }  // namespace hearsay::services::kv

@@ -1,5 +1,4 @@
-// Who wants to hear of which changes. A change looks up the prefixes of its key, so it costs nothing that others
-// watch something else.
+// Who watches which keys. A change looks up the prefixes of its key, so watches of other prefixes cost nothing.
 #pragma once
 
 #include <map>
@@ -13,10 +12,10 @@ namespace hearsay::services::kv {
 
 class Watches {
  public:
-  void add(room::Step& step, const Store& store, CommandId command, const WatchKv& watch);
+  void add(component::Context& context, const Store& store, CommandId command, const WatchKv& watch);
   bool withdraw(CommandId command);
-  // These have changed together.
-  void tell(room::Step& step, const Store& store, const std::vector<std::string>& keys) const;
+  // Reports keys that were changed together.
+  void tell(component::Context& context, const Store& store, const std::vector<std::string>& keys) const;
   std::size_t size() const { return by_command_.size(); }
 
  private:
@@ -26,7 +25,7 @@ class Watches {
     auto operator<=>(const Watched&) const = default;
   };
   std::map<Watched, std::vector<CommandId>> by_prefix_;
-  std::map<std::size_t, std::size_t> lengths_;  // of prefixes, and how many have each
+  std::map<std::size_t, std::size_t> lengths_;  // lengths of the watched prefixes, and how many have each
   std::map<std::uint64_t, Watched> by_command_;
 };
 

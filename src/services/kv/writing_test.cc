@@ -1,11 +1,11 @@
 // What a node tells its disk, and what it makes of the disk's answers.
 #include "services/kv/service.h"
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services::kv {
 namespace {
 
-class KvDisk : public tests::RoomFixture {
+class KvDisk : public tests::ComponentFixture {
  protected:
   KvDisk() {
     config.kv.keep = true;
@@ -14,18 +14,16 @@ class KvDisk : public tests::RoomFixture {
   }
   void restart() { kv_ = std::make_unique<Kv>(config, base::Rng(1)); }
   template <class T>
-  void tell(T command) {
-    auto now_step = step();
-    EXPECT_TRUE(kv_->on_command(now_step, Ask(CommandId{1}, std::move(command))));
+  void tell(const T& command) {
+    auto now_context = context();
+    kv_->on_command(now_context, CommandId{1}, command);
   }
   void put(const std::string& key) { tell(WriteKv{{{key, "value", {}, {}}}}); }
   // What it wants to be kept now.
   std::shared_ptr<const KvToKeep> group() {
     std::shared_ptr<const KvToKeep> what;
     for (const auto& item : out->items()) {
-      const auto* notice = std::get_if<Notice>(&item);
-      const auto* keep = notice == nullptr ? nullptr : notice->as<KeepKv>();
-      if (keep != nullptr) what = keep->what;
+      if (const auto* save = std::get_if<SaveKv>(&item)) what = save->what;
     }
     out->clear();
     return what;
@@ -47,6 +45,28 @@ TEST_F(KvDisk, a_write_that_it_refused_leaves_no_gap) {
   put("b");
   tell(KvKept{group()->number});
   expect_no_gap();
+}
+
+TEST_F(KvDisk, a_driver_that_knows_only_notices_hears_what_it_is_to_keep) {
+  put("a");
+  const auto& items = out->items();
+  const auto save =
+      std::ranges::find_if(items, [](const auto& item) { return std::holds_alternative<SaveKv>(item); });
+  ASSERT_NE(save, items.end());
+  struct Driver {
+    void operator()(const Notify& notify) { heard = notify.notice.as<KeepKv>(); }
+    void operator()(const SendDatagram&) {}
+    void operator()(const OpenStream&) {}
+    void operator()(const WriteStream&) {}
+    void operator()(const CloseStream&) {}
+    void operator()(const ResolveName&) {}
+    void operator()(const SaveKeys&) {}
+    const KeepKv* heard = nullptr;
+  } driver;
+  const Action action = std::get<SaveKv>(*save);
+  std::visit(driver, action);
+  ASSERT_NE(driver.heard, nullptr);
+  EXPECT_EQ(driver.heard->what, std::get<SaveKv>(*save).what);
 }
 
 TEST_F(KvDisk, a_write_that_it_had_when_the_node_ended_leaves_no_gap) {
@@ -82,8 +102,8 @@ TEST_F(KvDisk, a_deletion_of_what_was_never_here_is_kept_at_once) {
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, ask);
-  auto now_step = step();
-  kv_->on_message(now_step, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
+  auto now_context = context();
+  kv_->on_message(now_context, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
   const auto kept = group();
   ASSERT_TRUE(kept);
   EXPECT_EQ(kept->entries.size(), 1u);
@@ -100,8 +120,8 @@ TEST_F(KvDisk, a_write_is_later_than_what_somebody_who_compared_has_brought) {
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, ask);
-  auto now_step = step();
-  kv_->on_message(now_step, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
+  auto now_context = context();
+  kv_->on_message(now_context, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
   tell(KvKept{group()->number});
   put("a");
   const auto kept = group();

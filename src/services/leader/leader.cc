@@ -16,7 +16,7 @@ Lead lead_of(std::string_view name, const Known& known) {
   return {known.epoch, known.resigned, known.version, known.state, known.address, known.member, name};
 }
 
-// One line as it travels.
+// One entry as a message.
 Bytes message_of(const Lead& lead) {
   Bytes message;
   base::ByteWriter writer(message);
@@ -24,36 +24,25 @@ Bytes message_of(const Lead& lead) {
   return message;
 }
 
-// Of one line, for the sum over all.
+// What one entry adds to the hash of all.
 std::uint64_t hash_of(ByteView message) {
   base::Hasher hasher;
   hasher.add(message);
   return hasher.value();
 }
 
-// Leaving members are on their way out.
-bool is_present(const room::Step& step, MemberId member) {
-  if (!member.valid() || !step.members.contains(member)) return false;
-  const Status status = members::status_of(step.members.row(member));
+// A leaving member no longer counts as present.
+bool is_present(const component::Context& context, MemberId member) {
+  if (!member.valid() || !context.members.contains(member)) return false;
+  const Status status = table::status_of(context.members.row(member));
   return status == Status::alive || status == Status::suspect;
 }
 
 }  // namespace
 
-// ---- our own application ----
+// ---- commands of this node's application ----
 
-bool Leaders::on_command(Step& step, const Ask& ask) {
-  if (const auto* lead = ask.as<TakeLead>()) {
-    on_command(step, ask.id, *lead);
-  } else if (const auto* over = ask.as<StepDown>()) {
-    on_command(step, ask.id, *over);
-  } else {
-    return false;
-  }
-  return true;
-}
-
-std::optional<Error> Leaders::fault_of(const Step& step, const TakeLead& lead) const {
+std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& lead) const {
   if (auto fault = fault_of_leader_name(lead.name)) return fault;
   if (auto fault = fault_of_leader_address(lead.address)) return fault;
   if (lead.epoch == 0 || lead.epoch > kEpochMax) {
@@ -82,17 +71,17 @@ std::optional<Error> Leaders::fault_of(const Step& step, const TakeLead& lead) c
     return Error{Errc::wrong_state, epoch + " is over", "lead again with the epoch of another election"};
   const auto own = own_.find(lead.name);
   const bool moves = own != own_.end() && own->second.epoch == lead.epoch;
-  if (known.address == lead.address || moves || !leader_of(*line, step.now.steady).leads()) return std::nullopt;
+  if (known.address == lead.address || moves || !leader_of(*line, context.now.steady).leads()) return std::nullopt;
   return Error{Errc::wrong_state, epoch + " is taken: " + known.address + " leads with it",
                "two elections have the same name, or whatever elects gives an epoch twice"};
 }
 
-void Leaders::on_command(Step& step, CommandId id, const TakeLead& lead) {
-  if (auto fault = fault_of(step, lead)) return refuse(step, id, *std::move(fault));
-  const Time from = lead.from == Time{} ? step.now.steady : lead.from;
+void Leaders::on_command(Context& context, CommandId id, const TakeLead& lead) {
+  if (auto fault = fault_of(context, lead)) return refuse(context, id, *std::move(fault));
+  const Time from = lead.from == Time{} ? context.now.steady : lead.from;
   const Time until = lead.lasts == Duration{} ? kNever : later(from, lead.lasts);
-  if (until <= step.now.steady) {
-    return refuse(step, id,
+  if (until <= context.now.steady) {
+    return refuse(context, id,
                   {Errc::timed_out, "the time to lead " + lead.name + " was over before it began",
                    "this process was not run for a while, or the answer took too long"});
   }
@@ -102,20 +91,20 @@ void Leaders::on_command(Step& step, CommandId id, const TakeLead& lead) {
   own_[lead.name] = {lead.epoch, lead.address, until};
   const auto line = known_.find(lead.name);
   if (line == known_.end() || line->second.epoch < lead.epoch) {
-    say(step, lead.name, {.epoch = lead.epoch, .address = lead.address});
+    say(context, lead.name, {.epoch = lead.epoch, .address = lead.address});
   } else if (moves && line->second.address != lead.address) {
-    say(step, lead.name, {.epoch = lead.epoch, .version = line->second.version + 1, .address = lead.address});
+    say(context, lead.name, {.epoch = lead.epoch, .version = line->second.version + 1, .address = lead.address});
   } else {
-    uphold(step, lead.name);
+    uphold(context, lead.name);
   }
-  done<TakeLead>(step, id, find(lead.name, step.now.steady).value_or(Leader{}));
+  done<TakeLead>(context, id, find(lead.name, context.now.steady).value_or(Leader{}));
 }
 
-void Leaders::on_command(Step& step, CommandId id, const StepDown& lead) {
+void Leaders::on_command(Context& context, CommandId id, const StepDown& lead) {
   const auto own = own_.find(lead.name);
   if (own == own_.end() || own->second.epoch != lead.epoch) {
     return refuse(
-        step, id,
+        context, id,
         {Errc::not_found,
          "this member does not say that anybody leads " + lead.name + " with epoch " + std::to_string(lead.epoch),
          "only the member that said so can take it back"});
@@ -123,24 +112,25 @@ void Leaders::on_command(Step& step, CommandId id, const StepDown& lead) {
   const std::string address = own->second.address;
   own_.erase(own);
   const std::uint32_t version = known_.at(lead.name).version;
-  say(step, lead.name, {.epoch = lead.epoch, .resigned = true, .version = version + 1, .address = address});
-  done<StepDown>(step, id, {});
+  say(context, lead.name, {.epoch = lead.epoch, .resigned = true, .version = version + 1, .address = address});
+  done<StepDown>(context, id, {});
 }
 
-void Leaders::say(Step& step, std::string_view name, Lead next) {
+void Leaders::say(Context& context, std::string_view name, Lead next) {
   next.name = name;
   next.member = self_;
-  if (next.version > Lead::kVersionMax) {  // others have used up what can be said of this epoch
+  if (next.version > Lead::kVersionMax) {  // others have used all versions of this epoch
     next.version = Lead::kVersionMax;
     next.resigned = true;
   }
-  take(step, next, true);
-  for (const MemberId member : step.members.order()) {
-    if (!room::speaks_hearsay(step, member) && is_present(step, member)) welcome(step, member);
+  take(context, next, true);
+  for (const MemberId member : context.members.order()) {
+    if (!component::speaks_hearsay(context, member) && is_present(context, member))
+      greetings_.welcome(context, rng_, member);
   }
 }
 
-void Leaders::uphold(Step& step, const std::string& name) {
+void Leaders::uphold(Context& context, const std::string& name) {
   const Known& known = known_.at(name);
   auto own = own_.find(name);
   if (own != own_.end() && (own->second.epoch < known.epoch || known.resigned)) {
@@ -150,11 +140,12 @@ void Leaders::uphold(Step& step, const std::string& name) {
   if (own != own_.end()) {
     const bool is_other = known.address != own->second.address;
     const bool misquoted = is_other && known.member == self_;
-    if ((!known.leads() || misquoted) && is_present(step, step.members.find(self_)))
-      return say(step, name, {.epoch = known.epoch, .version = known.version + 1, .address = own->second.address});
-    if (known.leads() && is_other) own_.erase(own);  // it is somebody else's epoch
+    if ((!known.leads() || misquoted) && is_present(context, context.members.find(self_)))
+      return say(context, name,
+                 {.epoch = known.epoch, .version = known.version + 1, .address = own->second.address});
+    if (known.leads() && is_other) own_.erase(own);  // the epoch belongs to another program
   } else if (known.leads() && known.member == self_) {
-    say(step, name,
+    say(context, name,
         {.epoch = known.epoch,
          .version = known.version + 1,
          .state = Lead::State::lapsed,
@@ -162,24 +153,24 @@ void Leaders::uphold(Step& step, const std::string& name) {
   }
 }
 
-void Leaders::lapse(Step& step) {
+void Leaders::lapse(Context& context) {
   std::vector<std::string> over;
   for (const auto& [name, own] : own_) {
-    if (own.until <= step.now.steady) over.push_back(name);
+    if (own.until <= context.now.steady) over.push_back(name);
   }
   for (const std::string& name : over) {
     own_.erase(name);
-    uphold(step, name);
+    uphold(context, name);
   }
 }
 
-// ---- what everybody knows ----
+// ---- entries of all nodes ----
 
-void Leaders::take(Step& step, const Lead& news, bool rumor) {
+void Leaders::take(Context& context, const Lead& news, bool rumor) {
   auto line = known_.find(news.name);
   const bool is_new = line == known_.end();
   if (is_new) {
-    if (known_.size() >= wire::LeaderNews::kLeadsMax) return step.counters.add(Count::dropped_leaders);
+    if (known_.size() >= wire::LeaderNews::kLeadsMax) return context.counters.add(Count::dropped_leaders);
     line = known_.emplace(std::string(news.name), Known{}).first;
   }
   Known& known = line->second;
@@ -194,127 +185,109 @@ void Leaders::take(Step& step, const Lead& news, bool rumor) {
   if (newer) {
     if (!is_new) hash_ -= hash_of(message_of(before));
     eager_ = kEagerMax;
-    tick_ = std::min(tick_, step.after(kEagerCompare));
+    tick_ = std::min(tick_, context.after(kEagerCompare));
     known.epoch = news.epoch;
     known.resigned = news.resigned;
     known.version = news.version;
     known.state = news.state;
     known.address = std::string(news.address);
     known.member = std::string(news.member);
-    known.present = is_present(step, step.members.find(known.member));
+    known.present = is_present(context, context.members.find(known.member));
     const Bytes message = message_of(lead_of(line->first, known));
     hash_ += hash_of(message);
-    // Of what came on a stream others of our side of a partition may have heard nothing; a newcomer tells nobody.
+    // If an entry came on a stream, other nodes on our side of a partition may lack it, so we gossip it. A new node
+    // does not.
     const bool ours = known.member == self_;
-    if (ours || ((rumor || !is_new) && tells_on(step)))
-      step.rumors.push(spread::RumorClass::user_event, spread::Audience::hearsay, line->first, message);
+    if (ours || ((rumor || !is_new) && tells_on(context)))
+      context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, line->first, message);
   }
   known.rival = std::move(rival);
-  uphold(step, line->first);
-  tell_application(step, *line);
+  uphold(context, line->first);
+  tell_application(context, *line);
 }
 
-void Leaders::tell_application(Step& step, Line& line) {
-  Leader now = leader_of(line, step.now.steady);
+void Leaders::tell_application(Context& context, Line& line) {
+  Leader now = leader_of(line, context.now.steady);
   Leader& told = line.second.told;
-  told.member = now.member;  // who says so is no news
+  told.member = now.member;  // a change of the reporting member is not reported
   if (now == told) return;
   told = now;
-  step.out.notify({step.now, LeaderChanged{std::move(now)}});
+  context.out.notify({context.now, LeaderChanged{std::move(now)}});
 }
 
-bool Leaders::on_message(Step& step, const Origin& origin, HearsayType type, ByteView body) {
+bool Leaders::on_message(Context& context, const Origin& origin, HearsayType type, ByteView body) {
   if (type == HearsayType::leader_view) {
     const auto view = wire::decode_leader_view(body);
-    if (readable(step, view) == nullptr) return false;
-    const MemberId sender = sender_of(step, origin, view->sender);
-    if (sender.valid() && view->hash != hash_) exchange(step, sender);
+    if (readable(context, view) == nullptr) return false;
+    const MemberId sender = sender_of(context, origin, view->sender);
+    if (sender.valid() && view->hash != hash_) exchange(context, sender);
     return false;
   }
-  if (!room::vouches(step, origin)) {
-    step.counters.add(Count::dropped_unexpected);
+  if (!component::vouches(context, origin)) {
+    context.counters.add(Count::dropped_unexpected);
     return false;
   }
   const auto news = wire::decode_leader_news(body);
-  if (readable(step, news) == nullptr) return false;
+  if (readable(context, news) == nullptr) return false;
   const bool answers = origin.answers_us();
   if (answers && !end_exchange(origin.stream)) return false;
-  for (const Lead& lead : news->leads) take(step, lead, !origin.is_stream());
+  for (const Lead& lead : news->leads) take(context, lead, !origin.is_stream());
   if (origin.is_stream() && !answers) {
-    step.out.answer(origin.stream, wire::OnStream{lines()});
+    context.out.answer(origin.stream, wire::OnStream{lines()});
   }
   return origin.is_stream();
 }
 
-void Leaders::on_outcome(Step& step, const room::Outcome& outcome) {
-  if (known_.empty() || !outcome.accepted() || !step.members.contains(outcome.member)) return;
-  const std::string_view member = step.members.name(outcome.member);
-  const bool present = is_present(step, outcome.member);
+void Leaders::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (known_.empty() || !outcome.accepted() || !context.members.contains(outcome.member)) return;
+  const std::string_view member = context.members.name(outcome.member);
+  const bool present = is_present(context, outcome.member);
   for (Line& line : known_) {
     if (line.second.member != member || line.second.present == present) continue;
     line.second.present = present;
-    uphold(step, line.first);
-    tell_application(step, line);
+    uphold(context, line.first);
+    tell_application(context, line);
   }
   if (outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::refuted ||
       outcome.what == MemberChange::What::restarted)
-    welcome(step, outcome.member);
+    greetings_.welcome(context, rng_, outcome.member);
 }
 
-// ---- what rumors missed ----
+// ---- entries that rumors missed ----
 
-void Leaders::welcome(Step& step, MemberId member) {
-  if (step.members.is_self(member) || newcomers_.size() >= kGreetedMax) return;
-  if (std::ranges::find(newcomers_, member, &Newcomer::member) != newcomers_.end()) return;
-  const bool all_know = room::speaks_hearsay(step, member);
-  if (all_know && rng_.bounded(std::max<std::size_t>(step.members.up(), 1)) >= kGreeters) return;
-  newcomers_.push_back({member, step.after(kGreetingProbes * step.config.swim.probe_interval)});
-  greeting_ = std::min(greeting_, step.after(rng_.within(kGreetWithin)));
-}
-
-void Leaders::greet(Step& step) {
-  std::erase_if(newcomers_, [&](const Newcomer& one) {
-    if (!step.members.contains(one.member) || one.until <= step.now.steady) return true;
-    if (!room::speaks_hearsay(step, one.member)) return false;
-    tell_hash(step, one.member);
-    return true;
-  });
-  greeting_ = newcomers_.empty() ? kNever : step.after(kGreetWithin);
-}
-
-void Leaders::on_time(Step& step) {
-  lapse(step);
-  if (step.now.steady >= greeting_) greet(step);
-  if (step.now.steady >= tick_) compare(step);
+void Leaders::on_time(Context& context) {
+  lapse(context);
+  greetings_.on_time(context, [&](MemberId member) { tell_hash(context, member); });
+  if (context.now.steady >= tick_) compare(context);
 }
 
 Time Leaders::next_deadline() const {
-  Time next = std::min(tick_, greeting_);
+  Time next = std::min(tick_, greetings_.next_deadline());
   for (const auto& [name, own] : own_) next = std::min(next, own.until);
   return next;
 }
 
-void Leaders::compare(Step& step) {
+void Leaders::compare(Context& context) {
   const Duration pause = eager_ > 0 ? kEagerCompare : kLeadersCompare;
   eager_ -= eager_ > 0 ? 1 : 0;
-  tick_ = step.after(pause / 2 + rng_.within(pause));
-  pick_hearsay_peers(step, rng_, 1, picked_);
-  for (const MemberId id : picked_) tell_hash(step, id);
+  tick_ = context.after(pause / 2 + rng_.within(pause));
+  pick_hearsay_peers(context, rng_, 1, picked_);
+  for (const MemberId id : picked_) tell_hash(context, id);
 }
 
-void Leaders::tell_hash(Step& step, MemberId peer) {
-  step.out.send_bare(room::peer_of(step.members, peer), wire::LeaderView{self_, hash_});
+void Leaders::tell_hash(Context& context, MemberId peer) {
+  context.out.send_bare(component::peer_of(context.members, peer), wire::LeaderView{self_, hash_});
 }
 
-void Leaders::exchange(Step& step, MemberId peer) {
-  const Address& place = step.members.address(peer);
+void Leaders::exchange(Context& context, MemberId peer) {
+  const Address& place = context.members.address(peer);
   const bool asked = std::ranges::any_of(exchanges_, [&](const auto& one) { return same_ip(one.second, place); });
-  const bool again = same_ip(last_asked_, place) && step.now.steady < exchange_after_;
+  const bool again = same_ip(last_asked_, place) && context.now.steady < exchange_after_;
   if (asked || again || exchanges_.size() >= kLeadersExchangesMax) return;
   last_asked_ = place;
-  exchange_after_ = step.after(kLeadersExchangePause);
+  exchange_after_ = context.after(kLeadersExchangePause);
   const StreamId stream =
-      step.out.request(place, step.after(step.config.swim.stream_timeout), wire::OnStream{lines()});
+      context.out.request(place, context.after(context.config.swim.stream_timeout), wire::OnStream{lines()});
   exchanges_.emplace_back(stream, place);
 }
 
@@ -322,7 +295,9 @@ bool Leaders::end_exchange(StreamId stream) {
   return std::erase_if(exchanges_, [&](const auto& one) { return one.first == stream; }) > 0;
 }
 
-void Leaders::on_stream_end(Step& /*step*/, StreamId stream, const std::string& /*why*/) { end_exchange(stream); }
+void Leaders::on_stream_end(Context& /*context*/, StreamId stream, const std::string& /*why*/) {
+  end_exchange(stream);
+}
 
 Bytes Leaders::lines() const {
   wire::LeaderNews news;
@@ -330,7 +305,7 @@ Bytes Leaders::lines() const {
   Bytes message;
   base::ByteWriter writer(message);
   wire::encode(writer, news);
-  message.erase(message.begin());  // memberlist's type, which a stream has in its head
+  message.erase(message.begin());  // memberlist's type, which is already in the head of the stream
   return message;
 }
 
@@ -338,7 +313,7 @@ Bytes Leaders::lines() const {
 
 Leader Leaders::leader_of(const Line& line, Time now) const {
   const auto& [name, known] = line;
-  // After a pause the time to lead may be over, and nobody has told us what time it is.
+  // After a pause of the process, the time to lead may be over, although on_time() was not called yet.
   const auto own = own_.find(name);
   const bool late = own != own_.end() && known.member == self_ && own->second.until <= now;
   const auto state = known.resigned                               ? Leader::State::resigned
@@ -353,16 +328,10 @@ std::optional<Leader> Leaders::find(std::string_view name, Time now) const {
   return line == known_.end() ? std::nullopt : std::optional(leader_of(*line, now));
 }
 
-std::vector<Leader> Leaders::all(Time now) const {
+std::vector<Leader> Leaders::read(const ReadLeaders& /*all*/, Time now) const {
   std::vector<Leader> out;
   for (const Line& line : known_) out.push_back(leader_of(line, now));
   return out;
-}
-
-std::any Leaders::read(const std::any& question, Time now) const {
-  if (const auto* one = std::any_cast<ReadLeader>(&question)) return find(one->name, now);
-  if (std::any_cast<ReadLeaders>(&question) != nullptr) return all(now);
-  return {};
 }
 
 void Leaders::fill(NodeInfo& info) const {
@@ -372,14 +341,9 @@ void Leaders::fill(NodeInfo& info) const {
       LeaderFigures{static_cast<std::uint32_t>(known_.size()), static_cast<std::uint32_t>(leaderless), conflicts_});
 }
 
-void Leaders::hash(room::HashArchive& archive) {
+void Leaders::hash(component::HashArchive& archive) {
   if (!known_.empty())
-    archive(rng_, known_, own_, conflicts_, tick_, eager_, newcomers_, greeting_, exchanges_, last_asked_,
-            exchange_after_);
-}
-
-std::unique_ptr<Service> make_leader(const Config& config, const base::Rng& rng) {
-  return std::make_unique<Leaders>(config.name, rng.fork("leader"));
+    archive(rng_, known_, own_, conflicts_, tick_, eager_, greetings_, exchanges_, last_asked_, exchange_after_);
 }
 
 }  // namespace hearsay::services

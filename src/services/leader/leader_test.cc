@@ -1,6 +1,6 @@
 #include "services/leader/leader.h"
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services {
 namespace {
@@ -10,42 +10,42 @@ using wire::HearsayType;
 
 constexpr std::uint64_t kCommand = 7;
 
-class LeadersTest : public tests::RoomFixture {
+class LeadersTest : public tests::ComponentFixture {
  protected:
   LeadersTest() {
     hears(add(2));
     hears(add(3));
   }
-  void hears(const room::Outcome& outcome) {
-    auto now_step = step();
-    leaders.on_outcome(now_step, outcome);
+  void hears(const component::Outcome& outcome) {
+    auto now_context = context();
+    leaders.on_outcome(now_context, outcome);
   }
   template <class T>
-  void ask(T command) {
-    auto now_step = step();
-    EXPECT_TRUE(leaders.on_command(now_step, Ask(CommandId{kCommand}, std::move(command))));
+  void ask(const T& command) {
+    auto now_context = context();
+    leaders.on_command(now_context, CommandId{kCommand}, command);
   }
   // As n2 tells it.
   void hear(const wire::Lead& lead) {
     Bytes message;
     base::ByteWriter writer(message);
     wire::encode(writer, wire::LeaderNews{{lead}});
-    auto now_step = step();
-    leaders.on_message(now_step, from(tests::ip(2)), HearsayType::leader_news, ByteView(message).subspan(3));
+    auto now_context = context();
+    leaders.on_message(now_context, from(tests::ip(2)), HearsayType::leader_news, ByteView(message).subspan(3));
   }
   static wire::Lead lead(std::uint64_t epoch, std::string_view address, std::string_view member,
                          std::uint32_t version = 0) {
     return {.epoch = epoch, .version = version, .address = address, .member = member, .name = "db"};
   }
-  void fails(std::string_view member) { hears(submit(members::DeadClaim{member, {1}, "self"})); }
+  void fails(std::string_view member) { hears(submit(table::DeadClaim{member, {1}, "self"})); }
   void pass(Duration time) {
     steady += time;
-    auto now_step = step();
-    if (leaders.next_deadline() <= steady) leaders.on_time(now_step);
+    auto now_context = context();
+    if (leaders.next_deadline() <= steady) leaders.on_time(now_context);
   }
   // "a:1 7 leads"; "-": nobody ever did.
   std::string who() const {
-    const auto leader = answer_in<ReadLeader>(leaders.read(ReadLeader{"db"}, steady));
+    const auto leader = leaders.read(ReadLeader{"db"}, steady);
     if (!leader) return "-";
     return leader->address + " " + std::to_string(leader->epoch) + " " + name_of(leader->state) +
            (leader->rival.empty() ? "" : " not " + leader->rival);
@@ -58,7 +58,7 @@ class LeadersTest : public tests::RoomFixture {
     return {};
   }
   using Lines = std::vector<std::string>;
-  Leaders leaders{"self", base::Rng(1)};
+  Leaders leaders{config, base::Rng(1)};
 };
 
 TEST_F(LeadersTest, a_claim_is_told_to_all_and_to_our_own_application) {
@@ -89,7 +89,7 @@ TEST_F(LeadersTest, one_epoch_has_one_leader_whatever_came_first_and_it_is_repor
   hear(lead(9, "a:1", "n2"));
   hear(lead(9, "b:1", "n3"));
   EXPECT_EQ(who(), "b:1 9 leads not a:1");
-  Leaders others{"self", base::Rng(1)};
+  Leaders others{config, base::Rng(1)};
   std::swap(leaders, others);
   hear(lead(9, "b:1", "n3"));
   hear(lead(9, "a:1", "n2"));
@@ -125,7 +125,7 @@ TEST_F(LeadersTest, an_answer_from_before_a_pause_is_no_lead) {
   EXPECT_EQ(who(), "-");
 }
 
-TEST_F(LeadersTest, whoever_steps_down_cannot_come_back_with_that_epoch) {
+TEST_F(LeadersTest, a_member_that_steps_down_cannot_come_back_with_that_epoch) {
   ask(StepDown{"db", 7});
   EXPECT_TRUE(error().starts_with("not_found"));
   ask(TakeLead{"db", 7, "a:1"});
@@ -184,8 +184,8 @@ TEST_F(LeadersTest, strangers_and_absurd_epochs_are_not_heard) {
   Bytes message;
   base::ByteWriter writer(message);
   wire::encode(writer, wire::LeaderNews{{lead(9, "a:1", "n2")}});
-  auto now_step = step();
-  leaders.on_message(now_step, from(tests::ip(9)), HearsayType::leader_news, ByteView(message).subspan(3));
+  auto now_context = context();
+  leaders.on_message(now_context, from(tests::ip(9)), HearsayType::leader_news, ByteView(message).subspan(3));
   EXPECT_EQ(counters[Count::dropped_unexpected], 1u);
   hear(lead(kEpochMax + 1, "a:1", "n2"));
   EXPECT_EQ(counters[Count::dropped_malformed], 1u);
@@ -206,7 +206,7 @@ TEST_F(LeadersTest, so_many_names_are_led_and_no_more) {
   EXPECT_TRUE(error().starts_with("wrong_state: 512 names are led already"));
 }
 
-TEST_F(LeadersTest, who_knows_others_exchanges_all_and_a_silent_one_holds_up_no_other) {
+TEST_F(LeadersTest, a_member_that_knows_others_exchanges_all_and_a_silent_one_holds_up_no_other) {
   add(3);
   hear(lead(9, "a:1", "n2"));
   sent();
@@ -214,8 +214,8 @@ TEST_F(LeadersTest, who_knows_others_exchanges_all_and_a_silent_one_holds_up_no_
     Bytes view;
     base::ByteWriter writer(view);
     wire::encode(writer, wire::LeaderView{sender, 1});
-    auto now_step = step();
-    leaders.on_message(now_step, from(tests::ip(machine)), HearsayType::leader_view, ByteView(view).subspan(3));
+    auto now_context = context();
+    leaders.on_message(now_context, from(tests::ip(machine)), HearsayType::leader_view, ByteView(view).subspan(3));
     return sent();
   };
   EXPECT_EQ(hear_view("n2", 2), Lines{"request 10.0.0.2:7946 leader-news db epoch=9 version=0 a:1 says=n2"});

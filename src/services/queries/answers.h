@@ -1,10 +1,10 @@
-// Answers to queries: straight to the member that asked, by datagram, and through as many other members as the
-// query wishes (Serf's relay factor); and the answers of others that we are asked to hand on.
+// Sends the answers to queries: by datagram to the member that asked, and copies through as many other members as
+// the query wishes (Serf's relay factor). Also passes on the answers of others when a member asks for it.
 //
-// Nobody can make us send to strangers: who asks must be a member at the address that it names, and an answer is
-// handed on to a member at its own address only. One query makes every member send copies, so we send and hand on
-// no more than kRelayedPerSecond; answers themselves always go out (Serf query.go respond, relayResponse;
-// delegate.go messageRelayType).
+// Nobody can use this node to send packets to strangers. The asker must be a member at the address that the query
+// names (queries of Serf 0.8 have no name, only this address), and an answer is passed on only to a member at its
+// own address. One query makes every member send copies, so copies are limited to kRelayedPerSecond; the answers
+// themselves always go out (Serf query.go respond, relayResponse; delegate.go messageRelayType).
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@
 
 #include "base/per_second.h"
 #include "base/rng.h"
-#include "room/query_exchange.h"
+#include "membership/component/queries.h"
 #include "wire/serf.h"
 
 namespace hearsay::services {
@@ -22,22 +22,23 @@ namespace hearsay::services {
 inline constexpr std::size_t kAnswerBytesMax = 1024;
 inline constexpr std::uint32_t kRelayedPerSecond = 64;
 
-using room::Asker;
+using component::Asker;
 
 class Answers {
  public:
   explicit Answers(base::Rng rng) : rng_(rng) {}
 
-  // Whoever sent this query; nothing, and counted, when that is no other member at the address that it names. Of
-  // two nodes with one name the other one asks, too: it is a stranger, told only when it asks us itself about its
-  // name.
-  std::optional<Asker> asker_of(room::Step& step, const room::Origin& origin, const wire::Query& query) const;
-  void send(room::Step& step, const Asker& asker, std::uint32_t flags, ByteView payload);
+  // The node that sent this query. None, and counted, if no other member is at the address that the query names. If
+  // two nodes have one name, the one that is not a member asks about it, too; it is answered only if the query came
+  // from its own address.
+  std::optional<Asker> asker_of(component::Context& context, const component::Origin& origin,
+                                const wire::Query& query) const;
+  void send(component::Context& context, const Asker& asker, std::uint32_t flags, ByteView payload);
   // Whether an answer with this payload is small enough for Serf.
-  static bool fits(const room::Step& step, const Asker& asker, ByteView payload);
+  static bool fits(const component::Context& context, const Asker& asker, ByteView payload);
 
-  // Hands it on. When it is for ourselves, the message inside is returned.
-  std::optional<ByteView> on_message(room::Step& step, const room::Origin& origin,
+  // Passes the message on. If it is for ourselves, returns the message in it.
+  std::optional<ByteView> on_message(component::Context& context, const component::Origin& origin,
                                      const wire::RelayedMessage& relayed);
 
   template <class Archive>
@@ -46,8 +47,8 @@ class Answers {
   }
 
  private:
-  // False, and counted: this second's copies are spent.
-  bool may_relay(room::Step& step);
+  // False, and counted: no more copies may be sent in this second.
+  bool may_relay(component::Context& context);
 
   base::Rng rng_;
   base::PerSecond relayed_{kRelayedPerSecond};

@@ -1,18 +1,18 @@
 #include "services/queries/answers.h"
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services {
 namespace {
 
-class AnswersTest : public tests::RoomFixture {
+class AnswersTest : public tests::ComponentFixture {
  protected:
   Asker asker(std::uint8_t relays) {
     return {{tests::ip(2)}, "n2", LamportTime{5}, 9, relays, steady + std::chrono::seconds(1)};
   }
   std::vector<std::string> answered(std::uint8_t relays, ByteView payload) {
-    auto now_step = step();
-    room.send(now_step, asker(relays), 0, payload);
+    auto now_context = context();
+    answers.send(now_context, asker(relays), 0, payload);
     return sent();
   }
   // A relayed answer of n4 to the member n<last>, as it comes from n3.
@@ -23,15 +23,15 @@ class AnswersTest : public tests::RoomFixture {
     return inner;
   }
   std::optional<Bytes> relay(std::string_view name, const Address& to, ByteView message) {
-    auto now_step = step();
-    const auto ours = room.on_message(now_step, from(tests::ip(3)), {to.ip_view(), to.port, name, message});
+    auto now_context = context();
+    const auto ours = answers.on_message(now_context, from(tests::ip(3)), {to.ip_view(), to.port, name, message});
     if (!ours) return std::nullopt;
     return to_bytes(*ours);
   }
-  Answers room{base::Rng(1)};
+  Answers answers{base::Rng(1)};
 };
 
-TEST_F(AnswersTest, an_answer_goes_straight_to_who_asked) {
+TEST_F(AnswersTest, an_answer_goes_straight_to_a_member_that_asked) {
   add(2);
   add(3);
   const auto lines = answered(0, as_bytes("yes"));
@@ -72,6 +72,17 @@ TEST_F(AnswersTest, an_answer_for_another_member_is_handed_on_unchanged) {
 TEST_F(AnswersTest, an_answer_for_ourselves_is_ours) {
   EXPECT_EQ(relay("self", tests::ip(1), answer_of_n4()), answer_of_n4());
   EXPECT_TRUE(sent().empty());
+}
+
+TEST_F(AnswersTest, one_that_serf_0_8_hands_us_names_the_place_alone) {
+  add(2);
+  EXPECT_FALSE(relay("", tests::ip(2), answer_of_n4()));
+  EXPECT_EQ(sent(), std::vector<std::string>{"10.0.0.2:7946 user query-response id=9 time=5 from=n4 payload=3"});
+  EXPECT_EQ(relay("", tests::ip(1), answer_of_n4()), answer_of_n4()) << "for ourselves";
+  EXPECT_FALSE(relay("", tests::ip(9), answer_of_n4())) << "nobody is there";
+  EXPECT_FALSE(relay("", tests::ip(2, 53), answer_of_n4())) << "no member is there";
+  EXPECT_TRUE(sent().empty());
+  EXPECT_EQ(counters[Count::dropped_unexpected], 2u);
 }
 
 TEST_F(AnswersTest, nobody_uses_us_to_reach_strangers_or_to_hand_on_anything_else) {

@@ -1,11 +1,12 @@
-// Queries (Serf serf.go Query, handleQuery; query.go): a question to everybody, and answers to who asked. They are
-// Serf's own messages, so real Serf agents take part, and both families carry them as rumors.
+// Queries (Serf serf.go Query, handleQuery; query.go): questions to all members, and their answers to the node that
+// asked. They are Serf's own messages, so Serf agents take part, and both membership protocols carry them as
+// rumors.
 //
-//   ours:     Rounds asks, and collects what is said.
-//   others':  each is told on once, verbatim. If its filters let us pass, the application hears of it and may
-//   answer,
-//             once; what was said is kept until the asker's time is up, for who asks again. Answers sends it.
-//   "_serf_": Serf's own, which nodes answer themselves (room/query_exchange.h).
+// - Our own queries: Rounds asks, and collects the answers.
+// - Queries of others: each is passed on once, unchanged. If its filters accept this node, the application gets it,
+//   and may answer once. The answer is kept until the query's timeout, in case the node asks again. Answers sends
+//   it.
+// - "_serf_...": Serf's own queries, which nodes answer themselves (component/queries.h).
 #pragma once
 
 #include <map>
@@ -15,9 +16,9 @@
 #include "base/per_second.h"
 #include "base/rng.h"
 #include "hearsay/queries.h"
-#include "room/lamport_clock.h"
-#include "room/query_exchange.h"
-#include "room/seen.h"
+#include "membership/component/lamport_clock.h"
+#include "membership/component/queries.h"
+#include "membership/component/seen.h"
 #include "services/queries/answers.h"
 #include "services/queries/rounds.h"
 #include "services/service.h"
@@ -27,79 +28,92 @@ namespace hearsay::services {
 // How long Serf waits for the answers to a query that is gossiped: 16 * gossip_interval * ceil(log10(N + 1)).
 Duration query_timeout(Duration gossip_interval, std::uint32_t members);
 
-// Queries of others that are remembered until their time is up; then the oldest that we answer no more gives way.
+// Queries of others are remembered until their timeout. If there are too many, the oldest that needs no answer is
+// dropped.
 inline constexpr std::size_t kHeardMax = 1024;
-// Askers with too old a time that are told so.
+// Limit for sending our clock to nodes whose queries have too old a time.
 inline constexpr std::uint32_t kTimesToldPerSecond = 16;
 
-class Queries final : public Service, public room::QueryExchange {
+class Queries final : public Service {
  public:
   Queries(LamportTime start, base::Rng rng)
       : answers_(rng.fork("answers")), rounds_(rng.fork("rounds"), *this), clock_(start) {}
+  Queries(const Config& config, base::Rng rng) : Queries(config.first_query_time, rng) {}
 
-  void meet(Hub& hub) override { hub_ = &hub; }
-  bool on_command(Step& step, const Ask& ask) override;
-  bool on_withdraw(Step& /*step*/, CommandId command) override { return rounds_.withdraw(command); }
-  bool on_message(Step& step, const Origin& origin, wire::HearsayType type, ByteView body) override;
-  void on_outcome(Step& step, const room::Outcome& outcome) override { rounds_.on_outcome(step, outcome); }
-  void on_time(Step& step) override;
+  void on_command(Context& context, CommandId id, const Query& query);
+  void on_command(Context& context, CommandId id, const TakeQueries& command);
+  void on_command(Context& context, CommandId id, const AnswerQuery& command);
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  bool on_withdraw(Context& /*context*/, CommandId command) override { return rounds_.withdraw(command); }
+  bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override {
+    rounds_.on_outcome(context, outcome);
+  }
+  void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
-  void hash(room::HashArchive& archive) override { archive(answers_, rounds_, clock_, seen_, tickets_, forget_); }
-
-  room::QueryExchange* query_exchange() override { return this; }
-  void serve(room::SerfQueries& serf) override { serf_ = &serf; }
-  LamportTime reading() const override { return clock_.reading(); }
-  void learn(Step& step, const Origin& origin, LamportTime time) override;
-  Bytes begin(Step& step, wire::Query& query) override;
-  void answer(Step& step, const Asker& asker, std::uint32_t flags, ByteView payload) override {
-    answers_.send(step, asker, flags, payload);
+  void hash(component::HashArchive& archive) override {
+    archive(answers_, rounds_, clock_, seen_, tickets_, forget_);
   }
-  bool fits(const Step& step, const Asker& asker, ByteView payload) const override {
-    return Answers::fits(step, asker, payload);
+
+  // ---- for Serf's layer (membership/serf) ----
+
+  // Passes Serf's own queries to `serf`, which must outlive all inputs.
+  void serve(component::SerfQueries& serf) { serf_ = &serf; }
+  // The clock's present time, which the next query gets.
+  LamportTime reading() const { return clock_.reading(); }
+  // Applies a time that a peer has sent.
+  void learn(Context& context, const Origin& origin, LamportTime time);
+  // Begins a query of this node and returns its message, which the caller must gossip. Fills in the sender, the
+  // time and the timeout. Remembers the query, so that it is not passed on when it comes back.
+  Bytes begin(Context& context, wire::Query& query);
+  void answer(Context& context, const Asker& asker, std::uint32_t flags, ByteView payload) {
+    answers_.send(context, asker, flags, payload);
+  }
+  // Whether an answer with this payload fits Serf's limit.
+  static bool fits(const Context& context, const Asker& asker, ByteView payload) {
+    return Answers::fits(context, asker, payload);
   }
 
  private:
-  // A query that came here, and what this application said to it.
+  // A query that this node received, and the answer of this application.
   struct Heard {
-    // sent: it was too large to keep, and has gone on a stream.
+    // sent: the answer was too large to keep, and was sent on a stream.
     enum class Said : std::uint8_t { nothing, quiet, answer, sent };
     Asker asker;
-    bool on_streams = false;  // the asker reads answers there
+    bool on_streams = false;  // the asker accepts answers on streams
     Said said = Said::nothing;
-    bool is_open = false;  // the application shall answer
+    bool is_open = false;  // the application should answer
     std::string payload{};
   };
 
-  // One that is gossiped.
-  void on_query(Step& step, const Origin& origin, const wire::Query& query);
-  // One that came straight, on a stream; it has its answer there.
-  bool on_ask(Step& step, const Origin& origin, const wire::Query& query);
-  void on_response(Step& step, const Origin& origin, const wire::QueryResponse& response);
-  void tell_time(Step& step, const wire::Query& query);
-  // This query, if it is remembered.
+  // Handles a gossiped query.
+  void on_query(Context& context, const Origin& origin, const wire::Query& query);
+  // Handles a query that was sent directly on a stream, where it also gets its answer.
+  bool on_ask(Context& context, const Origin& origin, const wire::Query& query);
+  void on_response(Context& context, const Origin& origin, const wire::QueryResponse& response);
+  void tell_time(Context& context, const wire::Query& query);
+  // The remembered query, or null.
   const Heard* find(const Asker& asker) const;
-  // A new one: tells the application of it, or the service that it is for.
-  Heard take(Step& step, const Asker& asker, const wire::Query& query, bool on_streams);
+  // Handles a new query: passes it to the application, or to the service that it is for.
+  Heard take(Context& context, const Asker& asker, const wire::Query& query, bool on_streams);
   bool takes(std::string_view name) const { return names_.contains("*") || names_.contains(name); }
 
-  void on_command(Step& step, CommandId id, const Query& query);
-  void on_command(Step& step, CommandId id, const TakeQueries& command);
-  void on_command(Step& step, CommandId id, const AnswerQuery& command);
-  static wire::QueryResponse said(const Step& step, const Heard& heard);
-  void send(Step& step, const Heard& heard);
+  static wire::QueryResponse said(const Context& context, const Heard& heard);
+  void send(Context& context, const Heard& heard);
 
   Answers answers_;
   Rounds rounds_;
-  room::LamportClock clock_;
-  room::Seen seen_;
-  room::SerfQueries* serf_ = nullptr;
-  Hub* hub_ = nullptr;
-  std::set<std::string, std::less<>> names_;  // of those that the application answers
+  component::LamportClock clock_;
+  component::Seen seen_;
+  component::SerfQueries* serf_ = nullptr;
+  ServiceRegistry* registry_ = nullptr;
+  std::set<std::string, std::less<>> names_;  // of the queries that the application answers
   std::map<std::uint64_t, Heard> heard_;      // by ticket
   std::uint64_t tickets_ = 0;
   std::size_t open_ = 0;  // of heard_
-  Time forget_ = kNever;  // the first of heard_ is over
+  Time forget_ = kNever;  // when the first query of heard_ ends
   base::PerSecond times_told_{kTimesToldPerSecond};
 };
 

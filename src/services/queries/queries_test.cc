@@ -1,7 +1,7 @@
 #include "services/queries/queries.h"
 
+#include "support/component_fixture.h"
 #include "support/queries.h"
-#include "support/room_fixture.h"
 #include "wire/serf_query.h"
 
 namespace hearsay::services {
@@ -21,11 +21,11 @@ TEST(QueryTimeout, waits_as_long_as_serf_does) {
 }
 
 // The other services: one of them answers "_hearsay_test".
-class OtherServices final : public Hub {
+class OtherServices final : public ServiceRegistry {
  public:
-  void on_command(room::Step& /*step*/, const Ask& /*ask*/) override {}
-  Reply on_own_query(room::Step& /*step*/, std::string_view /*asker*/, std::uint64_t ticket, std::string_view name,
-                     ByteView /*payload*/) override {
+  void on_command(component::Context& /*context*/, const Ask& /*ask*/) override {}
+  Reply on_own_query(component::Context& /*context*/, std::string_view /*asker*/, std::uint64_t ticket,
+                     std::string_view name, ByteView /*payload*/) override {
     last = ticket;
     return name == "_hearsay_test" ? says : Reply::none;
   }
@@ -34,43 +34,43 @@ class OtherServices final : public Hub {
   std::uint64_t last = 0;
 };
 
-class QueriesTest : public tests::RoomFixture {
+class QueriesTest : public tests::ComponentFixture {
  protected:
   using Lines = std::vector<std::string>;
 
   QueriesTest() {
     config.swim.gossip_interval = milliseconds(200);
     add(2);
-    room.meet(others);
+    queries.meet(others);
   }
   template <class Command>
-  void ask(std::uint64_t id, Command command) {
-    auto now_step = step();
-    EXPECT_TRUE(room.on_command(now_step, Ask(CommandId{id}, std::move(command))));
+  void ask(std::uint64_t id, const Command& command) {
+    auto now_context = context();
+    queries.on_command(now_context, CommandId{id}, command);
   }
   template <class Message>
-  bool hear(const room::Origin& origin, HearsayType type, const Message& message) {
+  bool hear(const component::Origin& origin, HearsayType type, const Message& message) {
     Bytes body;
     base::ByteWriter writer(body);
     wire::encode(writer, message);
-    auto now_step = step();
-    return room.on_message(now_step, origin, type, body);
+    auto now_context = context();
+    return queries.on_message(now_context, origin, type, body);
   }
   // One that n2 has gossiped.
   bool hear(const wire::Query& query) {
-    room::Origin origin = from(address_);
+    component::Origin origin = from(address_);
     origin.verbatim = as_bytes("verbatim");
     return hear(origin, HearsayType::serf_query, query);
   }
   wire::Query query_of_n2(std::uint32_t id, std::string_view name) {
     wire::Query result = tests::query_of(address_, "n2", id, name);
-    result.flags = room::kIsAck;
+    result.flags = component::kIsAck;
     return result;
   }
   // The query of ours that is gossiped; views into the queue.
   wire::Query told() {
     std::vector<ByteView> views;
-    rumors->fill(spread::Audience::all, 1000, 1u << 20, 2, 255, views);
+    rumors->fill(broadcast::Audience::all, 1000, 1u << 20, 2, 255, views);
     if (views.empty()) return {};
     kept_ = to_bytes(views.front());
     return std::get<wire::Query>(
@@ -78,7 +78,7 @@ class QueriesTest : public tests::RoomFixture {
   }
   auto news_for_hearsay() {
     std::vector<ByteView> views;
-    rumors->fill(spread::Audience::hearsay, 1000, 1u << 20, 2, 255, views);
+    rumors->fill(broadcast::Audience::hearsay, 1000, 1u << 20, 2, 255, views);
     kept_ = to_bytes(views.front());
     return wire::decode_datagram_message(kept_);
   }
@@ -86,7 +86,7 @@ class QueriesTest : public tests::RoomFixture {
     hear(from(tests::ip(2)), HearsayType::serf_query_response,
          wire::QueryResponse{query.time, query.id, who, flags, as_bytes(payload)});
   }
-  void pass(Duration time) { RoomFixture::pass(room, time); }
+  void pass(Duration time) { ComponentFixture::pass(queries, time); }
   void speaks_hearsay(std::string_view name) { table->heard_extension(id(name), true, true); }
   // What the command 7 has come to: "n2: yes, n3: no; asked=3 answered=2 quiet=1 ..."; empties the outbox.
   std::string result() {
@@ -112,7 +112,7 @@ class QueriesTest : public tests::RoomFixture {
     return text;
   }
   OtherServices others;
-  Queries room{LamportTime{1}, base::Rng(1)};
+  Queries queries{LamportTime{1}, base::Rng(1)};
 
  private:
   Address address_ = tests::ip(2);
@@ -136,11 +136,11 @@ TEST_F(QueriesTest, one_of_others_is_told_on_and_answered_once) {
   EXPECT_TRUE(sent()[0].starts_with("notify command 3 failed not_found"));
 }
 
-TEST_F(QueriesTest, whoever_asks_what_nobody_here_answers_hears_so_at_once) {
+TEST_F(QueriesTest, a_member_that_asks_what_nobody_here_answers_hears_so_at_once) {
   hear(query_of_n2(1, "load"));
   const auto ack = message<wire::User>(1);
   const auto response = std::get<wire::QueryResponse>(*wire::decode_serf(ack.payload));
-  EXPECT_EQ(response.flags, room::kIsAck | room::kNothingComes);
+  EXPECT_EQ(response.flags, component::kIsAck | component::kNothingComes);
   EXPECT_EQ(sent()[0], "notify query load from=n2") << "without a ticket";
 }
 
@@ -151,7 +151,7 @@ TEST_F(QueriesTest, an_answer_that_comes_too_late_is_refused) {
   sent();
   ask(2, AnswerQuery{1, "0.7"});
   EXPECT_TRUE(sent()[0].starts_with("notify command 2 failed not_found"));
-  EXPECT_EQ(room.next_deadline(), kNever) << "it is forgotten";
+  EXPECT_EQ(queries.next_deadline(), kNever) << "it is forgotten";
 }
 
 TEST_F(QueriesTest, an_answer_that_serf_could_not_read_is_refused_and_may_be_given_again) {
@@ -184,6 +184,26 @@ TEST_F(QueriesTest, strangers_and_forged_addresses_get_no_answer) {
   EXPECT_EQ(counters[Count::dropped_unexpected], 2u);
 }
 
+TEST_F(QueriesTest, serf_0_8_gives_no_name_and_is_answered_where_it_says_if_a_member_is_there) {
+  ask(1, TakeQueries{{"load"}});
+  sent();
+  wire::Query load = query_of_n2(1, "load");
+  load.source_node = {};
+  hear(load);
+  EXPECT_EQ(sent(), (Lines{"notify query load from=n2 ticket=1",
+                           "10.0.0.2:7946 user query-ack id=1 time=7 from=self payload=0"}));
+  load.id = 2;
+  load.port = 53;
+  hear(load);
+  load = query_of_n2(3, "load");
+  load.source_node = {};
+  const Address ours = tests::ip(1);
+  load.addr = ours.ip_view();
+  hear(load);
+  EXPECT_TRUE(sent().empty()) << "not to strangers, nor to ourselves";
+  EXPECT_EQ(counters[Count::dropped_unexpected], 2u);
+}
+
 TEST_F(QueriesTest, a_filter_for_others_keeps_us_silent_but_the_query_travels_on) {
   const Bytes ours = wire::filter_by_name({"self", "n7"});
   const Bytes foreign = wire::filter_by_name({"n9"});
@@ -207,7 +227,7 @@ TEST_F(QueriesTest, absurd_times_are_dropped) {
   hear(late);
   EXPECT_EQ(counters[Count::dropped_malformed], 1u);
   EXPECT_TRUE(rumors->empty());
-  EXPECT_EQ(room.reading(), LamportTime{1});
+  EXPECT_EQ(queries.reading(), LamportTime{1});
 }
 
 TEST_F(QueriesTest, more_than_we_can_keep_are_counted_and_said_to_get_no_answer) {
@@ -215,7 +235,7 @@ TEST_F(QueriesTest, more_than_we_can_keep_are_counted_and_said_to_get_no_answer)
   for (std::uint32_t i = 0; i <= kQueriesMax; ++i) hear(query_of_n2(i, "load"));
   EXPECT_EQ(counters[Count::dropped_queries], 1u);
   NodeInfo info;
-  room.fill(info);
+  queries.fill(info);
   EXPECT_EQ(info.of<QueryFigures>().open, kQueriesMax);
 }
 
@@ -223,7 +243,7 @@ TEST_F(QueriesTest, what_a_stranger_tells_goes_nowhere) {
   hear(from(tests::ip(77)), HearsayType::serf_query, query_of_n2(1, "load"));
   EXPECT_TRUE(sent().empty());
   EXPECT_EQ(counters[Count::dropped_unexpected], 1u);
-  EXPECT_EQ(room.reading(), LamportTime{1});
+  EXPECT_EQ(queries.reading(), LamportTime{1});
 }
 
 TEST_F(QueriesTest, a_flood_of_queries_that_nobody_takes_keeps_no_other_out) {
@@ -236,12 +256,12 @@ TEST_F(QueriesTest, a_flood_of_queries_that_nobody_takes_keeps_no_other_out) {
   ask(1, TakeQueries{{"load"}});
   out->clear();
   wire::Query load = query_of_n2(9999, "load");
-  load.time = room.reading();
+  load.time = queries.reading();
   hear(load);
   EXPECT_TRUE(sent()[0].starts_with("notify query load from=n2 ticket=")) << "it is kept";
 }
 
-TEST_F(QueriesTest, who_asks_on_a_stream_is_answered_there) {
+TEST_F(QueriesTest, a_member_that_asks_on_a_stream_is_answered_there) {
   ask(1, TakeQueries{{"load"}});
   sent();
   EXPECT_TRUE(hear(on_stream(tests::ip(2), 3), HearsayType::query_ask, query_of_n2(1, "load")));
@@ -267,7 +287,7 @@ TEST_F(QueriesTest, ours_ends_when_everybody_has_said_something) {
   answer(asked, "n2", "0.2");
   answer(asked, "n2", "0.2");
   EXPECT_EQ(result(), "n2: 0.2; ") << "relayed answers come twice";
-  answer(asked, "n3", "", room::kIsAck);
+  answer(asked, "n3", "", component::kIsAck);
   EXPECT_EQ(result(), "") << "its answer may follow";
   answer(asked, "n3", "0.3");
   EXPECT_EQ(result(), "n3: 0.3; asked=3 answered=2 quiet=1 gone=0") << "nobody here takes such queries";
@@ -302,13 +322,13 @@ TEST_F(QueriesTest, what_services_ask_each_other_no_application_and_no_serf_agen
   EXPECT_TRUE(told().name.empty()) << "not among the news for all";
   EXPECT_EQ(rumors->size(), 1u);
   const auto asked = std::get<wire::Query>(*wire::decode_serf(std::get<wire::User>(*news_for_hearsay()).payload));
-  answer(asked, "n2", "", room::kIsAck);
+  answer(asked, "n2", "", component::kIsAck);
   EXPECT_EQ(result(), "self: ; ") << "an ack is no answer";
   answer(asked, "n2", "");
   EXPECT_EQ(result(), "n2: ; asked=2 answered=2 quiet=0 gone=0");
 }
 
-TEST_F(QueriesTest, who_turns_out_to_run_no_hearsay_or_an_old_one_is_not_waited_for) {
+TEST_F(QueriesTest, a_member_that_turns_out_to_run_no_hearsay_or_an_old_one_is_not_waited_for) {
   add(3);
   ask(7, Query{"_hearsay_test"});
   result();
@@ -321,17 +341,17 @@ TEST_F(QueriesTest, who_turns_out_to_run_no_hearsay_or_an_old_one_is_not_waited_
 TEST_F(QueriesTest, a_service_answers_at_once_or_later) {
   hear(query_of_n2(1, "_hearsay_test"));
   EXPECT_EQ(sent(), Lines{"10.0.0.2:7946 user query-response id=1 time=7 from=self payload=0"});
-  others.says = Hub::Reply::later;
+  others.says = ServiceRegistry::Reply::later;
   hear(query_of_n2(2, "_hearsay_test"));
   EXPECT_EQ(sent(), Lines{"10.0.0.2:7946 user query-ack id=2 time=7 from=self payload=0"});
   ask(8, AnswerQuery{others.last, ""});
   EXPECT_EQ(sent()[0], "10.0.0.2:7946 user query-response id=2 time=7 from=self payload=0");
 }
 
-TEST_F(QueriesTest, who_stays_silent_is_named_when_the_time_is_up) {
+TEST_F(QueriesTest, a_member_that_stays_silent_is_named_when_the_time_is_up) {
   add(3);
   ask(7, Query{.name = "load", .timeout = seconds(2)});
-  answer(told(), "n3", "", room::kIsAck);
+  answer(told(), "n3", "", component::kIsAck);
   pass(milliseconds(1999));
   EXPECT_EQ(result(), "");
   pass(milliseconds(1));
@@ -358,12 +378,12 @@ TEST_F(QueriesTest, hearsay_nodes_that_are_named_are_asked_straight_and_nobody_e
   EXPECT_TRUE(lines[0].starts_with("request 10.0.0.2:7946 straight query reload")) << lines[0];
 }
 
-TEST_F(QueriesTest, who_leaves_is_not_waited_for) {
+TEST_F(QueriesTest, a_member_that_leaves_is_not_waited_for) {
   ask(7, Query{"load"});
   result();
-  const auto outcome = submit(members::DeadClaim{"n2", {1}, "n2"});
-  auto now_step = step();
-  room.on_outcome(now_step, outcome);
+  const auto outcome = submit(table::DeadClaim{"n2", {1}, "n2"});
+  auto now_context = context();
+  queries.on_outcome(now_context, outcome);
   EXPECT_EQ(result(), "asked=2 answered=0 quiet=1 gone=1");
 }
 
@@ -373,8 +393,8 @@ TEST_F(QueriesTest, whose_clock_was_behind_asks_again_with_the_right_time) {
   wire::Query first = told();
   Bytes time;
   base::ByteWriter(time).u64(9000);
-  answer(first, "n2", as_text(time), room::kTooOld);
-  EXPECT_GT(room.reading(), LamportTime{8999});
+  answer(first, "n2", as_text(time), component::kTooOld);
+  EXPECT_GT(queries.reading(), LamportTime{8999});
   EXPECT_EQ(rumors->size(), 2u);
   first.time = {9000};
   answer(first, "n2", "yes");
@@ -403,9 +423,9 @@ TEST_F(QueriesTest, so_many_run_at_a_time_and_who_no_longer_waits_frees_a_place)
   for (std::uint64_t i = 0; i < kQueriesMax; ++i) ask(100 + i, Query{"load"});
   ask(7, Query{"load"});
   EXPECT_NE(result().find("run already"), std::string::npos);
-  auto now_step = step();
-  EXPECT_TRUE(room.on_withdraw(now_step, CommandId{100}));
-  EXPECT_FALSE(room.on_withdraw(now_step, CommandId{100}));
+  auto now_context = context();
+  EXPECT_TRUE(queries.on_withdraw(now_context, CommandId{100}));
+  EXPECT_FALSE(queries.on_withdraw(now_context, CommandId{100}));
   ask(7, Query{"load"});
   EXPECT_EQ(result(), "");
 }

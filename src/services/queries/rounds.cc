@@ -4,13 +4,14 @@
 
 #include "base/byte_io.h"
 #include "base/pattern.h"
+#include "services/queries/queries.h"
 #include "wire/serf_query.h"
 #include "wire/state.h"
 
 namespace hearsay::services {
 
-using room::Origin;
-using room::Step;
+using component::Context;
+using component::Origin;
 
 namespace {
 
@@ -28,12 +29,12 @@ std::vector<Bytes> filters_of(const Query& query) {
   return filters;
 }
 
-// Serf's message, but for who asks and when (QueryExchange::begin). Views into the query and its filters.
+// Serf's message without sender and time, which Queries::begin adds. It has views into the query and its filters.
 wire::Query message_of(const Query& query, const std::vector<Bytes>& filters, std::uint32_t id, Duration timeout) {
   wire::Query message;
   message.id = id;
   message.filters.assign(filters.begin(), filters.end());
-  message.flags = room::kIsAck;  // wanted
+  message.flags = component::kIsAck;  // requests acks
   message.relay_factor = query.relays;
   message.timeout_ns = timeout.count();
   message.name = query.name;
@@ -55,7 +56,7 @@ void Rounds::Round::said(Said& of, Said now) {
   of = now;
 }
 
-std::optional<Error> Rounds::fault_of(const Step& step, const Query& query) const {
+std::optional<Error> Rounds::fault_of(const Context& context, const Query& query) const {
   if (auto fault = fault_of_query_name(query.name)) return fault;
   if (query.relays > kRelaysMax)
     return wrong("answers shall come through " + std::to_string(query.relays) + " members", "use 0 to 5");
@@ -71,8 +72,8 @@ std::optional<Error> Rounds::fault_of(const Step& step, const Query& query) cons
                    "use for example \"^(db|web)$\"");
   }
   for (const std::string& name : query.nodes) {
-    const MemberId id = step.members.find(name);
-    if (!id.valid() || !members::is_up(step.members.row(id).verdict))
+    const MemberId id = context.members.find(name);
+    if (!id.valid() || !table::is_up(context.members.row(id).verdict))
       return Error{Errc::not_found, "\"" + name + "\" is " + (id.valid() ? "down" : "no member"),
                    "`hearsay members` lists who is there"};
   }
@@ -84,89 +85,91 @@ std::optional<Error> Rounds::fault_of(const Step& step, const Query& query) cons
   return std::nullopt;
 }
 
-std::optional<Rounds::Begun> Rounds::begin(Step& step, CommandId command, const Query& query) {
-  if (auto fault = fault_of(step, query)) {
-    refuse(step, command, *std::move(fault));
+std::optional<Rounds::Begun> Rounds::begin(Context& context, CommandId command, const Query& query) {
+  if (auto fault = fault_of(context, query)) {
+    refuse(context, command, *std::move(fault));
     return std::nullopt;
   }
   Round round{command, query, {}, static_cast<std::uint32_t>(rng_.bounded(std::uint64_t{1} << 31))};
   const std::vector<Bytes> filters = filters_of(query);
   const std::vector<ByteView> views(filters.begin(), filters.end());
-  bool all_ours = true;  // hearsay nodes
-  for (const MemberId id : step.members.order()) {
-    const std::string_view name = step.members.name(id);
-    if (!members::is_up(step.members.row(id).verdict) || !wire::filters_pass(views, name, step.members.meta(id)))
+  bool all_ours = true;  // whether all are hearsay nodes
+  for (const MemberId id : context.members.order()) {
+    const std::string_view name = context.members.name(id);
+    if (!table::is_up(context.members.row(id).verdict) ||
+        !wire::filters_pass(views, name, context.members.meta(id)))
       continue;
-    if (round.is_own() && step.members.row(id).is_plain) {
+    if (round.is_own() && context.members.row(id).is_plain) {
       ++round.others;
       continue;
     }
     round.members.emplace(name, Said::nothing);
-    all_ours = all_ours && (step.members.is_self(id) || room::speaks_hearsay(step, id));
+    all_ours = all_ours && (context.members.is_self(id) || component::speaks_hearsay(context, id));
   }
   round.open = round.members.size();
-  round.began = round.again = step.now.steady;
+  round.began = round.again = context.now.steady;
   if (query.nodes.empty() || round.members.size() > kQueryStreamsMax || !all_ours) {
-    if (auto fault = gossip(step, round)) {
-      refuse(step, command, *std::move(fault));
+    if (auto fault = gossip(context, round)) {
+      refuse(context, command, *std::move(fault));
       return std::nullopt;
     }
-    round.again = step.after(round.pause);
+    round.again = context.after(round.pause);
   } else {
     wire::Query message = message_of(query, {}, round.id, query.timeout);
-    queries_->begin(step, message);
+    queries_->begin(context, message);
     round.time = message.time;
-    round.deadline = step.after(Duration(message.timeout_ns));
-    ask_straight(step, round);
+    round.deadline = context.after(Duration(message.timeout_ns));
+    ask_straight(context, round);
   }
   rounds_.push_back(std::move(round));
   const Round& begun = rounds_.back();
-  return Begun{begun.time, begun.id, begun.deadline, begun.members.contains(step.config.name)};
+  return Begun{begun.time, begun.id, begun.deadline, begun.members.contains(context.config.name)};
 }
 
-std::optional<Error> Rounds::gossip(Step& step, Round& round) {
-  if (auto fault = too_much_news(step)) return fault;
+std::optional<Error> Rounds::gossip(Context& context, Round& round) {
+  if (auto fault = too_much_news(context)) return fault;
   const std::vector<Bytes> filters = filters_of(round.query);
   wire::Query message = message_of(round.query, filters, round.id, round.query.timeout);
-  const Bytes bytes = queries_->begin(step, message);
-  const std::size_t max = std::min(kQueryPacketBytesMax, step.rumors.message_bytes_max() - 1);
+  const Bytes bytes = queries_->begin(context, message);
+  const std::size_t max = std::min(kQueryPacketBytesMax, context.rumors.message_bytes_max() - 1);
   if (bytes.size() > max) {
     return Error{Errc::too_large, fits(round.query.payload.size(), bytes.size() - max) + " a packet to everybody",
                  "send less, or name at most 16 members, all of them hearsay nodes"};
   }
-  room::gossip(step, spread::RumorClass::query, bytes, room::audience_of(round.query.name));
+  component::gossip(context, broadcast::RumorClass::query, bytes, component::audience_of(round.query.name));
   round.time = message.time;
   round.deadline = later(round.began, Duration(message.timeout_ns));
   return std::nullopt;
 }
 
-void Rounds::ask_straight(Step& step, Round& round) {
+void Rounds::ask_straight(Context& context, Round& round) {
   std::vector<MemberId> silent;
   for (const auto& [name, said] : round.members) {
-    const MemberId id = step.members.find(name);
-    if ((said == Said::nothing || said == Said::heard) && id.valid() && !step.members.is_self(id) &&
-        room::speaks_hearsay(step, id))
+    const MemberId id = context.members.find(name);
+    if ((said == Said::nothing || said == Said::heard) && id.valid() && !context.members.is_self(id) &&
+        component::speaks_hearsay(context, id))
       silent.push_back(id);
   }
   rng_.shuffle(std::span<MemberId>(silent));
   silent.resize(std::min(silent.size(), kQueryStreamsMax));
   if (!silent.empty()) {
-    wire::Query message = message_of(round.query, {}, round.id, round.deadline - step.now.steady);
+    wire::Query message = message_of(round.query, {}, round.id, round.deadline - context.now.steady);
     message.time = round.time;
-    room::name_asker(step, message);
+    component::name_asker(context, message);
     const Bytes payload = wire::inside(wire::HearsayType::query_ask, message);
-    const Time deadline = std::min(round.deadline, step.after(step.config.swim.stream_timeout));
-    for (const MemberId id : silent) step.out.request(step.members.address(id), deadline, wire::OnStream{payload});
+    const Time deadline = std::min(round.deadline, context.after(context.config.swim.stream_timeout));
+    for (const MemberId id : silent)
+      context.out.request(context.members.address(id), deadline, wire::OnStream{payload});
   }
-  round.again = step.after(round.pause);
+  round.again = context.after(round.pause);
   round.pause *= 2;
 }
 
-void Rounds::leave_out_others(const Step& step, Round& round) {
+void Rounds::leave_out_others(const Context& context, Round& round) {
   if (!round.is_own()) return;
   std::erase_if(round.members, [&](const auto& member) {
-    const MemberId id = step.members.find(member.first);
-    if (member.second != Said::nothing || !id.valid() || !step.members.row(id).is_plain) return false;
+    const MemberId id = context.members.find(member.first);
+    if (member.second != Said::nothing || !id.valid() || !context.members.row(id).is_plain) return false;
     ++round.others;
     --round.open;
     return true;
@@ -177,53 +180,53 @@ bool Rounds::withdraw(CommandId command) {
   return std::erase_if(rounds_, [&](const Round& round) { return round.command == command; }) > 0;
 }
 
-bool Rounds::on_response(Step& step, const Origin& origin, const wire::QueryResponse& response) {
+bool Rounds::on_response(Context& context, const Origin& origin, const wire::QueryResponse& response) {
   const auto round = std::ranges::find_if(
       rounds_, [&](const Round& one) { return one.id == response.id && response.time <= one.time; });
   if (round == rounds_.end()) return false;
   const auto member = round->members.find(response.from);
   if (member == round->members.end()) {
-    step.counters.add(Count::dropped_unexpected);
+    context.counters.add(Count::dropped_unexpected);
     return true;
   }
-  if ((response.flags & room::kTooOld) != 0) {
+  if ((response.flags & component::kTooOld) != 0) {
     const LamportTime theirs{base::ByteReader(response.payload).u64().value_or(0)};
     if (theirs <= round->time || round->retold >= kRetoldMax) return true;
     ++round->retold;
-    queries_->learn(step, origin, theirs);
-    gossip(step, *round);
+    queries_->learn(context, origin, theirs);
+    gossip(context, *round);
     return true;
   }
   const Said before = member->second;
-  if (before == Said::answer || before == Said::gone) return true;  // relayed answers come more than once
-  if ((response.flags & room::kNothingComes) != 0) {
+  if (before == Said::answer || before == Said::gone) return true;  // relayed answers arrive more than once
+  if ((response.flags & component::kNothingComes) != 0) {
     round->said(member->second, Said::quiet);
-  } else if ((response.flags & room::kIsAck) != 0) {
-    // Of our own queries only the answer counts.
+  } else if ((response.flags & component::kIsAck) != 0) {
+    // For hearsay's own queries, only answers count.
     if (before == Said::nothing && !round->is_own()) round->said(member->second, Said::heard);
   } else {
     round->said(member->second, Said::answer);
-    tell_part<Query>(step, round->command, {member->first, std::string(as_text(response.payload))});
+    tell_part<Query>(context, round->command, {member->first, std::string(as_text(response.payload))});
   }
-  settle(step);
+  settle(context);
   return true;
 }
 
-void Rounds::on_outcome(Step& step, const room::Outcome& outcome) {
-  if (rounds_.empty() || !outcome.accepted() || members::is_up(outcome.verdict)) return;
+void Rounds::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (rounds_.empty() || !outcome.accepted() || table::is_up(outcome.verdict)) return;
   for (Round& round : rounds_) {
-    const auto member = round.members.find(step.members.name(outcome.member));
+    const auto member = round.members.find(context.members.name(outcome.member));
     if (member != round.members.end() && member->second != Said::answer) round.said(member->second, Said::gone);
   }
-  settle(step);
+  settle(context);
 }
 
-void Rounds::on_time(Step& step) {
+void Rounds::on_time(Context& context) {
   for (Round& round : rounds_) {
-    leave_out_others(step, round);
-    if (step.now.steady >= round.again && step.now.steady < round.deadline) ask_straight(step, round);
+    leave_out_others(context, round);
+    if (context.now.steady >= round.again && context.now.steady < round.deadline) ask_straight(context, round);
   }
-  settle(step);
+  settle(context);
 }
 
 Time Rounds::next_deadline() const {
@@ -232,26 +235,26 @@ Time Rounds::next_deadline() const {
   return next;
 }
 
-void Rounds::settle(Step& step) {
+void Rounds::settle(Context& context) {
   for (std::size_t i = 0; i < rounds_.size();) {
     const Round& round = rounds_[i];
-    if (round.open > 0 && round.answered < round.needed() && step.now.steady < round.deadline) {
+    if (round.open > 0 && round.answered < round.needed() && context.now.steady < round.deadline) {
       ++i;
       continue;
     }
     const Round ended = std::move(rounds_[i]);
     rounds_.erase(rounds_.begin() + static_cast<std::ptrdiff_t>(i));
-    end(step, ended);
+    end(context, ended);
   }
 }
 
-void Rounds::end(Step& step, const Round& round) const {
+void Rounds::end(Context& context, const Round& round) const {
   QueryEnd end;
   end.asked = static_cast<std::uint32_t>(round.members.size());
   end.needed = round.needed();
   end.answered = round.answered;
   end.others = round.others;
-  end.took = step.now.steady - round.began;
+  end.took = context.now.steady - round.began;
   for (const auto& [name, said] : round.members) {
     end.quiet += said == Said::quiet || said == Said::heard ? 1 : 0;
     end.gone += said == Said::gone ? 1 : 0;
@@ -262,7 +265,7 @@ void Rounds::end(Step& step, const Round& round) const {
       end.more = true;
     }
   }
-  done<Query>(step, round.command, std::move(end));
+  done<Query>(context, round.command, std::move(end));
 }
 
 }  // namespace hearsay::services

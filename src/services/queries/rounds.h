@@ -1,8 +1,8 @@
-// The queries that this node asks, each until nothing more can come.
+// The queries that this node asks. Each ends when no more answers can come.
 //
-// One to everybody is gossiped, as Serf does it, and each member answers once, by datagram. Whoever is named, and
-// whoever stays silent, is asked straight, on a stream, at growing pauses: as far as it is a hearsay node. So a
-// lost packet costs a second, and not the answer.
+// A query to all members is gossiped, as in Serf, and each member answers once, by datagram. Named members are
+// asked directly on a stream, and so are members that stay silent, at growing pauses. That only works with hearsay
+// nodes. So a lost packet costs a second, but not the answer.
 #pragma once
 
 #include <map>
@@ -12,34 +12,37 @@
 
 #include "base/rng.h"
 #include "hearsay/queries.h"
-#include "room/query_exchange.h"
+#include "membership/component/queries.h"
 #include "services/service.h"
 
 namespace hearsay::services {
 
 inline constexpr Duration kAskSilentAfter = std::chrono::seconds(1);
 
+class Queries;
+
 class Rounds {
  public:
-  Rounds(base::Rng rng, room::QueryExchange& queries) : rng_(rng), queries_(&queries) {}
+  Rounds(base::Rng rng, Queries& queries) : rng_(rng), queries_(&queries) {}
 
-  // Ends the command if it is refused. Null then; else what was asked, for this node itself if it is among the
-  // asked.
+  // Ends the command if it is refused, and returns null. Otherwise returns the query if this node itself is among
+  // those asked.
   struct Begun {
     LamportTime time;
     std::uint32_t id = 0;
     Time deadline;
     bool asks_self = false;
   };
-  std::optional<Begun> begin(room::Step& step, CommandId command, const Query& query);
+  std::optional<Begun> begin(component::Context& context, CommandId command, const Query& query);
   bool withdraw(CommandId command);
-  // A member's answer, or its ack; false: to none of these. `origin`: who is believed how late it is.
-  bool on_response(room::Step& step, const room::Origin& origin, const wire::QueryResponse& response);
-  void on_outcome(room::Step& step, const room::Outcome& outcome);
-  void on_time(room::Step& step);
+  // A member's answer or ack. False: it is for none of these queries. `origin` shows whether to trust the time.
+  bool on_response(component::Context& context, const component::Origin& origin,
+                   const wire::QueryResponse& response);
+  void on_outcome(component::Context& context, const component::Outcome& outcome);
+  void on_time(component::Context& context);
   Time next_deadline() const;
-  // Ends those from which nothing more can come.
-  void settle(room::Step& step);
+  // Ends the queries that can get no more answers.
+  void settle(component::Context& context);
   std::size_t size() const { return rounds_.size(); }
 
   template <class Archive>
@@ -56,14 +59,14 @@ class Rounds {
     std::uint32_t id = 0;
     Time began{};
     Time deadline{};
-    Time again{};  // when the silent ones are asked
+    Time again{};  // when to ask the silent members again
     Duration pause = kAskSilentAfter;
-    unsigned retold = 0;  // because its time was too old for others
+    unsigned retold = 0;  // how often it was gossiped again, because its time was too old for others
     std::map<std::string, Said, std::less<>> members{};
-    std::size_t open = 0;  // of them, from which something may come
+    std::size_t open = 0;  // how many of them may still answer
     std::uint32_t answered = 0;
-    std::uint32_t others = 0;  // who could not understand it
-    bool is_own() const { return query.name.starts_with(room::kOwnQueries); }
+    std::uint32_t others = 0;  // members that cannot understand it
+    bool is_own() const { return query.name.starts_with(component::kOwnQueries); }
     std::uint32_t needed() const {
       return hearsay::needed(query.enough, static_cast<std::uint32_t>(members.size()));
     }
@@ -73,16 +76,16 @@ class Rounds {
       archive(command, time, id, deadline, again, open);
     }
   };
-  std::optional<Error> fault_of(const room::Step& step, const Query& query) const;
-  // Tells it to everybody.
-  std::optional<Error> gossip(room::Step& step, Round& round);
-  void ask_straight(room::Step& step, Round& round);
-  // Members that turn out to run no hearsay are not asked what only hearsay nodes understand.
-  static void leave_out_others(const room::Step& step, Round& round);
-  void end(room::Step& step, const Round& round) const;
+  std::optional<Error> fault_of(const component::Context& context, const Query& query) const;
+  // Gossips the query.
+  std::optional<Error> gossip(component::Context& context, Round& round);
+  void ask_straight(component::Context& context, Round& round);
+  // Leaves out members that turn out not to run hearsay, if only hearsay nodes understand this query.
+  static void leave_out_others(const component::Context& context, Round& round);
+  void end(component::Context& context, const Round& round) const;
 
   base::Rng rng_;
-  room::QueryExchange* queries_;
+  Queries* queries_;
   std::vector<Round> rounds_;
 };
 

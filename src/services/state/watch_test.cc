@@ -1,6 +1,6 @@
 #include "services/state/watch.h"
 
-#include "support/room_fixture.h"
+#include "support/component_fixture.h"
 
 namespace hearsay::services {
 namespace {
@@ -8,13 +8,13 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class StateWatchTest : public tests::RoomFixture {
+class StateWatchTest : public tests::ComponentFixture {
  protected:
   StateWatchTest() {
     for (std::uint8_t last = 2; last <= 5; ++last) add(last);
     table->heard_extension(id("n2"), true, true);
     table->heard_extension(id("n3"), true, true);
-    for (const char* met : {"n2", "n4"}) table->heard_no_extension(id(met));  // n2 has said it before
+    for (const char* met : {"n2", "n4"}) table->heard_no_extension(id(met));  // does not change n2's
     publish("dc", "eu");
   }
   void publish(std::string key, std::string value) {
@@ -22,24 +22,24 @@ class StateWatchTest : public tests::RoomFixture {
     EXPECT_TRUE(store.write(steady, std::span(&write, 1)));
   }
   void watch(std::uint64_t command, Holders wanted, std::uint64_t version = 0, Duration timeout = seconds(10)) {
-    auto now_step = step();
-    room.on_command(now_step, store, CommandId{command}, WatchState{version, wanted, timeout});
+    auto now_context = context();
+    state_watch.on_command(now_context, store, CommandId{command}, WatchState{version, wanted, timeout});
   }
-  bool withdraw(std::uint64_t command) { return room.on_withdraw(CommandId{command}); }
+  bool withdraw(std::uint64_t command) { return state_watch.on_withdraw(CommandId{command}); }
   void held(std::string_view member, std::uint64_t version, wire::Epoch epoch = {3, 7}) {
-    auto now_step = step();
-    room.on_message(now_step, store, id(member), wire::StateHeld{member, epoch, version});
+    auto now_context = context();
+    state_watch.on_message(now_context, store, id(member), wire::StateHeld{member, epoch, version});
   }
   void pass(Duration time) {
     const Time end = steady + time;
-    while (room.next_deadline() <= end) {
-      steady = std::max(steady, room.next_deadline());
-      auto now_step = step();
-      room.on_time(now_step, store);
+    while (state_watch.next_deadline() <= end) {
+      steady = std::max(steady, state_watch.next_deadline());
+      auto now_context = context();
+      state_watch.on_time(now_context, store);
     }
     steady = end;
   }
-  // Of the commands that ended: "7:held/members others=... missing" or "7:why".
+  // The ended commands: "7:held/members others=... missing", or "7:why".
   std::string ended() {
     std::string text;
     for (const auto& item : out->items()) {
@@ -75,18 +75,18 @@ class StateWatchTest : public tests::RoomFixture {
     ASSERT_TRUE(owner->state.make_delta("n2", {}, steady, 1000, delta));
     std::vector<std::string> changed;
     EXPECT_EQ(store.apply(steady, delta, true, changed), state::Store::Taken::news);
-    auto now_step = step();
-    room.on_news(now_step, store, "n2");
+    auto now_context = context();
+    state_watch.on_news(now_context, store, "n2");
   }
   void question(std::uint32_t number, std::uint64_t version = 1, ByteView asked = {},
                 std::string_view owner = "n2") {
-    auto now_step = step();
-    room.on_message(now_step, store, from(tests::ip(2)),
-                    wire::StateQuestion{owner, {5, 1}, version, number, 10'000, asked});
+    auto now_context = context();
+    state_watch.on_message(now_context, store, from(tests::ip(2)),
+                           wire::StateQuestion{owner, {5, 1}, version, number, 10'000, asked});
   }
 
   state::Store store{"self", {3, 7}, {}};
-  StateWatch room{base::Rng(1)};
+  StateWatch state_watch{base::Rng(1)};
   StateHolders holders;
 };
 
@@ -103,14 +103,14 @@ TEST_F(StateWatchTest, ends_when_all_that_can_hold_it_do_and_counts_others_apart
   EXPECT_EQ(holders.answers, 3u);
   EXPECT_EQ(holders.answer_bytes, 3 * (3 + 3 + 8 + 8u));
   EXPECT_GT(holders.question_bytes, 20u);
-  EXPECT_EQ(room.next_deadline(), kNever) << "nothing is sent when nobody waits";
+  EXPECT_EQ(state_watch.next_deadline(), kNever) << "nothing is sent when nobody waits";
 }
 
 TEST_F(StateWatchTest, says_who_does_not_hold_it_and_asks_them_again) {
   watch(7, {});
   held("n2", 1);
   held("n3", 1);
-  held("n5", 1, {2, 7});  // of a former life of ours
+  held("n5", 1, {2, 7});  // of an earlier epoch of ours
   held("n5", 2);          // there is no such version
   pass(seconds(9));
   const auto question = queued();
@@ -157,12 +157,12 @@ TEST_F(StateWatchTest, refuses_what_cannot_be_watched_and_a_ninth) {
 TEST_F(StateWatchTest, a_new_life_of_a_member_or_of_ours_holds_nothing_yet) {
   watch(7, {false, 3});
   held("n2", 1);
-  members::Claim claim{members::AliveClaim{}, {}};
-  room::Outcome outcome;
-  outcome.kind = room::Outcome::Kind::accepted;
+  table::Claim claim{table::AliveClaim{}, {}};
+  component::Outcome outcome;
+  outcome.kind = component::Outcome::Kind::accepted;
   outcome.what = MemberChange::What::joined;
   outcome.member = id("n2");
-  room.on_outcome(outcome);
+  state_watch.on_outcome(outcome);
   held("n3", 1);
   pass(seconds(1));
   EXPECT_EQ(ended(), "");
@@ -203,23 +203,24 @@ TEST_F(StateWatchTest, answers_as_soon_as_it_holds_the_version_and_again_for_lat
   ASSERT_TRUE(theirs.find("n2")->state.make_delta("n2", store.find("n2")->state.digest(0), steady, 1000, delta));
   std::vector<std::string> changed;
   EXPECT_EQ(store.apply(steady, delta, true, changed), state::Store::Taken::news);
-  auto now_step = step();
-  room.on_news(now_step, store, "n2");
+  auto now_context = context();
+  state_watch.on_news(now_context, store, "n2");
   pass(seconds(1));
   EXPECT_EQ(sent().size(), 1u);
   EXPECT_EQ(counters[Count::state_answers], 3u);
   pass(seconds(120));
-  EXPECT_EQ(room.next_deadline(), kNever) << "all is forgotten";
+  EXPECT_EQ(state_watch.next_deadline(), kNever) << "all is forgotten";
 }
 
 TEST_F(StateWatchTest, questions_of_strangers_and_of_too_many_are_not_kept) {
   question(1, 1, {}, "n9");
   EXPECT_EQ(counters[Count::dropped_state_owner], 1u);
   {
-    auto now_step = step();
-    room.on_message(now_step, store, from(tests::ip(77)), wire::StateQuestion{"n2", {5, 1}, 1, 1, 10'000, {}});
-    room.on_message(now_step, store, on_stream(tests::ip(2), 3),
-                    wire::StateQuestion{"n2", {5, 1}, 1, 1, 10'000, {}});
+    auto now_context = context();
+    state_watch.on_message(now_context, store, from(tests::ip(77)),
+                           wire::StateQuestion{"n2", {5, 1}, 1, 1, 10'000, {}});
+    state_watch.on_message(now_context, store, on_stream(tests::ip(2), 3),
+                           wire::StateQuestion{"n2", {5, 1}, 1, 1, 10'000, {}});
   }
   EXPECT_EQ(counters[Count::dropped_unexpected], 2u);
   for (std::uint8_t last = 6; last <= 70; ++last) {

@@ -13,7 +13,7 @@ std::string disagreement_of(const View& view, const std::vector<std::optional<Me
   const auto is_up = [](const Member& member) {
     return member.status == Status::alive || member.status == Status::suspect;
   };
-  // All that run, against those that are up but the suspect itself.
+  // All running nodes, compared with the members that are up except the suspect itself.
   const bool no_majority = view.majority && 2 * running <= std::ranges::count_if(view.members, is_up) - 1;
   std::size_t alive = 0;
   for (const Member& member : view.members) {

@@ -22,7 +22,7 @@ class AliveNeedsNewerNews final : public Checker {
     }
     if (change.member.status == Status::leaving) return {};  // an intent, whatever the verdict
     if (change.member.status != Status::alive) {
-      // Opinions of a heartbeat node change within one generation; a leave ends it.
+      // A heartbeat node may change its opinion within one generation, but a leave ends the generation.
       if (family_ == Family::heartbeat && change.member.status != Status::left) return {};
       accused[name] = {change.member.incarnation, change.member.address, change.member.status != Status::suspect};
       return {};
@@ -31,7 +31,7 @@ class AliveNeedsNewerNews final : public Checker {
     if (found == accused.end()) return {};
     const Accused before = found->second;
     accused.erase(found);
-    // A machine in place of one that is gone has an empty disk, and begins anew.
+    // A new machine at another address has an empty disk, and starts from scratch.
     if (before.is_down && change.member.address != before.address) return {};
     if (change.member.incarnation > before.at) return {};
     return "it was accused at " + std::to_string(before.at.value);

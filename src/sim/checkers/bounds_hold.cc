@@ -10,8 +10,8 @@ class BoundsHold final : public Checker {
 
   std::string on_change(Place, const MemberChange&) override { return {}; }
 
-  std::string look(const World& world, Place place) override {
-    return broken_bound(world.node(place).info(), world.config(place).limits);
+  std::string look(const SimulatedCluster& cluster, Place place) override {
+    return broken_bound(cluster.node(place).info(), cluster.config(place).limits);
   }
 };
 
@@ -23,7 +23,7 @@ std::string broken_bound(const NodeInfo& info, const Limits& limits) {
   if (members > limits.members_max) return std::to_string(members) + " members";
   if (info.rumors_queued > limits.rumors_max) return std::to_string(info.rumors_queued) + " rumors";
   if (info.rumor_bytes_queued > limits.rumor_bytes_max) return std::to_string(info.rumor_bytes_queued) + " bytes";
-  // What the node opens itself is bounded by its rooms; a few of them at a time.
+  // The components bound the streams that the node opens itself, to a few each.
   constexpr std::uint32_t kOwnStreams = 300;
   if (info.streams_open > limits.streams_max + kOwnStreams) return std::to_string(info.streams_open) + " streams";
   return {};
@@ -42,6 +42,7 @@ std::vector<std::unique_ptr<Checker>> all_checkers(Family family) {
   all.push_back(nothing_forgotten_returns());
   all.push_back(states_grow());
   all.push_back(nothing_deleted_returns());
+  all.push_back(services_are_published());
   all.push_back(events_come_once());
   all.push_back(kept_keys_grow());
   all.push_back(kept_deletions_stay());

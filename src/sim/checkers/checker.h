@@ -1,5 +1,4 @@
-// An invariant, watched on every change that any node tells, and once more when all is quiet. One invariant per
-// file.
+// An invariant, checked with every change that a node reports, and once more at the end. One invariant per file.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +10,11 @@
 #include "hearsay/kv.h"
 #include "hearsay/notice.h"
 #include "hearsay/state.h"
-#include "sim/world.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
 
-// What was found, with the moment and the invariant's name. Bounded: the first ones tell the story.
+// What was found, with the time and the invariant's name. Only the first findings are kept.
 class Findings {
  public:
   static constexpr std::size_t kMax = 20;
@@ -35,56 +34,59 @@ class Checker {
  public:
   virtual ~Checker() = default;
   virtual const char* name() const = 0;
-  // This node's process starts with an empty memory.
+  // This node's process starts with empty memory.
   virtual void on_start(Place) {}
-  // Its process is gone.
+  // Its process has ended.
   virtual void on_end(Place) {}
-  // `observer` tells this change. What is returned is wrong; empty: nothing is.
+  // `observer` reports this change. Returns what is wrong with it; empty: nothing.
   virtual std::string on_change(Place observer, const MemberChange& change) = 0;
-  // What `observer` knows of somebody's state has changed to this.
+  // What `observer` knows of a node's state has changed to this.
   virtual std::string on_state(Place, const NodeState&) { return {}; }
-  // This event is told to the application of `observer`.
+  // The application of `observer` gets this event.
   virtual std::string on_event(Place, const UserEvent&) { return {}; }
-  // The disk of this node keeps this of the shared configuration; null: all of it is lost.
+  // The disk of this node stores this of the shared configuration; null: all of it is lost.
   virtual std::string on_disk(Place, const KvToKeep*) { return {}; }
-  // A look at one running node, now and then and at the end.
-  virtual std::string look(const World&, Place) { return {}; }
+  // Checks one running node, now and then and at the end.
+  virtual std::string look(const SimulatedCluster&, Place) { return {}; }
 };
 
-// A member's incarnation never goes back in anybody's eyes, unless it has gone and is back at another address.
+// No node sees a member's incarnation go back, unless the member was gone and is back at another address.
 std::unique_ptr<Checker> incarnation_grows();
-// Who was accused or declared dead at an incarnation is alive again only at a higher one; a left member likewise.
-// In the heartbeat family this holds of those that left.
+// A member that was accused or declared dead at an incarnation is alive again only at a higher one; likewise a
+// left member. In the heartbeat protocol this holds only for members that left.
 std::unique_ptr<Checker> alive_needs_newer_news(Family family);
-// No verdict of our own without probes or a suspicion that ran out; no relayed one without its accuser.
+// Own verdicts need failed probes or an expired suspicion. Relayed ones need an accuser.
 std::unique_ptr<Checker> verdicts_have_evidence();
-// Nobody believes a word against itself.
+// No node believes an accusation of itself.
 std::unique_ptr<Checker> nobody_accuses_itself();
 // Queues, tables and streams stay within their limits.
 std::unique_ptr<Checker> bounds_hold();
 std::string broken_bound(const NodeInfo& info, const Limits& limits);
 
-// An accusation that is older than a refutation changes nothing any more.
+// An accusation that is older than a refutation has no effect.
 std::unique_ptr<Checker> refutation_wins();
 // A member that was forgotten while its process was gone stays forgotten until it runs again.
 std::unique_ptr<Checker> nothing_forgotten_returns();
-// What is known of a state is of a higher (generation, life, version) each time.
+// What a node knows of a state only grows: by (generation, life, version).
 std::unique_ptr<Checker> states_grow();
-// Who knew that a key was not there at some version is not told a write of it from before.
+// A node that knew that a key did not exist at some version is not told of an older write of it.
 std::unique_ptr<Checker> nothing_deleted_returns();
 
-// No application hears the same event twice in one life of its node.
+// The catalogue of a node has exactly the instances that members publish, as this node knows them.
+std::unique_ptr<Checker> services_are_published();
+
+// No application gets the same event twice in one run of its node.
 std::unique_ptr<Checker> events_come_once();
 
-// On one disk a key of the shared configuration is only followed by later versions of it.
+// On one disk, only a later version replaces a key of the shared configuration.
 std::unique_ptr<Checker> kept_keys_grow();
-// What was deleted there, or forgotten as dead, does not come back.
+// A key that was deleted there, or forgotten as dead, does not come back.
 std::unique_ptr<Checker> kept_deletions_stay();
-// No disk gives up an entry that somebody wrote, unless somebody wrote that key later.
+// No disk drops an entry that somebody wrote, unless that key was written again later.
 std::unique_ptr<Checker> kept_writes_stay();
 
-// Two more are no Checkers: agreement (checkers/agreement.h) is judged at the end, and that inputs determine
-// everything by sim/tape.
+// Checked elsewhere: agreement at the end (checkers/agreement.h), and that inputs determine everything
+// (sim/recorder).
 std::vector<std::unique_ptr<Checker>> all_checkers(Family family);
 
 }  // namespace hearsay::sim

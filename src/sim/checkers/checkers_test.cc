@@ -1,9 +1,9 @@
-// Each invariant is shown an observation that breaks it, and must say so; and a sound one, and must be silent.
+// Each invariant must report an observation that breaks it, and must not report a correct one.
 #include <gtest/gtest.h>
 
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/checker.h"
-#include "sim/tape.h"
+#include "sim/recorder.h"
 
 namespace hearsay::sim {
 namespace {
@@ -150,7 +150,7 @@ TEST(Checkers, a_deleted_key_that_comes_back_is_found) {
   EXPECT_EQ(checker->on_state(0, state_of(2, 3, {old})), "") << "by a new life";
 }
 
-// What a disk is told: "k" at this time, with a value or deleted; or that nothing is kept of it any more.
+// What a disk stores: "k" at this time, with a value or deleted; or that it drops the key.
 KvToKeep kept(std::uint64_t time, std::optional<std::string> value = "v") {
   KvToKeep what;
   what.entries.push_back({"k", std::move(value), {time, "n1", 7}});
@@ -291,37 +291,38 @@ TEST_F(Agreement, another_state_than_the_owners_is_found) {
   EXPECT_NE(disagreement_of(0, state_of(1, 4, own.items), own), "");
 }
 
-// Two nodes that join, the first one on tape.
+// Two nodes that join. The first one is recorded.
 struct Taped : testing::Test {
-  void live(World& world) {
+  void live(SimulatedCluster& cluster) {
     for (int i = 0; i < 3; ++i) {
       Config config = Config::of(Profile::lan);
       config.name = "n" + std::to_string(i);
-      world.add(config);
-      if (i > 0) world.command(static_cast<Place>(i), Join{CommandId{1}, {to_string(world.config(0).advertise)}});
+      cluster.add(config);
+      if (i > 0)
+        cluster.command(static_cast<Place>(i), Join{CommandId{1}, {to_string(cluster.config(0).advertise)}});
     }
-    world.run_for(std::chrono::seconds(60));
+    cluster.run_for(std::chrono::seconds(60));
   }
 };
 
 TEST_F(Taped, a_fresh_node_that_is_fed_the_same_inputs_does_the_same) {
-  World world({});
-  Tape tape;
-  world.record(0, &tape);
-  live(world);
-  EXPECT_GT(tape.inputs(), 200u);
-  EXPECT_EQ(tape.replay(&world.node(0)), "");
-  EXPECT_NE(tape.replay(&world.node(1)), "") << "the state of another one";
+  SimulatedCluster cluster({});
+  Recorder recorder;
+  cluster.record(0, &recorder);
+  live(cluster);
+  EXPECT_GT(recorder.inputs(), 200u);
+  EXPECT_EQ(recorder.replay(&cluster.node(0)), "");
+  EXPECT_NE(recorder.replay(&cluster.node(1)), "") << "the state of another one";
 }
 
 TEST_F(Taped, a_node_that_does_otherwise_is_found) {
-  World world({});
-  Tape tape;
-  world.record(0, &tape);
-  live(world);
-  // An input that the original never had: what follows differs.
-  Tape broken = tape;
-  broken.hear(world.now(0), Command{SetTags{CommandId{9}, {{"role", "other"}}}});
+  SimulatedCluster cluster({});
+  Recorder recorder;
+  cluster.record(0, &recorder);
+  live(cluster);
+  // An input that the original never had: everything after it differs.
+  Recorder broken = recorder;
+  broken.hear(cluster.now(0), Command{SetTags{CommandId{9}, {{"role", "other"}}}});
   broken.did({});
   EXPECT_NE(broken.replay(nullptr), "");
 }

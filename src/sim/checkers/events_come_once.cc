@@ -16,8 +16,8 @@ class EventsComeOnce final : public Checker {
 
   std::string on_change(Place /*observer*/, const MemberChange& /*change*/) override { return {}; }
 
-  // What tells events apart, as members do. Payloads of the simulator differ (sim/stage), but a flipped bit makes
-  // another event of one that travels without a checksum: with a ping.
+  // Members tell events apart in the same way. The simulator's payloads differ (sim/fault_injector), but a flipped
+  // bit makes another event if it travels without a checksum, with a ping.
   std::string on_event(Place observer, const UserEvent& event) override {
     if (heard_[observer].insert({event.time, event.name, event.payload}).second) return {};
     return event.line().substr(0, 80) + " is heard again";

@@ -25,7 +25,7 @@ class IncarnationGrows final : public Checker {
     const Member& member = change.member;
     seen[subject] = {member.incarnation.value, member.address,
                      member.status == Status::failed || member.status == Status::left};
-    // A machine in place of one that is gone has an empty disk, and begins anew.
+    // A new machine at another address has an empty disk, and starts from scratch.
     if (before.is_down && member.address != before.address) return {};
     return member.incarnation.value >= before.incarnation ? "" : "it was " + std::to_string(before.incarnation);
   }
@@ -37,7 +37,7 @@ class IncarnationGrows final : public Checker {
     bool is_down = false;
   };
   std::map<std::string, std::size_t> subjects_;
-  std::map<Place, std::vector<Seen>> seen_;  // by subject. All know all: it must be small.
+  std::map<Place, std::vector<Seen>> seen_;  // by subject; small, because every node knows every other
 };
 
 }  // namespace

@@ -24,7 +24,7 @@ class KeptDeletionsStay final : public Checker {
     for (const KeptKv& entry : kept->entries) {
       Life& life = keys[entry.key];
       if (life.version != entry.version || !entry.value) life.end();
-      // One that was never here may come late, when it is forgotten that something later was deleted.
+      // A write that was never here may arrive late, when a later deletion has been forgotten.
       if (entry.value && life.gone.contains(entry.version))
         wrong = entry.key + " of " + to_string(entry.version) + " was gone";
       life.version = entry.version;

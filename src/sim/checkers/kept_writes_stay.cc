@@ -40,7 +40,7 @@ class KeptWritesStay final : public Checker {
   }
 
  private:
-  std::map<std::string, KvVersion> latest_;  // on any disk, ever
+  std::map<std::string, KvVersion> latest_;  // on any disk, at any time
   std::map<Place, std::map<std::string, KvVersion>> held_;
 };
 

@@ -23,7 +23,7 @@ class NothingDeletedReturns final : public Checker {
     std::string wrong;
     if (state.generation == before.generation && state.life == before.life) {
       for (const StateItem& item : state.items) {
-        // Its end by time may be seen a little earlier here than by whoever tells of it.
+        // A key may expire a little earlier here than at the peer that tells of it.
         if (item.ttl != Duration{} || item.version > before.version || has(before, item.key)) continue;
         wrong = item.key + " of " + state.member + ", written at version " + std::to_string(item.version) +
                 ", was gone at " + std::to_string(before.version);

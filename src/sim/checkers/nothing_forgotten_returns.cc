@@ -20,7 +20,7 @@ class NothingForgottenReturns final : public Checker {
   std::string on_change(Place observer, const MemberChange& change) override {
     auto& forgotten = forgotten_[observer];
     const auto& name = change.member.name;
-    if (up_.contains(name)) {  // it may speak for itself
+    if (up_.contains(name)) {  // it can announce itself
       forgotten.erase(name);
       return {};
     }

@@ -1,0 +1,207 @@
+// /v1/members and related routes: members, their history, joining, and leaving.
+#include <algorithm>
+#include <boost/json/value.hpp>
+
+#include "agent/api/body.h"
+#include "agent/api/service_api.h"
+#include "agent/tag_pattern.h"
+#include "agent/text.h"
+#include "agent/views.h"
+#include "agent/words.h"
+#include "base/glob.h"
+#include "http/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+namespace json = boost::json;
+using base::matches;
+
+constexpr std::size_t kPeerBytesMax = 300;
+
+struct Filter {
+  std::vector<std::string> statuses;
+  std::string name = "*";
+  std::vector<std::pair<std::string, TagPattern>> tags;
+
+  bool takes(const Member& member) const {
+    if (!statuses.empty() &&
+        std::find(statuses.begin(), statuses.end(), name_of(member.status)) == statuses.end()) {
+      return false;
+    }
+    if (!matches(name, member.name)) return false;
+    return std::all_of(tags.begin(), tags.end(), [&](const auto& wanted) {
+      const auto tag = member.tags.find(wanted.first);
+      return tag != member.tags.end() && wanted.second.takes(tag->second);
+    });
+  }
+};
+
+Result<Filter> read_filter(const http::Request& request) {
+  static constexpr std::string_view kStatuses[] = {"alive", "suspect", "leaving", "left", "failed"};
+  static constexpr std::string_view kParameters[] = {"status", "name", "tag"};
+  Filter filter;
+  for (const auto& [key, value] : request.query) {
+    if (key == "name") {
+      filter.name = value;
+    } else if (key == "tag") {
+      const std::size_t equals = value.find('=');
+      if (equals == std::string::npos) {
+        return fail(Errc::invalid_argument, "the tag " + in_quotes(value) + " is not of the form key=value",
+                    "write for example tag=role=web; * stands for any text");
+      }
+      auto pattern = TagPattern::read(std::string_view(value).substr(equals + 1));
+      if (!pattern) return Failure(pattern.error());
+      filter.tags.emplace_back(value.substr(0, equals), *std::move(pattern));
+    } else if (key == "status") {
+      std::string_view rest = value;
+      while (!rest.empty()) {
+        const std::size_t comma = std::min(rest.find(','), rest.size());
+        const std::string_view one = rest.substr(0, comma);
+        rest.remove_prefix(std::min(comma + 1, rest.size()));
+        const std::string_view status = find_word(one, kStatuses);
+        if (status.empty()) {
+          const auto near = closest(one, kStatuses);
+          return fail(Errc::invalid_argument, in_quotes(one) + " is not a status",
+                      near.empty() ? "use alive, suspect, leaving, left or failed"
+                                   : "did you mean " + std::string(near) + "?");
+        }
+        filter.statuses.emplace_back(status);
+      }
+    } else {
+      const auto near = closest(key, kParameters);
+      return fail(Errc::invalid_argument, "there is no parameter " + in_quotes(key),
+                  near.empty() ? "use status, name or tag" : "did you mean " + std::string(near) + "?");
+    }
+  }
+  return filter;
+}
+
+class MembersApi final : public ServiceApi {
+ public:
+  explicit MembersApi(Cluster& cluster) : cluster_(cluster) {}
+
+  std::vector<Route> routes() override {
+    return {
+        {"GET", "/v1/members", [this](const auto& request, const auto&, Reply reply) { members(request, reply); }},
+        {"GET", "/v1/members/", [this](const auto&, const auto& name, Reply reply) { member(name, reply); }},
+        {"GET", "/v1/history", [this](const auto& request, const auto&, Reply reply) { history(request, reply); }},
+        {"GET", "/v1/why/", [this](const auto&, const auto& name, Reply reply) { why(name, reply); }},
+        {"POST", "/v1/join", [this](const auto& request, const auto&, Reply reply) { join(request, reply); }},
+        {"POST", "/v1/force-leave",
+         [this](const auto& request, const auto&, Reply reply) { force_leave(request, reply); }},
+    };
+  }
+
+ private:
+  void members(const http::Request& request, const Reply& reply) {
+    const auto filter = read_filter(request);
+    if (!filter) return reply->respond(http::error_response(filter.error()));
+    cluster_.members([reply, filter = *filter](const Cluster::Members& members, Now now) {
+      json::array out;
+      for (const Member& member : *members) {
+        if (filter.takes(member)) out.push_back(member_view(member, now));
+      }
+      reply->respond(http::ok_json(json::object{{"members", std::move(out)}}));
+    });
+  }
+
+  void member(const std::string& name, const Reply& reply) {
+    cluster_.members([reply, name](const Cluster::Members& members, Now now) {
+      const auto found =
+          std::find_if(members->begin(), members->end(), [&](const Member& member) { return member.name == name; });
+      if (found != members->end()) return reply->respond(http::ok_json(member_view(*found, now)));
+      reply->respond(http::error_response(Error{Errc::not_found, "no member is called " + in_quotes(name),
+                                                "`hearsay members` lists those that this agent knows"}));
+    });
+  }
+
+  void history(const http::Request& request, const Reply& reply) {
+    std::string member;  // empty: of all members
+    for (const auto& [key, value] : request.query) {
+      if (key != "member") {
+        return reply->respond(bad_request("the only parameter is member=NAME", "ask for /v1/history?member=NAME"));
+      }
+      member = value;
+    }
+    cluster_.history([reply, member](const std::vector<Notice>& history) {
+      json::array out;
+      for (const Notice& notice : history) {
+        const auto* change = std::get_if<MemberChange>(&notice.body);
+        if (member.empty() || (change != nullptr && change->member.name == member))
+          out.push_back(notice_view(notice));
+      }
+      reply->respond(http::ok_json(json::object{{"history", std::move(out)}}));
+    });
+  }
+
+  void why(const std::string& name, const Reply& reply) {
+    cluster_.why(name, [this, reply, name](const Result<Explanation>& told) {
+      if (!told) {
+        // Quotes the name, like all other messages here.
+        Error error = told.error();
+        if (error.code == Errc::not_found) error.cause = "no member is called " + in_quotes(name);
+        return reply->respond(http::error_response(error));
+      }
+      cluster_.info([this, reply, told = *told](const NodeInfo& info, const SocketCounters&, Now) {
+        cluster_.members([this, reply, told, cut_off = info.cut_off](const Cluster::Members& members, Now now) {
+          cluster_.history([reply, told, cut_off, members, now](const std::vector<Notice>& history) {
+            reply->respond(http::ok_json(why_view(*members, history, told, cut_off, now)));
+          });
+        });
+      });
+    });
+  }
+
+  void join(const http::Request& request, const Reply& reply) {
+    const std::string example = R"(send {"peers":["10.0.0.1:7946"]})";
+    std::vector<std::string> peers;
+    const auto read = read_entries(request.body, example, [&](auto key, const auto& value) -> Result<bool> {
+      if (key != "peers" || !value.is_array()) return false;
+      for (const auto& peer : value.get_array()) {
+        if (!peer.is_string() || peer.get_string().empty() || peer.get_string().size() > kPeerBytesMax)
+          return fail(Errc::invalid_argument, "a peer is not a text such as \"10.0.0.1:7946\"", "");
+        peers.emplace_back(peer.get_string().data(), peer.get_string().size());
+      }
+      return true;
+    });
+    if (!read) return reply->respond(http::error_response(read.error()));
+    if (peers.empty() || peers.size() > kJoinPeersMax) {
+      return reply->respond(
+          bad_request("\"peers\" is not a list of 1 to " + std::to_string(kJoinPeersMax) + " peers", example));
+    }
+    cluster_.join(std::move(peers), [reply](const Result<std::uint32_t>& joined) {
+      reply->respond(joined ? http::ok_json(json::object{{"joined", *joined}})
+                            : http::error_response(joined.error()));
+    });
+  }
+
+  void force_leave(const http::Request& request, const Reply& reply) {
+    const std::string example = R"(send {"name":"n7","prune":false})";
+    std::string name;
+    bool prune = false;
+    const auto read = read_entries(request.body, example, [&](auto key, const auto& value) -> Result<bool> {
+      if (key == "name" && value.is_string()) {
+        name = std::string_view(value.get_string().data(), value.get_string().size());
+      } else if (key == "prune" && value.is_bool()) {
+        prune = value.get_bool();
+      } else {
+        return false;
+      }
+      return true;
+    });
+    if (!read) return reply->respond(http::error_response(read.error()));
+    if (name.empty()) return reply->respond(bad_request("\"name\" is not the name of a member", example));
+    cluster_.force_leave(std::move(name), prune, [reply](const Result<std::uint32_t>& done) {
+      reply->respond(done ? http::ok_json(json::object{{"left", true}}) : http::error_response(done.error()));
+    });
+  }
+
+  Cluster& cluster_;
+};
+
+}  // namespace
+
+std::unique_ptr<ServiceApi> make_members_api(Cluster& cluster) { return std::make_unique<MembersApi>(cluster); }
+
+}  // namespace hearsay::agent

@@ -1,0 +1,106 @@
+#include "agent/api/service_stream.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <string_view>
+
+#include "agent/api/services.h"
+#include "http/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+constexpr std::size_t kServiceAheadMax = 128u << 10;
+
+}  // namespace
+
+void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstances wanted,
+                          const std::shared_ptr<http::Exchange>& reply) {
+  auto stream = reply->stream();
+  if (!stream) return;
+  const std::shared_ptr<ServiceStream> self(new ServiceStream(cluster, std::move(wanted)));
+  self->stream_ = std::move(stream);
+  self->end_ = news.watch(self->wanted_.service, [weak = std::weak_ptr(self)](const std::string& service) {
+    const auto there = weak.lock();
+    if (!there) return;
+    there->changed_.insert(service);
+    there->tell();
+  });
+  if (self->wanted_.service.empty()) {
+    for (const ServiceSummary& one : cluster.read(ListServices{}).services)
+      self->changed_.insert(service_key(one.service));
+  } else {
+    self->changed_.insert(service_key(self->wanted_.service));
+  }
+  self->stream_->on_taken([self] {  // the callback keeps this object alive
+    self->ahead_ = 0;
+    self->tell();
+  });
+}
+
+ServiceStream::~ServiceStream() {
+  if (end_) end_();
+}
+
+bool ServiceStream::wants(const FoundInstance& instance) const {
+  return instance.overall() <= wanted_.worst && std::ranges::all_of(wanted_.tags, [&](const std::string& tag) {
+           return std::ranges::find(instance.tags, tag) != instance.tags.end();
+         });
+}
+
+void ServiceStream::tell() {
+  while (ahead_ < kServiceAheadMax && !changed_.empty()) {
+    const std::string service = *changed_.begin();
+    if (tell(service)) changed_.erase(service);
+  }
+  if (!changed_.empty() || current_) return;
+  stream_->deliver("current", "{}");
+  current_ = true;
+}
+
+bool ServiceStream::tell(const std::string& service) {
+  const auto view = cluster_.read(ReadService{service});
+  std::set<std::pair<std::string_view, std::string_view>> present;
+  if (view) {
+    for (const FoundInstance& one : view->instances) {
+      if (wants(one)) present.emplace(one.member, one.id);
+    }
+  }
+  auto& sent = sent_[service];
+  // First those that are gone, so that nobody goes on using them.
+  std::erase_if(sent, [&](const auto& entry) {
+    const auto& [member, id] = entry.first;
+    if (present.contains({member, id})) return false;
+    send({{"service", http::clean_text(view ? view->service : service)},
+          {"member", http::clean_text(member)},
+          {"id", http::clean_text(id)},
+          {"deleted", true}});
+    return true;
+  });
+  if (present.empty()) {
+    sent_.erase(service);
+    return true;
+  }
+  for (const FoundInstance& one : view->instances) {
+    if (!present.contains({one.member, one.id})) continue;
+    const Sent now{one.changed, one.member_health, one.member_address};
+    const auto [before, is_new] = sent.try_emplace({one.member, one.id}, now);
+    if (!is_new && before->second == now) continue;
+    before->second = now;
+    boost::json::object change{{"service", http::clean_text(view->service)}};
+    for (auto& field : found_view(one)) change.insert(std::move(field));
+    send(change);
+    if (ahead_ >= kServiceAheadMax) return false;
+  }
+  return true;
+}
+
+void ServiceStream::send(const boost::json::object& change) {
+  const std::string data = boost::json::serialize(change);
+  ahead_ += data.size();
+  current_ = false;
+  stream_->deliver("change", data);
+}
+
+}  // namespace hearsay::agent

@@ -1,0 +1,354 @@
+#include "agent/checks/definition.h"
+
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/value.hpp>
+#include <chrono>
+
+#include "agent/checks/object_reader.h"
+#include "agent/text.h"
+
+namespace hearsay::agent {
+namespace {
+
+using CheckKind = CheckDefinition::Kind;
+using namespace std::chrono_literals;
+
+constexpr std::size_t kChecksMax = 32;
+constexpr std::size_t kCheckTextBytesMax = 4096;  // notes, URLs, arguments and headers
+constexpr std::size_t kBodyBytesMax = std::size_t{16} << 10;
+constexpr std::size_t kTextsMax = 64;  // tags, arguments, headers
+constexpr std::uint64_t kInARowMax = 1000;
+constexpr Duration kIntervalMin = 1s;
+constexpr Duration kTimeoutMin = 1ms;
+constexpr Duration kDeregisterAfterMin = 1min;
+
+// What Consul can do, and this agent cannot. Ignoring one of them would make a service look healthy, or private.
+constexpr std::string_view kChecksNotSupported[] = {"udp",        "h2ping",     "docker_container_id",
+                                                    "os_service", "alias_node", "script"};
+constexpr std::string_view kServicesNotSupported[] = {"kind", "connect", "proxy"};
+
+// Files for Consul may have these keys, which change nothing here.
+constexpr std::string_view kOnlyForConsul[] = {"token",    "namespace",  "partition",
+                                               "locality", "service_id", "output_max_size"};
+
+void ignore_keys_of_consul(ObjectReader& from, Source source) {
+  if (source != Source::consul_file) return;
+  for (const std::string_view key : kOnlyForConsul) from.ignore(key);
+}
+
+struct TargetKey {
+  CheckKind kind;
+  const char* key;
+};
+constexpr TargetKey kTargetKeys[] = {{CheckKind::http, "http"},
+                                     {CheckKind::tcp, "tcp"},
+                                     {CheckKind::grpc, "grpc"},
+                                     {CheckKind::alias, "alias_service"}};
+
+bool is_web_address(std::string_view text) {
+  const bool has_host = (text.starts_with("http://") && text.size() > 7 && text[7] != '/') ||
+                        (text.starts_with("https://") && text.size() > 8 && text[8] != '/');
+  return has_host && text.find(' ') == std::string_view::npos;
+}
+
+// "HOST:PORT"
+bool is_host_with_port(std::string_view text) {
+  const auto place = split_host_port(text, 0);
+  return place && !place->host.empty() && place->port != 0 && text.find(' ') == std::string_view::npos;
+}
+
+// The token of RFC 9110, for the names of headers and methods.
+bool is_http_token(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+  });
+}
+
+void refuse_target(ObjectReader& from, const CheckDefinition& check) {
+  const std::string_view target = check.target;
+  if (check.kind == CheckKind::http && !is_web_address(target))
+    from.refuse("\"http\" is not a URL", "write it as \"http://127.0.0.1:8080/health\"");
+  if (check.kind == CheckKind::tcp && !is_host_with_port(target))
+    from.refuse("\"tcp\" is not a host with its port", "write it as \"127.0.0.1:8080\"");
+  if (check.kind == CheckKind::grpc && !is_host_with_port(target.substr(0, target.find('/'))))
+    from.refuse("\"grpc\" is not a host with its port", "write it as \"127.0.0.1:8080\", or with \"/SERVICE\"");
+}
+
+void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
+  for (const std::string_view key : kChecksNotSupported) {
+    if (from.has(key)) {
+      from.refuse("\"" + std::string(key) + "\" is not supported",
+                  "use http, tcp, grpc, ttl or alias_service, or in the configuration run");
+    }
+  }
+  const auto choose = [&](CheckKind kind) {
+    if (check.kind != CheckKind::none) {
+      from.refuse("it is of two kinds: " + std::string(name_of(check.kind)) + " and " + name_of(kind),
+                  "make two checks of it");
+    }
+    check.kind = kind;
+  };
+  check.ttl = from.duration({"ttl"}, Duration::zero(), kIntervalMin);
+  if (check.ttl > Duration::zero()) choose(CheckKind::ttl);
+  for (const auto& [kind, key] : kTargetKeys) {
+    std::string target = from.text({key}, kCheckTextBytesMax);
+    if (target.empty()) continue;
+    choose(kind);
+    check.target = std::move(target);
+  }
+  check.run = from.texts({"run", "args", "script_args"}, kTextsMax, kCheckTextBytesMax);
+  if (!check.run.empty()) {
+    choose(CheckKind::command);
+    if (source != Source::file) {
+      from.refuse(
+          "commands come only from the configuration, so that nobody can run programs here over the network",
+          "write this check into the configuration, or use http, tcp, grpc or ttl");
+    }
+    if (check.run.front().empty()) from.refuse("\"run\" names no program", "begin with the path of the program");
+  }
+  if (check.kind == CheckKind::none) {
+    from.refuse_last("it does not say what to check",
+                     "add http, tcp, grpc, ttl or alias_service, or in the configuration run");
+  }
+  refuse_target(from, check);
+}
+
+void read_http(ObjectReader& from, CheckDefinition& check) {
+  if (std::string method = from.text({"method"}, 32); !method.empty()) {
+    for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    if (!is_http_token(method)) from.refuse("\"method\" is not a method of HTTP", "write it as \"GET\"");
+    check.method = std::move(method);
+  }
+  check.header = from.table({"header"}, kTextsMax, kCheckTextBytesMax);
+  for (const auto& [name, text] : check.header) {
+    if (!is_http_token(name)) from.refuse("\"" + printable(name) + "\" cannot be the name of a header", "");
+  }
+  check.body = from.lines({"body"}, kBodyBytesMax);
+  check.follow_redirects = !from.flag({"disable_redirects"});
+  const bool grpc_tls = from.flag({"grpc_use_tls"});
+  check.tls = check.kind == CheckKind::grpc ? grpc_tls
+                                            : check.kind == CheckKind::http && check.target.starts_with("https:");
+  check.tls_verify = !from.flag({"tls_skip_verify"});
+  check.tls_server_name = from.text({"tls_server_name"});
+  if (from.has("tcp_use_tls") && from.flag({"tcp_use_tls"}))
+    from.refuse("\"tcp_use_tls\" is not supported", "check it with http or grpc, or without TLS");
+}
+
+CheckDefinition read_fields(ObjectReader& from, Source source) {
+  CheckDefinition check;
+  check.id = from.text({"id", "check_id"});
+  check.name = from.text({"name"});
+  check.notes = from.lines({"notes"}, kCheckTextBytesMax);
+  ignore_keys_of_consul(from, source);
+  read_kind(from, source, check);
+  read_http(from, check);
+  const Duration interval = from.duration({"interval"}, Duration::zero(), kIntervalMin);
+  if (interval > Duration::zero()) {
+    if (check.kind == CheckKind::ttl)
+      from.refuse("it has a ttl and an interval", "keep ttl if the service reports its health itself");
+    check.interval = interval;
+  }
+  check.timeout = from.duration({"timeout"}, check.timeout, kTimeoutMin);
+  const auto in_a_row = [&](std::string_view key) {
+    return static_cast<unsigned>(from.number({key}, 0, 0, kInARowMax));
+  };
+  check.success_before_passing = in_a_row("success_before_passing");
+  check.failures_before_warning = in_a_row("failures_before_warning");
+  check.failures_before_critical = in_a_row("failures_before_critical");
+  if (const std::string initial = from.text({"status", "initial"}); !initial.empty()) {
+    const auto health = read_health(initial);
+    if (!health) from.refuse("\"status\" is not a health", "write passing, warning or critical");
+    if (health) check.initial = *health;
+  }
+  check.deregister_after = from.duration({"deregister_critical_service_after", "deregister_after"},
+                                         Duration::zero(), kDeregisterAfterMin);
+  return check;
+}
+
+// Adds the checks in "check" or "checks": one, or a list.
+void read_checks(ObjectReader& from, std::string_view key, Source source, std::vector<CheckDefinition>& to) {
+  const auto* value = from.find({key});
+  if (value == nullptr) return;
+  const auto add = [&](const boost::json::value& entry) {
+    const std::string which = "check " + std::to_string(to.size() + 1) + ": ";
+    if (to.size() == kChecksMax)
+      return from.refuse("it has too many checks", "use at most " + std::to_string(kChecksMax));
+    if (!entry.is_object()) return from.refuse(which + "it is not a table", "write its keys and values");
+    ObjectReader fields(entry.get_object(), source);
+    CheckDefinition check = read_fields(fields, source);
+    if (auto fault = fields.fault()) return from.refuse(which + fault->cause, fault->cure);
+    const auto has_its_id = [&](const CheckDefinition& other) { return !check.id.empty() && other.id == check.id; };
+    if (std::ranges::any_of(to, has_its_id))
+      return from.refuse(which + "another one has the id \"" + check.id + "\"", "give each its own");
+    to.push_back(std::move(check));
+  };
+  if (const auto* list = value->if_array()) {
+    std::ranges::for_each(*list, add);
+  } else {
+    add(*value);
+  }
+}
+
+void read_weights(ObjectReader& from, Source source, ServiceInstance& to) {
+  const auto* value = from.find({"weights"});
+  if (value == nullptr) return;
+  if (!value->is_object())
+    return from.refuse("\"weights\" is not a table", "write it as {\"passing\": 10, \"warning\": 1}");
+  ObjectReader weights(value->get_object(), source);
+  to.weight = static_cast<std::uint16_t>(weights.number({"passing"}, 1, 1, 65535));
+  to.weight_warning = static_cast<std::uint16_t>(weights.number({"warning"}, 1, 0, 65535));
+  if (auto fault = weights.fault()) from.refuse("weights: " + fault->cause, fault->cure);
+}
+
+// A text is the reason; true: there is none.
+std::optional<std::string> read_maintenance(ObjectReader& from) {
+  const auto* value = from.find({"maintenance"});
+  if (value == nullptr || (value->is_bool() && !value->get_bool())) return std::nullopt;
+  return value->is_bool() ? std::string() : from.text({"maintenance"});
+}
+
+boost::json::array json_list(const std::vector<std::string>& texts) {
+  boost::json::array list;
+  for (const std::string& text : texts) list.emplace_back(text);
+  return list;
+}
+
+}  // namespace
+
+const char* name_of(CheckDefinition::Kind kind) {
+  switch (kind) {
+    case CheckKind::none:
+      return "none";
+    case CheckKind::ttl:
+      return "ttl";
+    case CheckKind::http:
+      return "http";
+    case CheckKind::tcp:
+      return "tcp";
+    case CheckKind::command:
+      return "command";
+    case CheckKind::grpc:
+      return "grpc";
+    case CheckKind::alias:
+      return "alias";
+  }
+  return "?";
+}
+
+Result<ServiceDefinition> read_service(const boost::json::object& object, Source source) {
+  ObjectReader from(object, source);
+  ServiceDefinition service;
+  ServiceInstance& instance = service.instance;
+  if (from.has_table("service")) {
+    from.refuse("the registration is inside \"service\"",
+                std::string(source == Source::file ? "write" : "send") + " what is inside \"service\"");
+  }
+  instance.service = from.text({"name", "service"});
+  if (instance.service.empty()) from.refuse("it has no name", "add name = \"web\"");
+  instance.id = from.text({"id"});
+  if (instance.id.empty()) instance.id = instance.service;
+  instance.address = from.text({"address"});
+  instance.port = static_cast<std::uint16_t>(from.number({"port"}, 0, 0, 65535));
+  instance.tags = from.texts({"tags"}, kTextsMax, kCheckTextBytesMax);
+  for (auto& [key, text] : from.table({"meta"}, kTextsMax, kCheckTextBytesMax))
+    instance.meta[key] = std::move(text);
+  read_weights(from, source, instance);
+  service.maintenance = read_maintenance(from);
+  for (const std::string_view key : kServicesNotSupported) {
+    if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
+  }
+  // Nobody but its member changes an instance.
+  if (from.has("enable_tag_override") && source != Source::consul && source != Source::consul_file)
+    from.refuse("\"enable_tag_override\" is Consul's", "leave it out");
+  // Members have one address. Consul, too, gives out the others only if it is told to.
+  from.ignore("tagged_addresses");
+  ignore_keys_of_consul(from, source);
+  read_checks(from, "check", source, service.checks);
+  read_checks(from, "checks", source, service.checks);
+  auto fault = from.fault();
+  if (!fault) fault = fault_of(instance);
+  if (!fault) return service;
+  const std::string name = instance.service.empty() ? "" : " \"" + printable(instance.id) + "\"";
+  return fail(Errc::invalid_argument, "service" + name + ": " + fault->cause, fault->cure);
+}
+
+Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& object, Source source) {
+  ObjectReader from(object, source);
+  std::string service = from.text({"service_id"});
+  CheckDefinition check = read_fields(from, source);
+  if (check.id.empty()) check.id = check.name;
+  if (check.id.empty()) from.refuse("it has neither id nor name", "add a name");
+  if (const auto fault = from.fault()) return fail(Errc::invalid_argument, "check: " + fault->cause, fault->cure);
+  return std::pair(std::move(service), std::move(check));
+}
+
+boost::json::object definition_view(const CheckDefinition& check) {
+  const CheckDefinition usual;
+  boost::json::object view;
+  const auto put = [&](const char* key, const auto& value, const auto& otherwise) {
+    if (value != otherwise) view[key] = value;
+  };
+  const auto put_duration = [&](const char* key, Duration value) {
+    if (value != Duration::zero()) view[key] = duration_text(value);
+  };
+  put("id", check.id, usual.id);
+  put("name", check.name, usual.name);
+  put("notes", check.notes, usual.notes);
+  put_duration("ttl", check.ttl);
+  for (const auto& [kind, key] : kTargetKeys) {
+    if (check.kind == kind) view[key] = check.target;
+  }
+  if (check.kind == CheckKind::command) view["run"] = json_list(check.run);
+  if (check.kind != CheckKind::ttl && check.kind != CheckKind::alias) {
+    put_duration("interval", check.interval);
+    put_duration("timeout", check.timeout);
+  }
+  put("method", check.method, usual.method);
+  if (!check.header.empty()) {
+    boost::json::object header;
+    for (const auto& [name, text] : check.header) {
+      if (header[name].is_null()) header[name] = boost::json::array();
+      header[name].get_array().emplace_back(text);
+    }
+    view["header"] = std::move(header);
+  }
+  put("body", check.body, usual.body);
+  put("disable_redirects", !check.follow_redirects, false);
+  put("grpc_use_tls", check.kind == CheckKind::grpc && check.tls, false);
+  put("tls_skip_verify", !check.tls_verify, false);
+  put("tls_server_name", check.tls_server_name, usual.tls_server_name);
+  put("success_before_passing", check.success_before_passing, 0u);
+  put("failures_before_warning", check.failures_before_warning, 0u);
+  put("failures_before_critical", check.failures_before_critical, 0u);
+  if (check.initial) view["status"] = name_of(*check.initial);
+  put_duration("deregister_critical_service_after", check.deregister_after);
+  return view;
+}
+
+boost::json::object definition_view(const ServiceDefinition& service) {
+  const ServiceInstance& instance = service.instance;
+  boost::json::object view{{"name", instance.service}};
+  if (!instance.id.empty() && instance.id != instance.service) view["id"] = instance.id;
+  if (!instance.address.empty()) view["address"] = instance.address;
+  if (instance.port != 0) view["port"] = instance.port;
+  if (!instance.tags.empty()) view["tags"] = json_list(instance.tags);
+  if (!instance.meta.empty()) {
+    boost::json::object meta;
+    for (const auto& [key, text] : instance.meta) meta[key] = text;
+    view["meta"] = std::move(meta);
+  }
+  if (instance.weight != 1 || instance.weight_warning != 1)
+    view["weights"] = boost::json::object{{"passing", instance.weight}, {"warning", instance.weight_warning}};
+  if (service.maintenance) view["maintenance"] = *service.maintenance;
+  if (service.maintenance == "") view["maintenance"] = true;
+  if (!service.checks.empty()) {
+    boost::json::array checks;
+    for (const CheckDefinition& check : service.checks) checks.push_back(definition_view(check));
+    view["checks"] = std::move(checks);
+  }
+  return view;
+}
+
+}  // namespace hearsay::agent

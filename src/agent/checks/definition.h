@@ -1,0 +1,74 @@
+// How a service of this agent is described: in [[service]] of the configuration, over HTTP, and in Consul's
+// registrations. All have the same keys, which are Consul's: "tls_skip_verify" is "TLSSkipVerify", too.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "hearsay/catalogue.h"
+#include "hearsay/result.h"
+#include "hearsay/time.h"
+
+namespace hearsay::agent {
+
+struct CheckDefinition {
+  enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias };
+  std::string id;    // empty: "service:ID", with several checks "service:ID:1", ...
+  std::string name;  // for people
+  std::string notes;
+  Kind kind = Kind::none;
+  std::string target;            // http: the URL; tcp, grpc: "HOST:PORT[/SERVICE]"; alias: the id of an instance
+  std::vector<std::string> run;  // command: the program and its arguments
+  Duration interval = std::chrono::seconds(10);
+  Duration timeout = std::chrono::seconds(10);
+  Duration ttl{};
+  // http
+  std::string method = "GET";
+  std::vector<std::pair<std::string, std::string>> header;
+  std::string body;
+  bool follow_redirects = true;
+  // http with TLS, grpc
+  bool tls = false;
+  bool tls_verify = true;
+  std::string tls_server_name;
+  // How many results in a row make a change. 0 and 1: the first one; without failures_before_warning, there is no
+  // warning before it is critical.
+  unsigned success_before_passing = 0;
+  unsigned failures_before_warning = 0;
+  unsigned failures_before_critical = 0;
+  std::optional<Health> initial;
+  // After being critical for this long, the instance is deregistered; 0: never.
+  Duration deregister_after{};
+  bool operator==(const CheckDefinition&) const = default;
+};
+const char* name_of(CheckDefinition::Kind kind);
+
+struct ServiceDefinition {
+  ServiceInstance instance;  // without health and checks
+  std::vector<CheckDefinition> checks;
+  // Set: it is in maintenance, for this reason (may be empty).
+  std::optional<std::string> maintenance;
+  bool operator==(const ServiceDefinition&) const = default;
+};
+
+// Who describes it decides what is allowed.
+enum class Source : std::uint8_t {
+  file,         // commands are allowed, unknown keys are faults
+  api,          // no commands, unknown keys are faults
+  consul,       // no commands, unknown keys are ignored, as Consul does
+  consul_file,  // no commands; keys that only Consul needs are ignored, unknown ones are faults
+};
+
+// Errors: invalid_argument, with cause and cure.
+Result<ServiceDefinition> read_service(const boost::json::object& from, Source source);
+// A check by itself, as Consul's agent/check/register takes it. `service`: the "service_id" in it; empty: none.
+Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& from, Source source);
+// The same form, to be saved and shown. read_service(…, Source::file) reads it again.
+boost::json::object definition_view(const ServiceDefinition& service);
+boost::json::object definition_view(const CheckDefinition& check);
+
+}  // namespace hearsay::agent

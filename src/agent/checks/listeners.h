@@ -1,0 +1,45 @@
+// Tells within a fifth of a second when nobody listens for a local service any more, and when somebody does again.
+// So a service whose process ended is found long before its next check, whatever user it runs as, and without a
+// connection to it.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "hearsay/address.h"
+
+namespace hearsay::agent {
+
+// All sockets of this machine (of this network namespace) that listen for TCP connections. None: the kernel does
+// not say.
+std::optional<std::vector<Address>> listening_sockets();
+
+// Belongs to the loop's thread.
+class Listeners {
+ public:
+  // By service: the addresses and ports at one of which somebody must listen.
+  using Places = std::map<std::string, std::vector<Address>>;
+  // `changed` is called for a service when its listener is gone, or is there again; not for the first look.
+  using Changed = std::function<void(const std::string& service, bool listens)>;
+  Listeners(boost::asio::io_context& loop, Changed changed);
+  ~Listeners();
+  Listeners(const Listeners&) = delete;
+  Listeners& operator=(const Listeners&) = delete;
+
+  // Watches exactly these. Without any, it costs nothing. What is known of a service stays, unless its port
+  // changes.
+  void watch(Places places);
+  // None: not watched, or not known yet.
+  std::optional<bool> listens(const std::string& service) const;
+
+ private:
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace hearsay::agent

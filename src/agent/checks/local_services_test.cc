@@ -1,0 +1,153 @@
+#include "agent/checks/local_services.h"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <filesystem>
+#include <fstream>
+
+#include "agent/checks/recording_cluster_test.h"
+#include "agent/checks/saved_services.h"
+#include "runtime/net/loop_test.h"
+
+namespace hearsay::agent {
+namespace {
+
+using boost::asio::ip::tcp;
+
+class LocalServicesTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    std::string pattern = testing::TempDir() + "services-XXXXXX";
+    ASSERT_NE(::mkdtemp(pattern.data()), nullptr);
+    directory_ = pattern;
+    start();
+  }
+  void TearDown() override {
+    services_.reset();
+    std::filesystem::remove_all(directory_);
+  }
+  std::string file() const { return directory_ + "/services.json"; }
+  void start() {
+    services_.reset();
+    cluster_.asked.clear();
+    services_.emplace(loop_, cluster_, log_, file());
+  }
+  bool is_published_as(Health health) const {
+    const auto* sent = cluster_.last<RegisterService>();
+    return sent != nullptr && sent->instance.health == health;
+  }
+  static ServiceDefinition reporting(const std::string& id) {
+    ServiceDefinition service;
+    service.instance.service = id;
+    service.checks.emplace_back();
+    service.checks[0].kind = CheckDefinition::Kind::ttl;
+    service.checks[0].ttl = std::chrono::hours(1);
+    return service;
+  }
+
+  boost::asio::io_context loop_;
+  RecordingCluster cluster_;
+  Log log_{LogLevel::error, LogFormat::text};
+  std::string directory_;
+  std::optional<LocalServices> services_;
+};
+
+TEST_F(LocalServicesTest, follow_a_server_that_ends_and_begins_again) {
+  std::optional<tcp::acceptor> server(std::in_place, loop_,
+                                      tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
+  const tcp::endpoint place = server->local_endpoint();
+  ServiceDefinition web;
+  web.instance.service = "web";
+  web.instance.port = place.port();
+  web.checks.emplace_back();
+  web.checks[0].kind = CheckDefinition::Kind::tcp;
+  web.checks[0].target = "127.0.0.1:" + std::to_string(place.port());
+  web.checks[0].interval = std::chrono::hours(1);
+  services_->configure({web});
+  EXPECT_EQ(cluster_.last<RegisterService>(), nullptr) << "its check has not run yet";
+  EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::passing); }));
+  loop_.poll();  // its port is seen with a listener
+  server.reset();
+  EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::critical); }));
+  EXPECT_EQ(cluster_.last<RegisterService>()->instance.checks.at(0).id, "process:web");
+  server.emplace(loop_, place);
+  EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::passing); }));
+}
+
+TEST_F(LocalServicesTest, survive_a_restart) {
+  services_->configure({});
+  ASSERT_TRUE(services_->add(reporting("web")));
+  EXPECT_TRUE(is_published_as(Health::critical));
+  ASSERT_TRUE(services_->report("service:web", Health::passing, "3 jobs"));
+  EXPECT_TRUE(is_published_as(Health::passing));
+  start();
+  struct stat status {};
+  ASSERT_EQ(::stat(file().c_str(), &status), 0);
+  EXPECT_EQ(status.st_mode & 0777, 0600u);
+  services_->configure({});
+  EXPECT_TRUE(is_published_as(Health::passing));
+  ASSERT_TRUE(services_->remove("web"));
+  EXPECT_NE(cluster_.last<DeregisterService>(), nullptr);
+  start();
+  services_->configure({});
+  EXPECT_TRUE(services_->instances().empty());
+}
+
+TEST_F(LocalServicesTest, leave_no_file_without_a_registration) {
+  services_->configure({});
+  services_.reset();
+  EXPECT_FALSE(std::filesystem::exists(file()));
+}
+
+TEST_F(LocalServicesTest, say_which_member_has_an_instance) {
+  services_->configure({reporting("web")});
+  ServiceView view{"nix", 1, {}};
+  view.instances.emplace_back().id = "nix";
+  view.instances[0].member = "bob";
+  cluster_.known = std::make_shared<const ServiceView>(view);
+  const auto done = services_->set_maintenance("nix", "x");
+  ASSERT_FALSE(done);
+  EXPECT_EQ(describe(done.error()),
+            "there is no service with the id \"nix\" on this member; it is on bob: ask the agent there");
+}
+
+TEST_F(LocalServicesTest, put_a_damaged_file_aside) {
+  std::ofstream(file()) << "{\"version\": 1, \"serv";
+  services_->configure({reporting("web")});
+  EXPECT_EQ(services_->instances().size(), 1u);
+  EXPECT_TRUE(std::filesystem::exists(file() + ".damaged"));
+}
+
+TEST_F(LocalServicesTest, leave_a_file_that_cannot_be_read) {
+  std::filesystem::create_directory(file());  // which even root cannot read
+  ServicesFile saved(file(), log_);
+  EXPECT_EQ(saved.load(), SavedServices{});
+  EXPECT_NE(saved.fault().find("cannot read " + file()), std::string::npos) << saved.fault();
+  services_->configure({});
+  ASSERT_TRUE(services_->add(reporting("web")));
+  EXPECT_EQ(services_->saving_fault(), saved.fault());
+  start();
+  EXPECT_TRUE(std::filesystem::is_directory(file()));
+  EXPECT_FALSE(std::filesystem::exists(file() + ".damaged"));
+}
+
+TEST_F(LocalServicesTest, read_a_file_of_more_than_a_mebibyte) {
+  SavedServices many;
+  for (int i = 0; i < 300; ++i) many.maintenance["web" + std::to_string(i)] = std::string(4000, 'x');
+  std::ofstream(file()) << encode_services(many);
+  EXPECT_EQ(ServicesFile(file(), log_).load(), many);
+}
+
+TEST_F(LocalServicesTest, do_not_run_commands_of_a_changed_file) {
+  std::ofstream(file())
+      << R"({"version": 1, "services": [{"name": "web", "check": {"run": ["/bin/true"]}}, {"name": "db"}],
+                               "checks": [], "maintenance": {}, "reports": {}})";
+  services_->configure({});
+  ASSERT_EQ(services_->instances().size(), 1u);
+  EXPECT_EQ(services_->instances()[0].definition.instance.service, "db");
+}
+
+}  // namespace
+}  // namespace hearsay::agent

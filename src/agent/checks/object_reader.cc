@@ -1,0 +1,223 @@
+#include "agent/checks/object_reader.h"
+
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <boost/json/value.hpp>
+#include <chrono>
+#include <limits>
+
+#include "agent/text.h"
+#include "base/ascii.h"
+#include "base/listed.h"
+
+namespace hearsay::agent {
+namespace {
+
+// Longer ones are mistakes, and would overflow sums with times.
+constexpr Duration kLongestGiven = std::chrono::hours(24 * 366);
+
+std::string folded_key(std::string_view key) {
+  std::string out = base::lower_case(key);
+  std::erase(out, '_');
+  return out;
+}
+
+bool is_given(const boost::json::value& value) {
+  if (const auto* text = value.if_string()) return !text->empty();
+  if (const auto* list = value.if_array()) return !list->empty();
+  if (const auto* table = value.if_object()) return !table->empty();
+  return !value.is_null();
+}
+
+// Whether anything in it, however deep, is neither empty nor false.
+bool says_something(const boost::json::value& value) {
+  if (const auto* flag = value.if_bool()) return *flag;
+  if (const auto* list = value.if_array()) return std::ranges::any_of(*list, says_something);
+  if (const auto* table = value.if_object()) {
+    return std::ranges::any_of(*table, [](const auto& entry) { return says_something(entry.value()); });
+  }
+  return is_given(value);
+}
+
+std::string key_in_quotes(std::string_view name) { return "\"" + printable(name.substr(0, 64)) + "\""; }
+
+}  // namespace
+
+ObjectReader::ObjectReader(const boost::json::object& from, Source source) : source_(source) {
+  entries_.reserve(from.size());
+  for (const auto& [key, value] : from) entries_.push_back({folded_key(key), key, &value});
+}
+
+const boost::json::value* ObjectReader::take(Names names) {
+  const Entry* found = nullptr;
+  for (const std::string_view name : names) {
+    const std::string folded = folded_key(name);
+    for (Entry& entry : entries_) {
+      if (entry.folded != folded) continue;
+      entry.used = true;
+      if (!is_given(*entry.value)) continue;
+      if (found == nullptr) {
+        found = &entry;
+      } else if (source_ != Source::consul && *found->value != *entry.value) {
+        refuse(key_in_quotes(found->key) + " and " + key_in_quotes(entry.key) + " differ, and mean the same",
+               "keep one of them");
+      }
+    }
+  }
+  return found == nullptr ? nullptr : found->value;
+}
+
+const boost::json::value* ObjectReader::find(Names names) {
+  if (std::ranges::find(known_, *names.begin()) == known_.end()) known_.push_back(*names.begin());
+  return take(names);
+}
+
+bool ObjectReader::has(std::string_view name) {
+  const auto* value = take({name});
+  return value != nullptr && says_something(*value);
+}
+
+bool ObjectReader::has_table(std::string_view name) {
+  const auto* value = take({name});
+  return value != nullptr && value->is_object();
+}
+
+std::optional<std::string> ObjectReader::text_of(const boost::json::value& value, std::string_view name,
+                                                 std::size_t bytes_max, bool may_have_lines) {
+  const auto* text = value.if_string();
+  if (text == nullptr) {
+    refuse(key_in_quotes(name) + " is not a text", "put it into quotes");
+    return std::nullopt;
+  }
+  if (text->size() > bytes_max) {
+    refuse(key_in_quotes(name) + " has " + std::to_string(text->size()) + " bytes",
+           "use at most " + std::to_string(bytes_max));
+    return std::nullopt;
+  }
+  const bool is_clean = std::ranges::none_of(*text, [&](char c) {
+    if (may_have_lines && (c == '\n' || c == '\r' || c == '\t')) return false;
+    return static_cast<unsigned char>(c) < ' ' || c == 0x7f;
+  });
+  if (!is_clean) {
+    refuse(key_in_quotes(name) + " has control characters", "remove them");
+    return std::nullopt;
+  }
+  return std::string(text->data(), text->size());
+}
+
+std::string ObjectReader::text(Names names, std::size_t bytes_max) {
+  const auto* value = find(names);
+  return value == nullptr ? std::string() : text_of(*value, *names.begin(), bytes_max, false).value_or("");
+}
+
+std::string ObjectReader::lines(Names names, std::size_t bytes_max) {
+  const auto* value = find(names);
+  return value == nullptr ? std::string() : text_of(*value, *names.begin(), bytes_max, true).value_or("");
+}
+
+std::vector<std::string> ObjectReader::texts(Names names, std::size_t count_max, std::size_t bytes_max) {
+  const std::string_view name = *names.begin();
+  const auto* value = find(names);
+  std::vector<std::string> out;
+  if (value == nullptr) return out;
+  const auto* list = value->if_array();
+  if (list != nullptr && list->size() > count_max) {
+    refuse(key_in_quotes(name) + " has " + std::to_string(list->size()) + " entries",
+           "use at most " + std::to_string(count_max));
+    return out;
+  }
+  const auto add = [&](const boost::json::value& entry) {
+    if (auto text = text_of(entry, name, bytes_max, true)) out.push_back(*std::move(text));
+  };
+  if (list == nullptr) {
+    add(*value);
+  } else {
+    std::ranges::for_each(*list, add);
+  }
+  return out;
+}
+
+ObjectReader::Table ObjectReader::table(Names names, std::size_t count_max, std::size_t bytes_max) {
+  const std::string_view name = *names.begin();
+  const auto* value = find(names);
+  Table out;
+  if (value == nullptr) return out;
+  const auto* table = value->if_object();
+  if (table == nullptr) {
+    refuse(key_in_quotes(name) + " is not a table", "write names and their texts");
+    return out;
+  }
+  const auto add = [&](std::string_view key, const boost::json::value& entry) {
+    if (auto text = text_of(entry, key, bytes_max, false)) out.emplace_back(key, *std::move(text));
+  };
+  for (const auto& [key, entry] : *table) {
+    if (const auto* list = entry.if_array()) {
+      for (const auto& one : *list) add(key, one);
+    } else {
+      add(key, entry);
+    }
+    if (out.size() <= count_max) continue;
+    refuse(key_in_quotes(name) + " has too many entries", "use at most " + std::to_string(count_max));
+    break;
+  }
+  return out;
+}
+
+bool ObjectReader::flag(Names names) {
+  const auto* value = find(names);
+  if (value == nullptr) return false;
+  if (!value->is_bool()) refuse(key_in_quotes(*names.begin()) + " is neither true nor false", "write one of them");
+  return value->is_bool() && value->get_bool();
+}
+
+std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::uint64_t least, std::uint64_t most) {
+  const auto* value = find(names);
+  if (value == nullptr) return otherwise;
+  boost::system::error_code error;
+  const auto number = value->to_number<std::uint64_t>(error);
+  if (!error && number >= least && number <= most) return number;
+  refuse(key_in_quotes(*names.begin()) + (error ? " is not a whole number" : " is out of range"),
+         "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes");
+  return otherwise;
+}
+
+Duration ObjectReader::duration(Names names, Duration otherwise, Duration least) {
+  const auto* value = find(names);
+  if (value == nullptr) return otherwise;
+  std::optional<Duration> read;
+  if (const auto* text = value->if_string()) read = parse_duration({text->data(), text->size()});
+  // In a file, a small number was meant as seconds.
+  const bool takes_number = source_ == Source::consul || source_ == Source::consul_file;
+  if (takes_number && value->is_int64() && value->get_int64() >= (source_ == Source::consul ? 0 : least.count()))
+    read = Duration(value->get_int64());
+  const std::string name = key_in_quotes(*names.begin());
+  if (!read) {
+    refuse(name + " is not a duration", "write it with its unit, such as \"10s\" or \"1m30s\"");
+    return otherwise;
+  }
+  if (*read > kLongestGiven) {
+    refuse(name + " is longer than a year", "choose a shorter time");
+    return otherwise;
+  }
+  if (*read >= least) return *read;
+  if (source_ == Source::consul) return *read == Duration::zero() ? otherwise : least;
+  refuse(name + " is " + duration_text(*read), "use " + duration_text(least) + " or more");
+  return otherwise;
+}
+
+void ObjectReader::refuse(std::string cause, std::string cure) {
+  if (!fault_) fault_ = Error{Errc::invalid_argument, std::move(cause), std::move(cure)};
+}
+
+std::optional<Error> ObjectReader::fault() const {
+  if (fault_) return fault_;
+  if (source_ == Source::consul) return last_;
+  const auto unknown = std::ranges::find(entries_, false, &Entry::used);
+  if (unknown == entries_.end()) return last_;
+  const std::string_view near = closest(unknown->key, known_);
+  return Error{
+      Errc::invalid_argument, "there is no key " + key_in_quotes(unknown->key),
+      near.empty() ? "the keys are " + base::in_words(known_) : "did you mean \"" + std::string(near) + "\"?"};
+}
+
+}  // namespace hearsay::agent

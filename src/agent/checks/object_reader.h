@@ -1,0 +1,83 @@
+// Reads a JSON object that people or foreign programs wrote: each key in any spelling, each value in the form that
+// it must have. Remembers the first fault.
+//
+//   ObjectReader from(object, source);
+//   std::string name = from.text({"name"});
+//   Duration interval = from.duration({"interval"}, 10s, 1s);
+//   if (auto fault = from.fault()) return Failure(*fault);
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "agent/checks/definition.h"
+#include "hearsay/result.h"
+#include "hearsay/time.h"
+
+namespace hearsay::agent {
+
+// Keys are equal if they are so in lower case without '_'. null, "", [] and {} count as not given. The object must
+// outlive its reader.
+class ObjectReader {
+ public:
+  // Names of one key. The first is the usual one, which is suggested for similar keys.
+  using Names = std::initializer_list<std::string_view>;
+  using Table = std::vector<std::pair<std::string, std::string>>;
+
+  ObjectReader(const boost::json::object& from, Source source);
+
+  // Null: not given.
+  const boost::json::value* find(Names names);
+  // These are for keys that are known, but not supported: they are not suggested. A key that only has empty and
+  // false values, however deep, is not there.
+  bool has(std::string_view name);
+  bool has_table(std::string_view name);
+  void ignore(std::string_view name) { take({name}); }
+
+  // Without control characters.
+  std::string text(Names names, std::size_t bytes_max = 256);
+  // May have several lines.
+  std::string lines(Names names, std::size_t bytes_max);
+  // A list of texts, or a single text.
+  std::vector<std::string> texts(Names names, std::size_t count_max, std::size_t bytes_max);
+  // Texts, or lists of texts, by name. A list gives one entry for each text.
+  Table table(Names names, std::size_t count_max, std::size_t bytes_max);
+  bool flag(Names names);
+  std::uint64_t number(Names names, std::uint64_t otherwise, std::uint64_t least, std::uint64_t most);
+  // "10s". Consul's clients also write nanoseconds, and get the least duration instead of a fault, as in Consul.
+  Duration duration(Names names, Duration otherwise, Duration least);
+
+  // Notes a fault, unless there is one.
+  void refuse(std::string cause, std::string cure);
+  // The same, but an unknown key explains more.
+  void refuse_last(std::string cause, std::string cure) {
+    last_ = {Errc::invalid_argument, std::move(cause), std::move(cure)};
+  }
+  // The first fault; without any, the first key that nobody asked for. REQUIRES: all keys were asked for.
+  std::optional<Error> fault() const;
+
+ private:
+  struct Entry {
+    std::string folded;
+    std::string_view key;
+    const boost::json::value* value;
+    bool used = false;
+  };
+  const boost::json::value* take(Names names);
+  std::optional<std::string> text_of(const boost::json::value& value, std::string_view name, std::size_t bytes_max,
+                                     bool may_have_lines);
+
+  Source source_;
+  std::vector<Entry> entries_;
+  std::vector<std::string_view> known_;
+  std::optional<Error> fault_;
+  std::optional<Error> last_;
+};
+
+}  // namespace hearsay::agent

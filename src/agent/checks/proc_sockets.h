@@ -1,0 +1,14 @@
+// Reads the listening sockets from /proc/net/tcp and /proc/net/tcp6, for kernels that refuse netlink.
+#pragma once
+
+#include <istream>
+#include <vector>
+
+#include "hearsay/address.h"
+
+namespace hearsay::agent {
+
+// Reads only the beginning: the kernel lists listeners before all connections, of which there may be many.
+std::vector<Address> read_proc_listeners(std::istream& from);
+
+}  // namespace hearsay::agent

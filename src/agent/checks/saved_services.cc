@@ -1,0 +1,225 @@
+#include "agent/checks/saved_services.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "agent/checks/object_reader.h"
+#include "runtime/disk/file.h"
+#include "runtime/disk/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+constexpr std::int64_t kServicesFormat = 1;
+constexpr std::chrono::seconds kSaveAgainAfter{10};
+
+std::int64_t unix_ms(WallTime time) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
+}
+
+std::optional<SavedReport> read_report(const boost::json::value& from) {
+  const auto* object = from.if_object();
+  const auto* health = object == nullptr ? nullptr : object->if_contains("health");
+  const auto* output = object == nullptr ? nullptr : object->if_contains("output");
+  const auto* until = object == nullptr ? nullptr : object->if_contains("until");
+  if (health == nullptr || !health->is_string() || output == nullptr || !output->is_string() || until == nullptr ||
+      !until->is_int64() || until->get_int64() < 0 || until->get_int64() > std::int64_t{1} << 42) {
+    return std::nullopt;
+  }
+  const auto read = read_health(std::string_view(health->get_string()));
+  if (!read) return std::nullopt;
+  return SavedReport{*read, std::string(std::string_view(output->get_string())),
+                     WallTime(std::chrono::milliseconds(until->get_int64()))};
+}
+
+// The whole file: with many services it is longer than those that people write.
+Result<std::string> read_saved(const std::string& path) {
+  auto text = disk::read_file(path);
+  if (text || text.error().code != Errc::too_large) return text;
+  std::ifstream file(path, std::ios::binary);
+  std::string all;
+  std::string part(disk::kReadBytesMax, '\0');
+  while (file.read(part.data(), static_cast<std::streamsize>(part.size())) || file.gcount() > 0)
+    all.append(part, 0, static_cast<std::size_t>(file.gcount()));
+  if (!file.eof()) return fail(Errc::io, "cannot read all of " + path, "look at the kernel's log for the disk");
+  return all;
+}
+
+std::string cure_for_unreadable(const std::string& path, const Error& error) {
+  if (::access(path.c_str(), R_OK) == 0 || errno != EACCES) return error.cure;
+  const std::string user = std::to_string(::geteuid());
+  return "let the user of this agent read it (`chown " + user + " " + path + "`)";
+}
+
+}  // namespace
+
+std::string encode_services(const SavedServices& saved) {
+  boost::json::array services;
+  for (const ServiceDefinition& service : saved.services) services.emplace_back(definition_view(service));
+  boost::json::array checks;
+  for (const auto& [service, check] : saved.checks) {
+    boost::json::object view = definition_view(check);
+    if (!service.empty()) view["service_id"] = service;
+    checks.emplace_back(std::move(view));
+  }
+  boost::json::object maintenance;
+  for (const auto& [id, reason] : saved.maintenance) maintenance[id] = disk::clean_text(reason);
+  boost::json::object reports;
+  for (const auto& [id, report] : saved.reports) {
+    reports[id] = boost::json::object{
+        {"health", name_of(report.health)}, {"output", report.output}, {"until", unix_ms(report.until)}};
+  }
+  const boost::json::object all{{"version", kServicesFormat},
+                                {"services", std::move(services)},
+                                {"checks", std::move(checks)},
+                                {"maintenance", std::move(maintenance)},
+                                {"reports", std::move(reports)}};
+  return disk::pretty(all) + "\n";
+}
+
+Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& faults) {
+  const auto parsed = disk::parse_json(text);
+  if (!parsed) return Failure(parsed.error());
+  const auto damaged = [](const char* how) { return fail(Errc::invalid_argument, how); };
+  const auto* all = parsed->if_object();
+  if (all == nullptr) return damaged("it is not a JSON object");
+  const auto* version = all->if_contains("version");
+  if (version == nullptr || *version != kServicesFormat) return damaged("its version is unknown");
+  const auto* services = all->if_contains("services");
+  const auto* checks = all->if_contains("checks");
+  const auto* maintenance = all->if_contains("maintenance");
+  const auto* reports = all->if_contains("reports");
+  if (services == nullptr || !services->is_array() || checks == nullptr || !checks->is_array() ||
+      maintenance == nullptr || !maintenance->is_object() || reports == nullptr || !reports->is_object()) {
+    return damaged("a part of it is missing");
+  }
+  SavedServices saved;
+  // Source::api: a user who may write to this file still cannot run commands.
+  const auto take = [&](const boost::json::value& entry, auto* read, auto& to) {
+    const boost::json::object none;
+    auto one = read(entry.is_object() ? entry.get_object() : none, Source::api);
+    if (one) {
+      to.push_back(*std::move(one));
+    } else {
+      faults.push_back(one.error().cause);
+    }
+  };
+  for (const auto& entry : services->get_array()) take(entry, read_service, saved.services);
+  for (const auto& entry : checks->get_array()) take(entry, read_check, saved.checks);
+  for (const auto& [id, reason] : maintenance->get_object()) {
+    if (reason.is_string()) saved.maintenance[id] = std::string_view(reason.get_string());
+  }
+  for (const auto& [id, entry] : reports->get_object()) {
+    if (auto report = read_report(entry)) saved.reports[id] = *std::move(report);
+  }
+  return saved;
+}
+
+ServicesFile::~ServicesFile() {
+  if (!thread_.joinable()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
+  }
+  wake_.notify_one();
+  thread_.join();
+}
+
+SavedServices ServicesFile::load() {
+  std::error_code error;
+  if (!std::filesystem::exists(path_, error) && !error) return {};
+  const auto text = read_saved(path_);
+  if (!text) {
+    keeps_file_ = true;
+    const std::string fault =
+        text.error().cause + "; " + cure_for_unreadable(path_, text.error()) + ", and restart the agent";
+    log_.error(
+        "the registered services are not restored, and new ones are not saved, so that the file stays as it "
+        "is: " +
+        fault);
+    const std::lock_guard lock(mutex_);
+    fault_ = fault;
+    return {};
+  }
+  std::vector<std::string> faults;
+  auto saved = decode_services(*text, faults);
+  if (!saved) {
+    const std::string aside = path_ + ".damaged";
+    const bool moved = std::rename(path_.c_str(), aside.c_str()) == 0;
+    log_.error("the registered services are lost, because " + path_ + " is damaged (" + saved.error().cause + ")" +
+               (moved ? "; it is now " + aside : ""));
+    return {};
+  }
+  for (const std::string& fault : faults) log_.warning("not registered again: " + fault);
+  latest_ = *text;
+  return *std::move(saved);
+}
+
+std::string ServicesFile::fault() const {
+  const std::lock_guard lock(mutex_);
+  return fault_;
+}
+
+void ServicesFile::save(const SavedServices& services) {
+  if (keeps_file_) return;
+  std::string text = encode_services(services);
+  if (text == latest_) return;
+  latest_ = text;
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_ = std::move(text);
+  }
+  wake_.notify_one();
+  if (thread_.joinable()) return;
+  sigset_t all, before;  // the new thread inherits a mask that blocks all signals
+  sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before);
+  try {
+    thread_ = std::thread([this] { run(); });
+  } catch (const std::system_error& error) {
+    log_.error(std::string("the registered services are not saved: no thread: ") + error.what());
+    latest_.clear();  // the next change tries again
+  }
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+}
+
+void ServicesFile::run() {
+  std::optional<std::string> text;  // not written yet
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    const auto has_work = [this] { return waiting_ || ending_; };
+    if (text) {
+      wake_.wait_for(lock, kSaveAgainAfter, has_work);
+    } else {
+      wake_.wait(lock, has_work);
+    }
+    if (waiting_) text = std::exchange(waiting_, std::nullopt);
+    const bool last = ending_;
+    std::string fault = fault_;
+    lock.unlock();
+    if (text) {
+      const auto written = disk::replace_file(path_, *text, "--data-dir");
+      if (!written && fault.empty())
+        log_.error("the registered services are not saved: " + describe(written.error()));
+      if (written && !fault.empty()) log_.info("the registered services are saved again");
+      fault = written ? "" : describe(written.error());
+      if (written) text.reset();
+    }
+    lock.lock();
+    fault_ = std::move(fault);
+    if (last) return;
+  }
+}
+
+}  // namespace hearsay::agent

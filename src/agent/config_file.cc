@@ -1,0 +1,296 @@
+#include "agent/config_file.h"
+
+#include <sys/stat.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include "agent/foreign_names.h"
+#include "agent/settings.h"
+#include "agent/text.h"
+#include "base/listed.h"
+#include "runtime/disk/file.h"
+#include "runtime/disk/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool begins_like_json(std::string_view text) {
+  const std::size_t begin = text.find_first_not_of(" \t\r\n");
+  return begin != std::string_view::npos && text[begin] == '{';
+}
+
+std::string_view cure_for_no_toml(std::string_view text) {
+  if (disk::clean_text(text) != text) return "save it as UTF-8";
+  return begins_like_json(text) ? "this is JSON: write name = \"n1\" in place of \"name\": \"n1\""
+                                : "strings need quotes, tables a head such as [swim]";
+}
+
+// The names of all tables: the parts of keys before the dot, and [tags].
+std::vector<std::string_view> tables() {
+  std::vector<std::string_view> all{"tags"};
+  for (const Setting& setting : settings()) {
+    const std::size_t dot = setting.key.find('.');
+    if (dot != std::string_view::npos && all.back() != setting.key.substr(0, dot))
+      all.push_back(setting.key.substr(0, dot));
+  }
+  return all;
+}
+
+class TomlReader {
+ public:
+  explicit TomlReader(std::string_view name) : name_(name) { out_.files.emplace_back(name); }
+
+  Written read(std::string_view toml) {
+    try {
+      walk(toml::parse(toml), "");
+    } catch (const toml::parse_error& error) {
+      out_ = {};  // the rest of the file would only cause misleading faults
+      out_.files = {name_};
+      out_.faults = {{where(error.source()), "", "not valid TOML: " + std::string(error.description()),
+                      std::string(cure_for_no_toml(toml))}};
+    }
+    return std::move(out_);
+  }
+
+ private:
+  std::string where(const toml::source_region& source) const {
+    return name_ + ":" + std::to_string(source.begin.line);
+  }
+
+  void add_fault(const toml::node& node, std::string key, std::string cause, std::string cure) {
+    out_.faults.push_back({where(node.source()), std::move(key), std::move(cause), std::move(cure)});
+  }
+
+  void walk(const toml::table& table, const std::string& prefix) {
+    for (const auto& [key, node] : table) {
+      const std::string path = prefix + std::string(key.str());
+      const Setting* own = find_setting(path);
+      const auto* inner = node.as_table();
+      const bool has_keys = std::ranges::any_of(
+          settings(), [&](const Setting& setting) { return setting.key.starts_with(path + "."); });
+      if (own != nullptr && own->kind == kTableOfTexts && inner != nullptr) {
+        read_texts(path, *inner);
+      } else if (inner != nullptr && has_keys) {
+        walk(*inner, path + ".");
+      } else if (own != nullptr || path == kRetired) {
+        read_value(path, node);
+      } else {
+        refuse_unknown(path, node);
+      }
+    }
+  }
+
+  void refuse_unknown(const std::string& path, const toml::node& node) {
+    if (!node.is_table() || find_foreign_name(path) != nullptr)
+      return add_fault(node, path, "there is no such key", suggest_setting(path));
+    const auto known = tables();
+    const auto near = closest(path, known);
+    add_fault(
+        node, path, "there is no table [" + path + "]",
+        near.empty() ? "the tables are " + base::in_words(known) : "did you mean [" + std::string(near) + "]?");
+  }
+
+  // The texts of a text or of a list of texts; none: it is neither.
+  static std::optional<std::vector<std::string>> texts_of(const toml::node& node) {
+    if (const auto* text = node.as_string()) return std::vector{text->get()};
+    const auto* list = node.as_array();
+    if (list == nullptr) return std::nullopt;
+    std::vector<std::string> texts;
+    for (const auto& entry : *list) {
+      if (!entry.is_string()) return std::nullopt;
+      texts.push_back(entry.as_string()->get());
+    }
+    return texts;
+  }
+
+  void read_value(const std::string& path, const toml::node& node) {
+    Given given{path, where(node.source()), std::string()};
+    if (path == "service" && (node.is_array_of_tables() || node.is_table())) return read_services(node);
+    if (const auto* text = node.as_string()) {
+      given.value = text->get();
+    } else if (const auto* number = node.as_integer()) {
+      given.value = number->get();
+    } else if (const auto* fraction = node.as_floating_point()) {
+      given.value = fraction->get();
+    } else if (const auto* flag = node.as_boolean()) {
+      given.value = flag->get();
+    } else if (const auto* list = node.as_array(); list != nullptr && list->is_array_of_tables()) {
+      std::vector<Entry> tables;
+      for (const auto& entry : *list) {
+        Entry texts;
+        for (const auto& [key, value] : *entry.as_table()) {
+          const std::string name(key.str());
+          auto read = texts_of(value);
+          if (!read) return add_fault(value, path, "\"" + name + "\" is not a text", "put it into quotes");
+          texts[name] = std::move(*read);
+        }
+        tables.push_back(std::move(texts));
+      }
+      given.value = std::move(tables);
+    } else if (list != nullptr) {
+      auto texts = texts_of(*list);
+      if (!texts) {
+        const auto wrong = std::ranges::find_if(*list, [](const auto& entry) { return !entry.is_string(); });
+        return add_fault(*wrong, path, "an entry is not a text", "put it into quotes");
+      }
+      given.value = std::move(*texts);
+    } else {
+      given.value = Tags{};
+    }
+    out_.given.push_back(std::move(given));
+  }
+
+  // In TOML, all keys below [[service]] belong to it. Returns whether some were meant for the agent.
+  bool refuse_misplaced(const toml::table& service) {
+    const std::size_t before = out_.faults.size();
+    for (const auto& [key, node] : service) {
+      const std::string name(key.str());
+      const bool is_of_both = name == "name" || name == "tags" || name == "service";
+      if (is_of_both || find_setting(name) == nullptr) continue;
+      add_fault(node, name, "it is a setting of the agent, and stands below [[service]]",
+                "write it above the first table");
+    }
+    return out_.faults.size() > before;
+  }
+
+  // Their tables hold numbers, lists and other tables: they are passed on as JSON.
+  void read_services(const toml::node& node) {
+    const auto add = [&](const toml::table& table) {
+      if (refuse_misplaced(table)) return;
+      std::ostringstream json;
+      json << toml::json_formatter(table, toml::json_formatter::default_flags & ~toml::format_flags::indentation);
+      out_.given.push_back({"service", where(table.source()), std::vector{json.str()}});
+    };
+    if (const auto* one = node.as_table()) return add(*one);
+    for (const auto& entry : *node.as_array()) add(*entry.as_table());
+  }
+
+  void read_texts(const std::string& path, const toml::table& table) {
+    Tags texts;
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      if (!node.is_string()) {
+        add_fault(node, path + "." + name, "the value is not a text", "put it into quotes");
+        continue;
+      }
+      texts[name] = node.as_string()->get();
+      out_.entries[path + "." + name] = where(node.source());
+    }
+    out_.given.push_back({path, where(table.source()), std::move(texts)});
+  }
+
+  std::string name_;
+  Written out_;
+};
+
+Written read_one(const std::string& path) {
+  const auto text = disk::read_file(path);
+  if (!text) {
+    Written none;
+    none.files = {path};
+    none.faults = {{"--config", "", text.error().cause, text.error().cure}};
+    return none;
+  }
+  Written out = read_config_text(*text, path);
+  struct stat status {};
+  if (!text->empty() || ::stat(path.c_str(), &status) != 0) return out;
+  if (S_ISFIFO(status.st_mode)) {  // such as `<(make-config)`
+    out.spent = {{Spent::Why::read_before,
+                  {path, "", "this is a pipe, and it can be read only once",
+                   "write the configuration to a file to reload it, or restart the agent"}}};
+  } else if (S_ISREG(status.st_mode)) {
+    out.spent = {{Spent::Why::empty,
+                  {path, "", "it is empty now: somebody may be writing it, or the disk was full",
+                   "write the configuration and reload again; a comment alone takes all settings back"}}};
+  }
+  return out;
+}
+
+// If both files have a key, the value of the later one counts.
+void lay_over(Written& all, Written later) {
+  const auto note = [&](const std::string& key, const std::string& now, const std::string& before) {
+    all.notes.push_back(now + ": " + key + " counts, and not that of " + before);
+  };
+  // False: the later file replaces all of the earlier value.
+  const auto counts_still = [&](Given& before, const Given& now) {
+    const auto* texts = std::get_if<Tags>(&now.value);
+    auto* old = std::get_if<Tags>(&before.value);
+    if (texts == nullptr || old == nullptr) {
+      note(now.key, now.where, before.where);
+      return false;
+    }
+    for (const auto& [name, text] : *texts) {  // tables are merged line by line
+      const std::string key = now.key + "." + name;
+      if (old->erase(name) > 0) note(key, later.entries[key], all.entries[key]);
+    }
+    return true;
+  };
+  for (const Given& now : later.given) {
+    if (now.key == "join" || std::ranges::find(kListsOfTables, now.key) != std::end(kListsOfTables)) continue;
+    for (auto before = all.given.begin(); before != all.given.end();)
+      before = before->key != now.key || counts_still(*before, now) ? std::next(before) : all.given.erase(before);
+  }
+  const auto append = [](auto& to, auto& from) { std::ranges::move(from, std::back_inserter(to)); };
+  append(all.files, later.files);
+  append(all.given, later.given);
+  append(all.faults, later.faults);
+  append(all.warnings, later.warnings);
+  append(all.spent, later.spent);
+  for (auto& [key, where] : later.entries) all.entries[key] = std::move(where);
+}
+
+Written read_directory(const std::string& path) {
+  Written all;
+  std::vector<std::string> names;
+  std::vector<std::string> others;
+  std::error_code error;
+  std::error_code gone;  // a link to nothing is no directory; read_file reports it
+  for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+    const std::string name = entry->path().filename();
+    if (name.starts_with('.') || entry->is_directory(gone)) continue;
+    (name.ends_with(".toml") ? names : others).push_back(name);
+  }
+  if (error) {
+    all.faults = {{"--config", "", "cannot read the directory " + path + ": " + error.message(),
+                   "check the path and who may read it"}};
+    return all;
+  }
+  std::ranges::sort(names);
+  std::ranges::sort(others);
+  for (const std::string& name : names) lay_over(all, read_one((fs::path(path) / name).string()));
+  if (!others.empty())
+    all.notes.push_back(path + ": not read, since only names that end in .toml are: " + base::listed(others));
+  if (names.empty()) {
+    all.warnings.push_back(path +
+                           " has no file whose name ends in .toml: every setting has its default, but for those "
+                           "of flags and of the environment");
+    all.spent = {{Spent::Why::empty,
+                  {path, "", "no file in it ends in .toml any more: its disk may be away",
+                   "put the files back and reload again; one with a comment alone takes all settings back"}}};
+  }
+  return all;
+}
+
+}  // namespace
+
+Written read_config_text(std::string_view toml, std::string_view name) { return TomlReader(name).read(toml); }
+
+Written read_config_path(const std::string& path) {
+  std::error_code error;
+  if (fs::is_directory(path, error)) return read_directory(path);
+  Written one = read_one(path);
+  if (!one.spent.empty() && one.spent.front().why == Spent::Why::empty)
+    one.warnings.push_back(
+        path + " is empty: every setting has its default, but for those of flags and of the environment");
+  return one;
+}
+
+}  // namespace hearsay::agent

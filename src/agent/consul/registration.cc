@@ -1,0 +1,122 @@
+// /v1/agent/service and /v1/agent/check: registers services and checks of this agent, and takes reports about them.
+#include "agent/checks/definition.h"
+#include "agent/checks/local_services.h"
+#include "agent/consul/endpoint.h"
+#include "http/json.h"
+
+namespace hearsay::agent::consul {
+namespace {
+
+namespace json = boost::json;
+
+// What is wrong with a registration stays wrong, so clients must not repeat it.
+http::Response registration_answer(const Result<void>& done) {
+  if (done) return text_answer(200, "");
+  http::Response response = error_answer(done.error());
+  if (done.error().code == Errc::wrong_state) response.status = 400;
+  return response;
+}
+
+// Answers with the error if the body is no object.
+std::optional<json::object> read_object(const Call& call, const Reply& reply) {
+  auto body = http::parse_body(call.request.body);
+  if (body) return std::move(body->get_object());
+  reply->respond(text_answer(400, "Request decode failed: " + body.error().cause));
+  return std::nullopt;
+}
+
+void register_service(const Context& context, const Call& call, const Reply& reply) {
+  const auto body = read_object(call, reply);
+  if (!body) return;
+  auto service = read_service(*body, Source::consul);
+  if (!service) return reply->respond(error_answer(service.error()));
+  reply->respond(registration_answer(context.services.add(*std::move(service))));
+}
+
+void register_check(const Context& context, const Call& call, const Reply& reply) {
+  const auto body = read_object(call, reply);
+  if (!body) return;
+  auto check = read_check(*body, Source::consul);
+  if (!check) return reply->respond(error_answer(check.error()));
+  reply->respond(registration_answer(context.services.add_check(check->first, std::move(check->second))));
+}
+
+void deregister_service(const Context& context, const Call& call, const Reply& reply) {
+  if (call.name.empty()) return reply->respond(text_answer(400, "Missing service ID"));
+  reply->respond(registration_answer(context.services.remove(call.name)));
+}
+
+void deregister_check(const Context& context, const Call& call, const Reply& reply) {
+  if (call.name.empty()) return reply->respond(text_answer(400, "Missing check ID"));
+  reply->respond(registration_answer(context.services.remove_check(call.name)));
+}
+
+// Clients register again after a 404.
+void report_health(const Context& context, const Call& call, const Reply& reply, Health health,
+                   std::string output) {
+  if (call.name.empty()) return reply->respond(text_answer(400, "Missing check ID"));
+  const auto reported = context.services.report(call.name, health, std::move(output));
+  if (!reported && reported.error().code == Errc::not_found)
+    return reply->respond(text_answer(404, "Unknown check ID \"" + http::clean_text(call.name) + "\""));
+  reply->respond(registration_answer(reported));
+}
+
+template <Health health>
+void report_note(const Context& context, const Call& call, const Reply& reply) {
+  report_health(context, call, reply, health, value_of(call.request, "note"));
+}
+
+void update_check(const Context& context, const Call& call, const Reply& reply) {
+  const auto body = read_object(call, reply);
+  if (!body) return;
+  std::string status;
+  std::string output;
+  for (const auto& entry : *body) {
+    std::string key(entry.key().data(), entry.key().size());
+    for (char& c : key) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    if (!entry.value().is_string()) continue;
+    const std::string value(entry.value().get_string().data(), entry.value().get_string().size());
+    if (key == "status") status = value;
+    if (key == "output") output = value;
+  }
+  const auto health = read_health(status);
+  if (!health) {
+    return reply->respond(text_answer(
+        400, "Invalid check status \"" + http::clean_text(status) + "\": it is passing, warning or critical"));
+  }
+  report_health(context, call, reply, *health, std::move(output));
+}
+
+void set_maintenance(const Context& context, const Call& call, const Reply& reply, const std::string& id) {
+  const auto enable = read_switch(call.request, "enable");
+  if (value_of(call.request, "enable").empty())
+    return reply->respond(text_answer(400, "Missing value for enable: it is true or false"));
+  if (!enable) return reply->respond(text_answer(400, "Invalid value for enable: it is true or false"));
+  const auto reason = *enable ? std::optional(value_of(call.request, "reason")) : std::nullopt;
+  reply->respond(registration_answer(context.services.set_maintenance(id, reason)));
+}
+
+void maintain_service(const Context& context, const Call& call, const Reply& reply) {
+  if (call.name.empty()) return reply->respond(text_answer(400, "Missing service ID"));
+  set_maintenance(context, call, reply, call.name);
+}
+void maintain_node(const Context& context, const Call& call, const Reply& reply) {
+  set_maintenance(context, call, reply, "");
+}
+
+}  // namespace
+
+std::vector<Endpoint> registration_endpoints() {
+  return {{"PUT", "/v1/agent/service/register", &register_service},
+          {"PUT", "/v1/agent/service/deregister/", &deregister_service},
+          {"PUT", "/v1/agent/service/maintenance/", &maintain_service},
+          {"PUT", "/v1/agent/maintenance", &maintain_node},
+          {"PUT", "/v1/agent/check/register", &register_check},
+          {"PUT", "/v1/agent/check/deregister/", &deregister_check},
+          {"PUT", "/v1/agent/check/pass/", &report_note<Health::passing>},
+          {"PUT", "/v1/agent/check/warn/", &report_note<Health::warning>},
+          {"PUT", "/v1/agent/check/fail/", &report_note<Health::critical>},
+          {"PUT", "/v1/agent/check/update/", &update_check}};
+}
+
+}  // namespace hearsay::agent::consul

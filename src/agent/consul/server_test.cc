@@ -1,0 +1,267 @@
+// What all endpoints share: waiting, rights, refusals. And this agent's own services, keys and events.
+#include "support/consul_fixture.h"
+
+#include <gmock/gmock.h>
+
+namespace hearsay::agent::consul {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+TEST_F(ConsulTest, a_read_waits_until_its_service_changes) {
+  const auto web = begin_to_wait("/v1/health/service/web");
+  const auto none = begin_to_wait("/v1/health/service/new");
+  const auto list = begin_to_wait("/v1/health/state/any");
+  put("n1", "db-1", Health::passing, {});
+  tell_service("db");
+  EXPECT_EQ(list->answer().status, 200u);
+  EXPECT_FALSE(web->done());
+  put("n1", "web-1", Health::critical, {"v1"});
+  tell_service("web");
+  const auto answer = web->answer();
+  EXPECT_EQ(answer.body.at(0).at("Checks").at(1).at("Status").as_string(), "critical");
+  EXPECT_EQ(answer.index(), get("/v1/health/service/web").index());
+  EXPECT_FALSE(none->done());
+  put("n1", "new-1", Health::passing, {});
+  tell_service("new");
+  EXPECT_EQ(none->answer().body.as_array().size(), 1u);
+  EXPECT_EQ(figures().woken, 3u);
+  EXPECT_EQ(figures().waiting, 0u);
+}
+
+TEST_F(ConsulTest, a_read_that_waits_in_vain_ends_with_the_same_index) {
+  const std::string index = get("/v1/health/service/web").index();
+  const auto answer = get("/v1/health/service/web?wait=1.5ms&index=" + index);
+  EXPECT_EQ(answer.status, 200u);
+  EXPECT_EQ(answer.index(), index);
+  EXPECT_EQ(get("/v1/health/service/web?index=x").text, "Invalid index");
+  EXPECT_EQ(get("/v1/health/service/web?wait=x").text, "Invalid wait time");
+}
+
+TEST_F(ConsulTest, a_client_that_comes_from_another_agent_is_answered_at_once) {
+  const auto there = Indexes("n2").of_version(versions_.at("web"));
+  EXPECT_NE(std::to_string(there), get("/v1/health/service/web").index());
+  EXPECT_EQ(get("/v1/health/service/web?index=" + std::to_string(there)).status, 200u);
+  EXPECT_LT(Indexes("n2").of_version(1'900'000'000'000), std::uint64_t{1} << 53);
+}
+
+TEST_F(ConsulTest, too_many_waiting_reads_are_refused_and_clients_that_leave_make_room) {
+  Options options;
+  options.waiting_max = 1;
+  start(options);
+  auto first = begin_to_wait("/v1/catalog/nodes");
+  const std::string index = get("/v1/catalog/services").index();
+  EXPECT_EQ(get("/v1/catalog/services?index=" + index).status, 429u);
+  first.reset();
+  while (figures().waiting != 0) loop_.run_one();
+  const auto second = begin_to_wait("/v1/catalog/services");
+  bool stopped = false;
+  server_->stop(std::chrono::seconds(10), [&] { stopped = true; });
+  EXPECT_EQ(second->answer().status, 200u);
+  while (!stopped) loop_.run_one();
+}
+
+TEST_F(ConsulTest, what_needs_consensus_is_refused_with_what_to_use_instead) {
+  const std::pair<const char*, const char*> kRefused[] = {{"/v1/session/create", "use etcd or Consul"},
+                                                          {"/v1/kv/a?acquire=x", "use etcd or Consul"},
+                                                          {"/v1/kv/a?release=x", "use etcd or Consul"},
+                                                          {"/v1/kv/a?cas=0", "if_version"},
+                                                          {"/v1/kv/a?flags=42", "keeps no flags"},
+                                                          {"/v1/txn", "one key at a time"},
+                                                          {"/v1/catalog/register", "register at the agent"},
+                                                          {"/v1/catalog/deregister", "force-leave"},
+                                                          {"/v1/acl/token", "token"},
+                                                          {"/v1/event/fire/x?node=n2", "all members"}};
+  for (const auto& [target, text] : kRefused) {
+    const auto answer = ask("PUT", target, "1");
+    EXPECT_EQ(answer.status, 501u) << target;
+    EXPECT_THAT(answer.text, HasSubstr(text)) << target;
+  }
+  EXPECT_EQ(get("/v1/session/list").text, "[]");
+  EXPECT_EQ(ask("PUT", "/v1/kv/a?cas=0&acquire=x").status, 400u);
+  EXPECT_TRUE(store_.empty());
+}
+
+TEST_F(ConsulTest, wrong_requests_get_the_status_that_clients_understand) {
+  EXPECT_EQ(get("/v1/nothing").status, 404u);
+  const auto method = get("/v1/agent/service/register");
+  EXPECT_EQ(method.status, 405u);
+  EXPECT_EQ(method.field("allow"), "PUT");
+  const auto elsewhere = get("/v1/catalog/services?dc=dc2");
+  EXPECT_EQ(elsewhere.status, 500u);
+  EXPECT_EQ(elsewhere.text, "No path to datacenter");
+  EXPECT_EQ(get("/v1/catalog/services?dc=dc1").status, 200u);
+  EXPECT_EQ(get("/v1/catalog/services?stale&consistent").status, 400u);
+  EXPECT_EQ(ask("GET", "/v1/catalog/services", "", "Origin: http://evil.example\r\n").status, 403u);
+}
+
+TEST_F(ConsulTest, the_error_for_a_taken_port_says_who_has_it) {
+  for (const auto& [body, who] :
+       {std::pair(R"({"Config":{"Version":"1.15.2"}})", "a Consul agent (version 1.15.2) has 127"),
+        std::pair(R"({"Config":{"Version":"1.11.0+hearsay.1"}})", "another hearsay agent has 127"),
+        std::pair("{}", "Consul's API is not available: cannot listen")}) {
+    asio::io_context other;
+    http::Server holder(
+        other, {},
+        [&, text = std::string(body)](const http::Request&, const std::shared_ptr<http::Exchange>& reply) {
+          reply->respond({200, "application/json", text, {}});
+        });
+    Options options;
+    options.listen = holder.listen(parse_address("127.0.0.1:0").value()).value();
+    std::thread thread([&] { other.run(); });
+    const auto second = Server::start(loop_, cluster_, services_, options);
+    other.stop();
+    thread.join();
+    ASSERT_FALSE(second);
+    EXPECT_THAT(second.error().cause, HasSubstr(who));
+    EXPECT_FALSE(second.error().cure.empty());
+  }
+}
+
+TEST_F(ConsulTest, a_service_is_registered_reported_and_deregistered) {
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/register",
+                R"({"name":"api","ID":"api/1","Port":8080,"Tags":["a"],"Check":{"TTL":"30s"},"Checks":null})")
+                .status,
+            200u);
+  EXPECT_EQ(get("/v1/agent/services").body.at("api/1").at("Port").as_int64(), 8080);
+  EXPECT_EQ(get("/v1/agent/service/api%2F1").body, get("/v1/agent/services").body.at("api/1"));
+  EXPECT_EQ(get("/v1/agent/service/api").status, 404u);
+  EXPECT_EQ(get("/v1/agent/service/deregister/api%2F1").status, 405u);
+  EXPECT_EQ(get("/v1/agent/checks").body.at("service:api/1").at("Status").as_string(), "critical");
+  EXPECT_EQ(get("/v1/agent/health/service/id/api%2F1?format=text").status, 503u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/check/pass/service%3Aapi%2F1?note=fine").status, 200u);
+  EXPECT_EQ(get("/v1/agent/checks").body.at("service:api/1").at("Output").as_string(), "fine");
+  EXPECT_EQ(get("/v1/health/service/api?passing").body.as_array().size(), 1u);
+  // The machine that runs this test may have troubles of its own.
+  const Health machine = services_.member_health();
+  EXPECT_EQ(get("/v1/agent/health/service/name/api?format=text").text, name_of(machine));
+  EXPECT_EQ(ask("PUT", "/v1/agent/check/update/service:api/1", R"({"Status":"warning","Output":"slow"})").status,
+            200u);
+  EXPECT_EQ(get("/v1/agent/health/service/name/api").status, machine == Health::critical ? 503u : 429u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/check/update/service:api/1", R"({"Status":"fine"})").status, 400u);
+  const auto unknown = ask("PUT", "/v1/agent/check/pass/service:none");
+  EXPECT_EQ(unknown.status, 404u);
+  EXPECT_EQ(unknown.text, "Unknown check ID \"service:none\"");
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/deregister/api%2F1").status, 200u);
+  EXPECT_EQ(get("/v1/agent/services").text, "{}");
+  EXPECT_EQ(get("/v1/agent/health/service/id/api%2F1").status, 404u);
+  for (const char* body : {"", "[]", "{}", R"({"Name":7})"})
+    EXPECT_EQ(ask("PUT", "/v1/agent/service/register", body).status, 400u) << body;
+}
+
+TEST_F(ConsulTest, maintenance_is_a_critical_check) {
+  ask("PUT", "/v1/agent/service/register", R"({"Name":"api"})");
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/maintenance/api").status, 400u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/maintenance/api?enable=perhaps").status, 400u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/maintenance/none?enable=true").status, 404u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/maintenance/api?enable=true&reason=disk").status, 200u);
+  const auto checks = get("/v1/agent/checks").body;
+  EXPECT_EQ(checks.at("_service_maintenance:api").at("Status").as_string(), "critical");
+  EXPECT_EQ(checks.at("_service_maintenance:api").at("Notes").as_string(), "disk");
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/maintenance/api?enable=false").status, 200u);
+  EXPECT_EQ(ask("PUT", "/v1/agent/maintenance?enable=true").status, 200u);
+  EXPECT_EQ(get("/v1/agent/checks").body.at("_node_maintenance").at("Status").as_string(), "critical");
+}
+
+TEST_F(ConsulTest, the_agent_says_who_it_is_and_commands_reach_the_cluster) {
+  const auto self = get("/v1/agent/self").body;
+  EXPECT_EQ(self.at("Config").at("Datacenter").as_string(), "dc1");
+  EXPECT_EQ(self.at("Config").at("NodeName").as_string(), "n1");
+  EXPECT_EQ(self.at("Member").at("Tags").at("role").as_string(), "node");
+  EXPECT_THAT(get("/v1/agent/members").each("", "Name"), ElementsAre("n2", "n1", "n3", "gone"));
+  EXPECT_EQ(get("/v1/agent/members").body.at(2).at("Status").as_int64(), 4);
+  EXPECT_EQ(ask("PUT", "/v1/agent/join/10.0.0.9:7946").status, 200u);
+  EXPECT_THAT(cluster_.joined, ElementsAre("10.0.0.9:7946"));
+  EXPECT_EQ(ask("PUT", "/v1/agent/force-leave/n3?prune").status, 200u);
+  EXPECT_EQ(cluster_.forced, "n3 prune");
+  Options options;
+  bool left = false;
+  options.on_left = [&] { left = true; };
+  start(options);
+  EXPECT_EQ(ask("PUT", "/v1/agent/leave").status, 200u);
+  EXPECT_TRUE(left);
+}
+
+TEST_F(ConsulTest, keys_are_decoded_once_and_lose_one_leading_slash) {
+  for (const char* path : {"/v1/kv/a/b", "/v1/kv//a/b", "/v1/kv/a%2Fb", "/v1/kv/%2Fa%2Fb"}) {
+    EXPECT_EQ(ask("PUT", path, path).text, "true");
+    ASSERT_EQ(store_.size(), 1u) << path;
+    EXPECT_EQ(store_.at("a/b").value, path);
+    EXPECT_EQ(get(std::string(path) + "?raw").text, path);
+  }
+  ask("PUT", "/v1/kv/a%252Fb%20%C3%BC", "1");
+  EXPECT_TRUE(store_.contains("a%2Fb \xc3\xbc"));
+}
+
+TEST_F(ConsulTest, a_key_has_the_fields_of_consul_and_a_missing_one_an_index) {
+  ask("PUT", "/v1/kv/a/x?flags=0", "250");
+  ask("PUT", "/v1/kv/a/y/1", "");
+  ask("PUT", "/v1/kv/a/y/2", "2");
+  const auto one = get("/v1/kv/a/x");
+  EXPECT_EQ(one.body.as_array().size(), 1u);
+  EXPECT_EQ(one.body.at(0).as_object().size(), 6u);
+  EXPECT_EQ(one.body.at(0).at("Value").as_string(), "MjUw");
+  EXPECT_EQ(std::to_string(one.body.at(0).at("ModifyIndex").to_number<std::uint64_t>()), one.index());
+  EXPECT_TRUE(get("/v1/kv/a/y/1").body.at(0).at("Value").is_null());
+  const auto raw = get("/v1/kv/a/x?raw");
+  EXPECT_EQ(raw.field("content-security-policy"), "sandbox");
+  EXPECT_EQ(raw.field("x-content-type-options"), "nosniff");
+  EXPECT_THAT(get("/v1/kv/a/?recurse=false").each("", "Key"), ElementsAre("a/x", "a/y/1", "a/y/2"));
+  EXPECT_EQ(get("/v1/kv/a/?keys&separator=/").text, R"(["a/x","a/y/"])");
+  EXPECT_EQ(get("/v1/kv/?keys").body.as_array().size(), 3u);
+  for (const char* target : {"/v1/kv/b", "/v1/kv/b?recurse", "/v1/kv/b?keys"}) {
+    EXPECT_EQ(get(target).status, 404u) << target;
+    EXPECT_EQ(get(target).index(), "1") << target;
+  }
+  EXPECT_EQ(get("/v1/kv/").status, 400u);
+  EXPECT_EQ(ask("DELETE", "/v1/kv/b").text, "true");
+  EXPECT_EQ(ask("DELETE", "/v1/kv/a/y/?recurse").text, "true");
+  EXPECT_EQ(store_.size(), 1u);
+  ask("DELETE", "/v1/kv/?recurse");
+  EXPECT_EQ(get("/v1/kv/?keys").text, "[]");
+}
+
+TEST_F(ConsulTest, a_read_waits_for_its_keys_only) {
+  ask("PUT", "/v1/kv/a/x", "1");
+  const auto missing = begin_to_wait("/v1/kv/b");
+  const auto below = begin_to_wait("/v1/kv/a/?recurse");
+  const auto one = begin_to_wait("/v1/kv//a/x");
+  ask("PUT", "/v1/kv/a/y", "2");
+  EXPECT_EQ(below->answer().body.as_array().size(), 2u);
+  EXPECT_FALSE(one->done());
+  ask("DELETE", "/v1/kv/a/x");
+  EXPECT_EQ(one->answer().status, 404u);
+  EXPECT_FALSE(missing->done());
+  ask("PUT", "/v1/kv/b", "3");
+  EXPECT_EQ(missing->answer().body.at(0).at("Value").as_string(), "Mw==");
+}
+
+TEST_F(ConsulTest, a_value_may_be_as_large_as_the_store_allows) {
+  const std::string value(kKvValueBytesMax, 'x');
+  EXPECT_EQ(ask("PUT", "/v1/kv/large", value).status, 200u);
+  EXPECT_EQ(store_.at("large").value.size(), kKvValueBytesMax);
+  EXPECT_EQ(ask("PUT", "/v1/kv/large", value + "x").status, 413u);
+}
+
+TEST_F(ConsulTest, events_are_fired_listed_and_waited_for) {
+  EXPECT_EQ(get("/v1/event/list").index(), "1");
+  const auto waiting = begin_to_wait("/v1/event/list?name=deploy");
+  ask("PUT", "/v1/event/fire/other");
+  const auto fired = ask("PUT", "/v1/event/fire/deploy", "v7").body;
+  EXPECT_EQ(fired.as_object().size(), 8u);
+  EXPECT_EQ(fired.at("Payload").as_string(), "djc=");
+  const auto heard = waiting->answer();
+  ASSERT_EQ(heard.body.as_array().size(), 1u);
+  EXPECT_EQ(heard.body.at(0), fired);
+  EXPECT_TRUE(get("/v1/event/list").body.at(0).at("Payload").is_null());
+  EXPECT_EQ(ask("POST", "/v1/event/fire/deploy").status, 405u);
+  // As Consul's clients compute it.
+  std::string id(std::string_view(fired.at("ID").as_string()));
+  std::erase(id, '-');
+  EXPECT_EQ(heard.index(),
+            std::to_string(std::stoull(id.substr(0, 16), nullptr, 16) ^ std::stoull(id.substr(16), nullptr, 16)));
+}
+
+}  // namespace
+}  // namespace hearsay::agent::consul

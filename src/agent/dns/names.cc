@@ -1,0 +1,157 @@
+#include "agent/dns/names.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <span>
+
+#include "dns/name.h"
+
+namespace hearsay::agent {
+namespace {
+
+using Kind = DnsLookup::Kind;
+using LabelSpan = std::span<const std::string_view>;
+
+constexpr std::string_view kV4Owners("\7in-addr\4arpa\0", 14);
+constexpr std::string_view kV6Owners("\3ip6\4arpa\0", 10);
+constexpr std::string_view kHexDigits = "0123456789abcdef";
+
+std::string joined_labels(LabelSpan labels) {
+  std::string out;
+  for (const std::string_view label : labels) {
+    if (!out.empty()) out += '.';
+    out += label;
+  }
+  return out;
+}
+
+template <class Number>
+bool read_whole(std::string_view text, Number& number, int base) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+// "0a000001", or 32 digits.
+Address read_hex_address(std::string_view text) {
+  std::array<std::uint8_t, 16> ip{};
+  if (text.size() != 8 && text.size() != 32) return {};
+  for (std::size_t i = 0; i < text.size() / 2; ++i) {
+    if (!read_whole(text.substr(2 * i, 2), ip[i], 16)) return {};
+  }
+  return Address::from_ip({ip.data(), text.size() / 2}, 0);
+}
+
+// The address whose parts are written backwards: 4 decimal numbers, or 32 hexadecimal digits.
+Address read_reversed(LabelSpan labels, bool v4) {
+  std::array<std::uint8_t, 16> ip{};
+  const std::size_t bytes = v4 ? 4 : 16;
+  if (labels.size() != (v4 ? 4U : 32U)) return {};
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    std::uint8_t part = 0;
+    if (!read_whole(labels[labels.size() - 1 - i], part, v4 ? 10 : 16) || (!v4 && part > 15)) return {};
+    if (v4) {
+      ip[i] = part;
+    } else {
+      ip[i / 2] = static_cast<std::uint8_t>(ip[i / 2] << 4 | part);
+    }
+  }
+  return Address::from_ip({ip.data(), bytes}, 0);
+}
+
+// The labels before `domain`, if the name is in it.
+std::optional<LabelSpan> labels_below(std::string_view name, const dns::Labels& labels, std::string_view domain) {
+  if (!name.ends_with(domain)) return std::nullopt;
+  // The same bytes may also be a part of one label.
+  const char* begin = name.data() + name.size() - domain.size();
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    if (labels[i].data() == begin + 1) return LabelSpan(labels).first(i);
+  }
+  return std::nullopt;
+}
+
+DnsLookup read_service(LabelSpan labels) {
+  if (labels.empty()) return {Kind::branch};
+  DnsLookup found{Kind::service};
+  if (labels.size() == 2 && labels[0].starts_with('_') && labels[1].starts_with('_')) {
+    found.name = labels[0].substr(1);
+    found.tag = labels[1] == "_tcp" ? "" : labels[1].substr(1);
+  } else {
+    found.name = labels.back();
+    found.tag = joined_labels(labels.first(labels.size() - 1));
+  }
+  return found;
+}
+
+DnsLookup read_below_domain(LabelSpan labels, const DnsZone& zone) {
+  if (labels.empty()) return {Kind::domain};
+  if (labels.size() == 1 && labels[0] == "ns") return {Kind::name_server};
+  if (labels.size() == 1 && labels[0] == zone.datacenter) return {Kind::branch};
+  // The last of these words counts, because members, services and tags may be called like one.
+  std::size_t word = labels.size();
+  while (word > 0) {
+    const std::string_view label = labels[--word];
+    const bool short_service = label.starts_with('_');  // the label `service` may be missing behind it
+    if (!short_service && label != "service" && label != "node" && label != "addr") {
+      if (label == "query" || label == "connect" || label == "virtual" || label == "ingress") break;
+      continue;
+    }
+    const LabelSpan after = labels.subspan(word + 1);
+    const LabelSpan before = labels.first(word);
+    if (after.size() > 1 || (after.size() == 1 && after[0] != zone.datacenter)) break;
+    if (short_service) return read_service(labels.first(word + 1));
+    if (label == "service") return read_service(before);
+    if (before.empty()) return {Kind::branch};
+    if (label == "node") return {Kind::member, {}, joined_labels(before)};
+    const Address address = before.size() == 1 ? read_hex_address(before[0]) : Address();
+    if (!address.valid()) break;
+    return {Kind::address, {}, {}, {}, address};
+  }
+  return {Kind::missing};
+}
+
+std::string hex_text(const Address& address) {
+  std::string out;
+  for (const std::uint8_t byte : address.ip_view()) {
+    out += kHexDigits[byte >> 4];
+    out += kHexDigits[byte & 15];
+  }
+  return out;
+}
+
+}  // namespace
+
+DnsLookup read_dns_name(std::string_view name, const DnsZone& zone) {
+  const dns::Labels labels = dns::labels_of(name);
+  for (const std::string_view domain : zone.domains) {
+    const auto below = labels_below(name, labels, domain);
+    if (!below) continue;
+    DnsLookup found = read_below_domain(*below, zone);
+    found.domain = domain;
+    return found;
+  }
+  for (const bool v4 : {true, false}) {
+    const std::string_view domain = v4 ? kV4Owners : kV6Owners;
+    const auto below = labels_below(name, labels, domain);
+    if (!below) continue;
+    const Address address = read_reversed(*below, v4);
+    const Kind none = below->size() < (v4 ? 4U : 32U) ? Kind::branch : Kind::missing;
+    return {address.valid() ? Kind::owner : none, domain, {}, {}, address};
+  }
+  return {};
+}
+
+std::string dns_name_of(const Address& address, const DnsZone& zone) {
+  return hex_text(address) + ".addr." + zone.datacenter;
+}
+
+std::string dns_name_of(std::string_view member, const Address& address, const DnsZone& zone) {
+  // Leaves 100 bytes for the domain.
+  const std::string name = std::string(member) + ".node." + zone.datacenter;
+  const bool fits =
+      dns::is_host_name(member) && name.size() < dns::kNameBytesMax - 100 && !dns::make_name(name).empty();
+  return fits ? name : dns_name_of(address, zone);
+}
+
+}  // namespace hearsay::agent

@@ -1,0 +1,78 @@
+#include "agent/service_settings.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "agent/checks/definition.h"
+#include "hearsay/state.h"
+#include "http/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+constexpr std::size_t kServicesMax = 1024;
+
+// As an inline table. TOML writes texts, numbers and lists as JSON does.
+std::string toml_value(const boost::json::value& value) {
+  std::string out;
+  if (const auto* object = value.if_object()) {
+    for (const auto& entry : *object)
+      out += (out.empty() ? " " : ", ") + toml_text(std::string(entry.key())) + " = " + toml_value(entry.value());
+    return "{" + out + (out.empty() ? "}" : " }");
+  }
+  if (const auto* list = value.if_array()) {
+    for (const auto& entry : *list) out += (out.empty() ? "" : ", ") + toml_value(entry);
+    return "[" + out + "]";
+  }
+  if (const auto* text = value.if_string()) return toml_text({text->data(), text->size()});
+  return boost::json::serialize(value);
+}
+
+}  // namespace
+
+Read read_services(AgentConfig& config, const Given& given) {
+  const auto* texts = std::get_if<std::vector<std::string>>(&given.value);
+  if (texts == nullptr) return Complaint{"it is not a list of services", "write [[service]] tables in the file"};
+  std::vector<ServiceDefinition> services = config.services;  // after those of earlier files
+  for (const std::string& text : *texts) {
+    const auto parsed = http::parse_json(text);
+    if (!parsed || !parsed->is_object()) return Complaint{"it is no table", "write [[service]] above it"};
+    auto service = read_service(parsed->get_object(), Source::file);
+    if (!service) return Complaint{service.error().cause, service.error().cure};
+    const std::string& id = service->instance.id;
+    if (std::ranges::any_of(services, [&](const auto& one) { return one.instance.id == id; })) {
+      return Complaint{"there is another service with the id \"" + id + "\"",
+                       "give each an id of its own: id = \"" + id + "-2\""};
+    }
+    services.push_back(*std::move(service));
+  }
+  const bool was_full = config.services.size() > kServicesMax;  // and has been complained about
+  config.services = std::move(services);
+  if (was_full || config.services.size() <= kServicesMax) return std::nullopt;
+  return Complaint{"there are too many services", "an agent has at most " + std::to_string(kServicesMax)};
+}
+
+std::string datacenter_of(const AgentConfig& config) {
+  const auto dc = config.state_keys.find(state_keys::kDc);
+  return dc == config.state_keys.end() ? "dc1" : dc->second;
+}
+
+DnsOptions dns_options(const AgentConfig& config) {
+  return {*config.dns,
+          config.dns_domain,
+          datacenter_of(config),
+          config.dns_ttl,
+          config.dns_negative_ttl,
+          config.dns_only_passing,
+          {}};
+}
+
+std::string show_services(const AgentConfig& config) {
+  std::string out;
+  for (const ServiceDefinition& service : config.services)
+    out += (out.empty() ? "" : ", ") + toml_value(definition_view(service));
+  return "[" + out + "]";
+}
+
+}  // namespace hearsay::agent

@@ -1,0 +1,379 @@
+#include "agent/setting_texts.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include "agent/text.h"
+
+namespace hearsay::agent {
+namespace {
+
+using Meaning = std::pair<std::string_view, std::string_view>;
+
+// One for each key, in the order of settings.cc, and for each table.
+constexpr Meaning kMeanings[] = {
+    {"name", "The member's name: unique in the cluster, 1 to 128 bytes without spaces. Default: the host's name."},
+    {"bind",
+     "Where to listen for gossip, UDP and TCP: an IP address, an interface (`eth0`: its first address that "
+     "others reach, IPv4 before IPv6) or a host name, with or without a port. Port 0: the system chooses. "
+     "Default: all addresses (`0.0.0.0`, or `[::]` on a machine that is reached over IPv6 only), port 7946."},
+    {"advertise",
+     "The address that other members dial, written like `bind`. Default: the bound address, or, when that is "
+     "0.0.0.0 or ::, an address of this machine (private before public, but no bridge of containers). When an "
+     "address that was found, or that of an interface or a host name (looked up every 30 s), changes, the others "
+     "are told. Behind NAT give the outer address, or a name that has it."},
+    {"http",
+     "Where the HTTP interface listens, written like `bind`; `\"\"` switches it off. Everybody who reaches it "
+     "can read. Who can change something: docs/reference/http.md."},
+    {"https",
+     "Where the same interface listens with TLS, written like `bind`; the port is 7981 unless you name one. "
+     "Another address than the loopback needs `http_read_token_file`. Default: off."},
+    {"http_names",
+     "Host names that HTTP clients may use beside IP addresses and localhost. Requests for other names are "
+     "refused, because a web page can make a browser send requests here under its own name."},
+    {"http_socket",
+     "The path of a Unix socket with the same HTTP interface, for the agent's user only. When the file is "
+     "removed, it is made again within seconds."},
+    {"http_read_token_file",
+     "A file with a token that HTTP clients must show to read: one word of 16 to 512 characters, such as "
+     "`hearsay keygen` prints. Default: everybody can read."},
+    {"http_write_token_file",
+     "A file with a token, as for `http_read_token_file`. Clients that show it can make changes; the "
+     "agent's own user and root can without it."},
+    {"tls_cert_file",
+     "The certificate for `https` and `consul_https` in PEM, followed by intermediate ones. A reload reads it "
+     "again; open connections continue."},
+    {"tls_key_file", "The private key of `tls_cert_file` in PEM, without a passphrase. It may be the same file."},
+    {"join",
+     "Peers to contact, `HOST[:PORT]`, at most 256. Each is tried at the start, and then at growing pauses up to "
+     "`contact.reconnect_interval`, until a member is at its address; names are resolved each time, and mean all "
+     "their addresses. All nodes can have the same list: a node leaves itself out."},
+    {"data_dir",
+     "A directory for what outlives a restart: incarnation, Lamport clocks, known peers, tags and keys that were "
+     "changed at run time, and the configuration of the cluster. One for each agent, writable for its user only. "
+     "Default: nothing is kept."},
+    {"rejoin", "Contact the peers that `data_dir` remembers as well, unless this agent left on purpose."},
+    {"encrypt",
+     "The key of the cluster, from `hearsay keygen`: 16, 24 or 32 bytes in base64. A flag shows in `ps`: prefer "
+     "`keyring_file`."},
+    {"keyring_file",
+     "A JSON list of keys, as Serf keeps it: the first one encrypts, all decrypt. `hearsay keys` and `serf keys` "
+     "change it: the agent replaces the file, so it needs the right to write in its directory. Not together with "
+     "`encrypt`."},
+    {"name_conflict",
+     "What to do when another address claims the name of a member that is up. `refuse`: a newcomer that joins "
+     "through this agent is refused and told why. `stop`: the same, and when it is this agent's own name, all "
+     "members are asked where they know it to be, as Serf agents do; if more know it elsewhere, this agent ends. "
+     "`warn`: only log it. In no case does the newcomer get the name of a living member."},
+    {"cluster",
+     "The cluster's name, at most 128 bytes. A hearsay node with another name is refused when it joins, and both "
+     "names are in the log, so a wrong seed or a reused address does not merge two clusters. Serf agents, and "
+     "nodes without a name, fit all clusters: one that is a member of two does not merge them, but each logs "
+     "that it knows members of the other. This prevents mistakes, not attacks; keys do that."},
+    {"label",
+     "Separates clusters that share a network: packets with another label are dropped. At most 255 bytes. Serf "
+     "agents have none, so leave it empty with them."},
+    {"tags", "Texts that are published with this member, such as `role = \"web\"`; together at most 512 bytes."},
+    {"allow",
+     "Networks in which members' addresses must be, such as `[\"10.0.0.0/8\", \"::1/128\"]`. Default: any "
+     "address. See docs/configuration.md#admission."},
+    {"admit", "Rules that admit or refuse members, each a table `[[admit]]`: docs/configuration.md#admission."},
+    {"on",
+     "Programs that run on events, queries, changes of members, of the cluster's configuration and of leaders, "
+     "each a table `[[on]]`. See docs/configuration.md#handlers."},
+    {"leader",
+     "Elections in etcd in which this agent takes part, or whose winner it tells the others, each a table "
+     "`[[leader]]`. See docs/configuration.md#elections."},
+    {"service", "Services of this machine, each a table `[[service]]` with its checks: docs/services.md."},
+    {"dns",
+     "Where DNS is answered for services and members, UDP and TCP, written like `bind`; `\"127.0.0.1:8600\"` is "
+     "Consul's place. Default: off. See docs/services.md."},
+    {"dns_domain", "The domain of these answers; those under `consul` are always there, too."},
+    {"dns_ttl", "How long clients may keep an answer. 0: they ask each time."},
+    {"dns_negative_ttl",
+     "How long clients may keep the answer that there is nothing. 0: those that look for IPv6 addresses in vain "
+     "ask "
+     "each time."},
+    {"dns_only_passing", "Leave out instances with the health `warning` as well."},
+    {"consul",
+     "Where Consul's HTTP API for discovery is served, written like `bind`; `\"127.0.0.1:8500\"` is Consul's own "
+     "place. Another address than the loopback needs `http_read_token_file`. Default: off. See docs/services.md."},
+    {"consul_https",
+     "Where Consul's API is served with TLS, like `consul`; the port is 8501 unless you name one. Default: off."},
+    {"family",
+     "How nodes learn of each other: `swim`, which is compatible with Serf, or `heartbeat` "
+     "(docs/protocol/heartbeat.md). The same in the whole cluster: a node of the other family is refused when it "
+     "joins."},
+    {"profile", "The distance between the nodes: it sets the defaults of the timings below."},
+    {"packet_bytes",
+     "The largest datagram, without IP and UDP headers. Too large for the network: datagrams are fragmented and "
+     "lost."},
+    {"compression", "Compress gossip that becomes smaller by it, and streams."},
+    {"coordinates",
+     "Learn how far members are from each other, and tell others, for `hearsay rtt` and `serf rtt`: 130 bytes in "
+     "each answer to a probe. Without effect in the heartbeat family, which has no probes."},
+    {"log_level", "The least important records that are logged."},
+    {"log_format",
+     "One line for each record on standard error, as text or JSON. While nobody reads them, up to 1 MiB waits; "
+     "the rest is dropped and counted, in the log and in `hearsay_log_dropped_total`."},
+    {"leave_on_interrupt", "On SIGINT (Ctrl-C) leave the cluster before the agent ends."},
+    {"leave_on_terminate",
+     "The same on SIGTERM. Without it a stopped agent may restart: the others find it failed only if it is not "
+     "back within `crash.pause_max`."},
+
+    {"swim", "Finding out who is there."},
+    {"swim.probe_interval",
+     "Time between two probes by this node. Shorter: more traffic. Longer: a crash is noticed later."},
+    {"swim.probe_timeout",
+     "How long to wait for an answer before other members are asked to probe; less than `swim.probe_interval`. "
+     "Choose the 99th percentile of the round trip. Too short: needless indirect probes."},
+    {"swim.indirect_probes", "How many other members are asked to probe a member that did not answer."},
+    {"swim.stream_probe",
+     "Also ping a member that did not answer over TCP. Off: a firewall that blocks only UDP makes members fail."},
+    {"swim.suspicion_mult",
+     "A suspect has at least `suspicion_mult` * max(1, log10 N) * `probe_interval` to answer, in a cluster of N "
+     "members. Too small: slow nodes are declared failed."},
+    {"swim.suspicion_max_mult",
+     "A suspect has at most this multiple of that time, as long as nobody else confirms the suspicion."},
+    {"swim.health_max",
+     "A node that is slow itself probes less often and waits longer for answers: at most this many times. 1: it "
+     "never does."},
+    {"swim.gossip_interval", "Time between two rounds of gossip."},
+    {"swim.gossip_fanout",
+     "Members that are told news in each round. 0: news travels on probes and table exchanges only."},
+    {"swim.retransmit_mult",
+     "Each node sends a rumor `retransmit_mult` * ceil(log10(N + 1)) times, in a cluster of N members. Too "
+     "small: some members miss it until the next table exchange."},
+    {"swim.gossip_to_the_dead",
+     "Failed members are still told news for this long, so that one that is alive can object."},
+    {"swim.push_pull_interval",
+     "Time between two exchanges of the whole member table with a random member; 0 switches them off. Above 32 "
+     "members it is longer: 3 times at 100, 6 times at 1,000."},
+    {"swim.stream_timeout", "How long one exchange over TCP may take, with dialling."},
+
+    {"heartbeat",
+     "For `family = \"heartbeat\"`; docs/tuning.md shows what the figures do. This family also uses "
+     "`swim.stream_timeout` (joining), `swim.gossip_to_the_dead` (how long a leave is told), "
+     "`serf.forget_after`, `serf.tombstone_timeout`, `[contact]`, `[crash]` and `[limits]`."},
+    {"heartbeat.interval",
+     "Time between two rounds, in which a node raises its own counter and contacts peers. The same in the whole "
+     "cluster: a node whose interval differs by a factor of 4 is refused."},
+    {"heartbeat.interval_max",
+     "While nothing but counters changes, the time between two rounds doubles up to this; a new member, a "
+     "verdict or a changed state brings `heartbeat.interval` back at once. 0: it stays the same. Timeouts that "
+     "are too short for it are refused, with the figure that would do."},
+    {"heartbeat.fanout",
+     "Peers contacted in a round. Traffic grows with it; the age of news falls with its logarithm."},
+    {"heartbeat.mode",
+     "What two nodes tell each other: `push` sends the table, `pull` asks for the peer's, `push-pull` does both, "
+     "`digest` sends one datagram for each message however large the cluster is, and the age of news grows with "
+     "the cluster. All nodes answer all modes."},
+    {"heartbeat.exchange_bytes_max",
+     "Bytes of one direction of an exchange of tables. A larger table is told in parts."},
+    {"heartbeat.expected_members",
+     "The largest cluster that the timeouts are meant for. The agent warns when there are more members."},
+    {"heartbeat.detector",
+     "Who is suspected: `timeout`, whose counter stood still for a fixed time; `phi`, whose counter stands still "
+     "for improbably long, given how it grew so far."},
+    {"heartbeat.suspect_after",
+     "With `timeout`: after so long a silence a member is suspected; a time that is too short for mode, fanout "
+     "and `heartbeat.expected_members` is refused, with the figure that would do. With `phi`: it is suspected "
+     "after four times this at the latest, or after twice the age of news."},
+    {"heartbeat.failed_after", "The same for failed."},
+    {"heartbeat.phi_distribution",
+     "How the times between two increases are distributed. Phi 8 is a silence of pause + mean + 5.6 deviations "
+     "with `normal`, of pause + 18.4 means with `exponential`."},
+    {"heartbeat.phi_suspect",
+     "A member is suspected from this phi on. `hearsay why MEMBER` shows what it is in seconds."},
+    {"heartbeat.phi_failed", "A member is failed from this phi on; at least `heartbeat.phi_suspect`."},
+    {"heartbeat.phi_window", "Phi is computed from about so many last increases."},
+    {"heartbeat.phi_min_deviation",
+     "A smaller deviation counts as this. Too small: the first lost packet makes a suspect."},
+    {"heartbeat.phi_pause", "Silence that is normal here; it is added to the mean."},
+    {"heartbeat.verdict",
+     "Who makes a suspect failed: each node for itself (`own`), or more than half of the members that are up "
+     "(`majority`)."},
+
+    {"serf", "Leaving and forgetting."},
+    {"serf.broadcast_timeout", "How long a leaving node waits until each of its two rumors was sent often enough."},
+    {"serf.leave_propagate_delay", "How long a leaving node stays after that."},
+    {"serf.recent_intent_timeout", "News that an unknown member joins or leaves is remembered for this long."},
+    {"serf.forget_after", "Failed members are forgotten after this."},
+    {"serf.tombstone_timeout", "Members that left are forgotten after this."},
+
+    {"contact",
+     "Staying in contact. The peers of `join`, and those that answered a `hearsay join`, are the seeds: while "
+     "none of them is a member that is up, they are tried again and again. Name several, on machines that do not "
+     "fail together. If a cluster is cut in two, both halves are restarted and their only seed is gone, they "
+     "know nothing of each other any more."},
+    {"contact.reconnect_interval",
+     "Time between two attempts to reach a failed member or a seed. Shorter: traffic to machines that are gone. "
+     "Longer: a cluster that was cut in two is whole again later."},
+    {"contact.pause_min",
+     "An agent that did not run for longer than this (a paused machine, a debugger) accuses nobody for what it "
+     "missed."},
+
+    {"crash",
+     "Telling a process that is gone from one that stands still and from a machine that is silent, in both "
+     "families (docs/protocol/crash.md). Give all nodes the same settings."},
+    {"crash.watch",
+     "Each member keeps silent connections to three others, which end with its process. Off: a crash is found by "
+     "silence alone, after seconds."},
+    {"crash.pause_max",
+     "How long a process may stand still (garbage collection, swap, a debugger), or take to restart after "
+     "SIGTERM, before it is failed. Shorter: pauses become failures. Longer: a process that hangs stays a member "
+     "for so long. 0: no patience."},
+    {"crash.silence_max",
+     "How long a machine may be silent (a live migration, a switch that restarts). Shorter timeouts of `[swim]` "
+     "and `[heartbeat]` end the same wait earlier. Too short: brief interruptions become failures."},
+
+    {"state", "What members say about themselves: `hearsay state`, `hearsay members --state`."},
+    {"state.sync_interval",
+     "Time between two comparisons with a random member; small changes do not wait for them. While nothing "
+     "changes, up to 16 times as long. Shorter: more traffic. Longer: large values, and what was missed, come "
+     "later."},
+    {"state.tombstone_age",
+     "How long a deleted key is remembered. A member that was away for longer fetches the whole state anew."},
+    {"state.node_bytes_max",
+     "Bytes of this node's own state: keys, values, and 16 for each. If there is more already, it can only "
+     "shrink."},
+    {"state.total_bytes_max", "Bytes of all members' states that this node knows; it takes no more."},
+    {"state.automatic",
+     "Publish `release`, this agent's version, and `addresses`, `http=IP:PORT,https=IP:PORT`, as far as others "
+     "can reach these. Keys of the same name in `[state.keys]` win."},
+    {"state.load",
+     "Publish `load`: the machine's load average of a minute, for each processor. It is measured every 15 s and "
+     "told when it has changed by a fifth."},
+    {"state.keys",
+     "Keys and values that this agent publishes at each start, such as `dc = \"eu\"`; `hearsay state` changes "
+     "them while it runs. A reload publishes those that changed in the file and deletes those that were removed "
+     "from it."},
+
+    {"events", "User events: `hearsay event`."},
+    {"events.bytes_max",
+     "Name and payload of one event; the same on all members. Serf agents hear at once of events that fit a "
+     "packet (some 1300 bytes), late of others up to 9 KiB, and never of larger ones."},
+    {"events.order_window",
+     "Events wait for this long, and are then told in the order of their times: those of one member as it sent "
+     "them. 0: they are told at once, as they come."},
+    {"events.replay",
+     "After a join, tell the recent events of before as well. After a restart with `data_dir` those that were "
+     "missed are told in any case."},
+
+    {"kv", "The configuration that the cluster shares (docs/kv.md)."},
+    {"kv.tombstone_age",
+     "How long a deleted key is remembered, so that a late write of before cannot bring it back. A member that "
+     "was away for longer is told what is gone."},
+    {"kv.bytes_max",
+     "Bytes of all entries: keys, values, and 64 for each; the same on all members. Writes beyond it are refused."},
+    {"kv.repair_by",
+     "How two members find the entries in which they differ: `sketch`, by coded symbols; `tree`, by hashes of "
+     "ranges; `choice`, by what seems cheaper."},
+    {"kv.signers",
+     "Whose signatures count under which prefixes: `\"app/\" = \"PUBLICKEY PUBLICKEY\"`; the same on all "
+     "members. See docs/kv.md."},
+    {"kv.siblings",
+     "Prefixes of keys that keep all values that were written at the same time, instead of the last one; the "
+     "same on all members. See docs/kv.md."},
+    {"kv.history_bytes_max", "Bytes of former values that are remembered for `hearsay kv history`."},
+    {"kv.on_disk",
+     "Keep the entries in `data_dir` as well (`kv.db`); a write ends when it is safe there. Off, or without "
+     "`data_dir`: they are in memory only, and after a restart other members bring them."},
+
+    {"limits",
+     "What peers can make this node hold. What exceeds a limit is dropped and counted; `hearsay info` shows it."},
+    {"limits.members_max", "Members, whatever their status."},
+    {"limits.rumors_max", "Rumors that wait to be sent."},
+    {"limits.rumor_bytes_max", "Their bytes."},
+    {"limits.history_bytes_max", "Bytes of past changes that are kept with their evidence, for `hearsay why`."},
+    {"limits.streams_max",
+     "Inbound TCP connections at once; each costs a file descriptor. When all are taken, a newcomer gets the "
+     "place of the address that holds the most, strangers before members, the longest silence first. Together "
+     "they hold at most four times `limits.stream_bytes_max`."},
+    {"limits.stream_bytes_max", "Bytes of one request or reply over TCP."},
+    {"limits.inflated_bytes_max",
+     "The same after decompression. What grows to more than 16 times its size may be as much in 10 s, from all "
+     "senders together."},
+    {"limits.pushed_nodes_max", "Entries of one exchange of member tables."},
+    {"limits.handlers_max",
+     "Programs of `[[on]]` that run at the same time. No handler has more than a quarter of them."},
+    {"limits.handlers_waiting_max",
+     "Events or queries that wait for one handler, at most 16 MiB; then the oldest is dropped, with a warning."},
+
+    {"crypto",
+     "Switching encryption on in a running cluster: first give every node the keys with both settings off, then "
+     "switch `verify_outgoing` on everywhere, then `verify_incoming` (docs/operating.md)."},
+    {"crypto.verify_incoming", "Refuse plaintext when there are keys."},
+    {"crypto.verify_outgoing", "Encrypt when there are keys."},
+};
+
+// What the loader says of this value: "choose 10ms to 3600s, or ..." gives "10ms to 3600s".
+std::string choice_for(const Setting& setting, std::string value) {
+  static constexpr std::string_view kChoose = "choose ";
+  const std::string key(setting.key);
+  for (const Fault& fault : load_config_text("", "", {{key, "", std::move(value)}}).faults) {
+    if (fault.key == key && fault.cure.starts_with(kChoose))
+      return fault.cure.substr(kChoose.size(), fault.cure.find_first_of(",;") - kChoose.size());
+  }
+  return {};
+}
+
+// "3600s" as people write it.
+std::string shortened(const std::string& range) {
+  std::istringstream words(range);
+  std::string out;
+  for (std::string word; words >> word;) {
+    const auto duration = to_number<double>(word) ? std::nullopt : parse_duration(word);
+    out += (out.empty() ? "" : " ") + (duration ? duration_text(*duration) : word);
+  }
+  return out;
+}
+
+// Without the quotes that it has in a file; a list or table without entries is nothing.
+std::string plain(std::string value) {
+  if (value == "[]" || value == "{}") return {};
+  if (value.starts_with('"')) return value.substr(1, value.size() - 2);
+  return value;
+}
+
+}  // namespace
+
+std::string_view meaning_of(std::string_view key) {
+  const auto found = std::ranges::find(kMeanings, key, &Meaning::first);
+  return found == std::end(kMeanings) ? std::string_view() : found->second;
+}
+
+std::string default_of(const Setting& setting) {
+  const auto of = [&](std::string_view profile) {
+    const Given chosen{"profile", "", std::string(profile)};
+    return plain(setting.show(load_config_text("name = \"\"", "", {chosen}).config));
+  };
+  const std::string lan = of("lan");
+  if (setting.key == "profile") return lan;
+  std::string others;
+  for (const char* profile : {"local", "wan"}) {
+    if (const std::string value = of(profile); value != lan)
+      others += (others.empty() ? "" : ", ") + std::string(profile) + " " + value;
+  }
+  return lan + (others.empty() ? "" : " (" + others + ")");
+}
+
+std::string range_of(const Setting& setting) {
+  if (setting.kind.starts_with('"')) {  // the values themselves
+    std::string values(setting.kind);
+    std::erase(values, '"');
+    return values;
+  }
+  if (setting.kind.starts_with("a duration")) return shortened(choice_for(setting, "100000h"));
+  if (!setting.kind.ends_with("number")) return {};
+  // Which of them is a fault differs. More than the field holds comes last: its range is the wider one.
+  for (const char* value : {"255", "65535", "0", "4294967295"}) {
+    if (std::string range = choice_for(setting, value); !range.empty()) return range;
+  }
+  return {};
+}
+
+}  // namespace hearsay::agent

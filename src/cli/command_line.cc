@@ -1,0 +1,89 @@
+#include "cli/command_line.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace hearsay::cli {
+namespace {
+
+constexpr const char* kUnset = "; is a variable not set?";
+
+// An option in an argument: "--name=value", "-name".
+struct Flag {
+  const CLI::Option* option = nullptr;  // null: the command has no such option
+  std::string name;                     // with two dashes
+  std::string_view value;               // after '='
+  bool has_value = false;
+};
+
+Flag flag_of(const CLI::App& command, std::string_view word) {
+  Flag flag;
+  if (word.size() < 3 || word[0] != '-' || word == "--") return flag;  // -h is a short option
+  const std::size_t equals = std::min(word.find('='), word.size());
+  flag.name = (word[1] == '-' ? "" : "-") + std::string(word.substr(0, equals));
+  flag.option = command.get_option_no_throw(flag.name);
+  flag.has_value = equals < word.size();
+  if (flag.has_value) flag.value = word.substr(equals + 1);
+  return flag;
+}
+
+bool may_be_empty(const CLI::Option& option) { return option.get_description().find("\"\"") != std::string::npos; }
+
+}  // namespace
+
+CommandLine read_command_line(const CLI::App& program, int count, const char* const* words) {
+  CommandLine line{{}, {}, &program};
+  for (int i = 1; i < count; ++i) {
+    const std::string_view word = words[i];
+    if (word == "--") {  // no options after this
+      line.words.insert(line.words.end(), words + i, words + count);
+      return line;
+    }
+    const Flag flag = flag_of(*line.command, word);
+    if (flag.option == nullptr) {
+      const auto inner =
+          line.command->get_subcommands([&](const CLI::App* sub) { return sub->get_name() == word; });
+      if (!inner.empty()) line.command = inner.front();
+      line.words.emplace_back(word);
+      continue;
+    }
+    const bool takes_value = flag.option->get_items_expected_max() > 0;
+    if (!takes_value || (flag.has_value && !flag.value.empty())) {
+      if (flag.has_value && flag.value.empty()) {
+        line.fault = flag.name + "= is neither true nor false" + kUnset;
+        return line;
+      }
+      line.words.push_back(flag.name + (flag.has_value ? "=" + std::string(flag.value) : ""));
+      continue;
+    }
+    const std::string_view value = flag.has_value  ? flag.value
+                                   : i + 1 < count ? words[++i]
+                                                   : std::string_view("--");
+    if (!flag.has_value && (value == "--" || flag_of(*line.command, value).option != nullptr)) {
+      line.fault =
+          flag.name + " has no value" + (value == "--" ? "" : ": " + std::string(value) + " comes next") + kUnset;
+      return line;
+    }
+    if (value.empty() && !may_be_empty(*flag.option)) {
+      line.fault = flag.name + " is empty" + kUnset;
+      return line;
+    }
+    line.words.insert(line.words.end(), {flag.name, std::string(value)});
+  }
+  return line;
+}
+
+std::string empty_word_of(const CLI::App& command) {
+  // Values and prefixes may be empty, names may not.
+  static constexpr std::string_view kContents[] = {"VALUE", "PAYLOAD", "PREFIX"};
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = option->get_name(true);
+    if (!option->get_positional() || may_be_empty(*option) || std::ranges::count(kContents, name) > 0) continue;
+    if (std::ranges::count(option->results(), "") > 0) return name + " is empty" + kUnset;
+  }
+  return {};
+}
+
+}  // namespace hearsay::cli

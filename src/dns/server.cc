@@ -1,0 +1,119 @@
+#include "dns/server.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <utility>
+#include <vector>
+
+#include "dns/connection.h"
+#include "runtime/net/tcp.h"
+#include "runtime/net/udp.h"
+
+namespace hearsay::dns {
+namespace asio = boost::asio;
+
+struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connection::Owner {
+  State(asio::io_context& the_loop, net::Bound bound, Handler the_handler, ServerOptions the_options)
+      : loop(the_loop),
+        address(bound.address),
+        handler(std::move(the_handler)),
+        options(the_options),
+        udp(std::make_shared<net::Udp>(loop, std::move(bound.udp), address, *this, sockets, kQuestionBytesMax)),
+        listener(std::make_shared<net::Listener>(loop, std::move(bound.listener), *this, sockets)) {}
+
+  void on_datagram(const Address& to, const Address& from, ByteView bytes) override {
+    if (from.port == 0 || !answer(bytes, {Transport::datagram, from}, datagram)) return;
+    ++counters.datagrams;
+    udp->send(to, from, datagram);
+  }
+  // The client has gone, or asks again.
+  void on_send_failed(const Address& /*from*/, const Address& /*to*/, NetFault /*fault*/) override {}
+
+  void on_accept(net::Fd fd, const Address& /*local*/, const Address& peer) override {
+    if (connections.size() >= options.connections_max) {
+      ++counters.connections_replaced;
+      const auto oldest = *std::ranges::min_element(connections, {}, &Connection::since);
+      oldest->close();
+    }
+    const int at_once = 1;
+    ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
+    Connection::Socket socket(loop);
+    boost::system::error_code error;
+    socket.assign({peer.is_v4() && address.is_v4() ? AF_INET : AF_INET6, IPPROTO_TCP}, fd.get(), error);
+    if (error) return;
+    fd.release();
+    ++counters.connections;
+    connections.push_back(std::make_shared<Connection>(std::move(socket), options.idle_timeout, *this));
+    connections.back()->start();
+  }
+  void on_accept_error(const std::string& /*why*/) override {}
+
+  bool on_message(ByteView message, Bytes& out) override {
+    if (!answer(message, {Transport::stream}, out)) return false;
+    ++counters.streamed;
+    return true;
+  }
+  void on_closed(const std::shared_ptr<Connection>& connection, bool timed_out) override {
+    std::erase(connections, connection);
+    if (timed_out) ++counters.timeouts;
+  }
+
+  bool answer(ByteView message, const Client& client, Bytes& out) {
+    const auto outcome = respond(message, client, handler, out);
+    if (!outcome || outcome->code == Code::format_error) {
+      ++counters.malformed;
+    } else if (outcome->code == Code::name_error) {
+      ++counters.unknown;
+    } else if (outcome->code != Code::no_error) {
+      ++counters.refused;
+    }
+    if (outcome && outcome->truncated) ++counters.truncated;
+    return outcome.has_value();
+  }
+
+  asio::io_context& loop;
+  const Address address;
+  const Handler handler;
+  const ServerOptions options;
+  ServerCounters counters;
+  SocketCounters sockets;
+  Bytes datagram;
+  std::vector<std::shared_ptr<Connection>> connections;
+  std::shared_ptr<net::Udp> udp;
+  std::shared_ptr<net::Listener> listener;
+};
+
+Result<std::unique_ptr<Server>> Server::start(asio::io_context& loop, const Address& listen, Handler handler,
+                                              ServerOptions options) {
+  auto bound = net::bind_both(listen);
+  if (!bound) return Failure(bound.error());
+  // Otherwise a client that has gone would make the next call on the socket fail.
+  net::keep_messages(bound->udp.get(), false);
+  auto state = std::make_unique<State>(loop, std::move(*bound), std::move(handler), options);
+  state->udp->start();
+  state->listener->start();
+  return std::unique_ptr<Server>(new Server(std::move(state)));
+}
+
+Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+Server::~Server() {
+  state_->udp->close();
+  state_->listener->close();
+  while (!state_->connections.empty()) state_->connections.back()->close();
+}
+
+Address Server::bound() const { return state_->address; }
+
+ServerCounters Server::counters() const {
+  ServerCounters counters = state_->counters;
+  counters.connections_open = state_->connections.size();
+  counters.malformed += state_->sockets.datagrams_truncated;
+  counters.unsent = state_->sockets.datagrams_unsent;
+  return counters;
+}
+
+}  // namespace hearsay::dns

@@ -1,0 +1,62 @@
+// Reads single values of a plan. If a value is wrong, each reader leaves the target unchanged and says why;
+// otherwise it returns nothing. Texts are always accepted, because a command line has nothing else.
+#pragma once
+
+#include <charconv>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/config.h"
+#include "agent/settings.h"
+#include "hearsay/time.h"
+
+namespace hearsay::experiments {
+
+using Complaint = std::optional<agent::Complaint>;
+
+// As in the file: texts in quotes.
+std::string value_text(const agent::Given& given);
+// As on a command line; lists with commas.
+std::string plain_text(const agent::Given& given);
+// "12 is not a duration; write a duration, such as ...". A kind is a noun, with an example after a comma.
+Complaint not_a(const agent::Given& given, std::string_view kind);
+
+inline constexpr std::string_view kDurationKind = "a duration, such as \"500ms\", \"30s\" or \"5m\"";
+inline constexpr std::string_view kShareKind = "a share, 0 to 1";
+inline constexpr std::string_view kCountKind = "a whole number";
+inline constexpr std::string_view kNumberKind = "a number";
+
+// Without leading and trailing spaces.
+std::string trimmed(std::string_view text);
+// "a, b" split by ',' is "a" and "b". An empty text gives one empty text.
+std::vector<std::string> split(std::string_view text, char by);
+
+Complaint read_duration(const agent::Given& given, Duration& into);
+Complaint read_share(const agent::Given& given, double& into);
+Complaint read_flag(const agent::Given& given, bool& into);
+Complaint read_number(const agent::Given& given, double& into);
+
+template <class T>
+Complaint read_count(const agent::Given& given, T& into) {
+  std::optional<std::uint64_t> value;
+  if (const auto* number = std::get_if<std::int64_t>(&given.value); number != nullptr && *number >= 0) {
+    value = static_cast<std::uint64_t>(*number);
+  }
+  if (const auto* text = std::get_if<std::string>(&given.value)) {
+    std::uint64_t parsed = 0;
+    const auto [stop, error] = std::from_chars(text->data(), text->data() + text->size(), parsed);
+    if (error == std::errc() && stop == text->data() + text->size() && !text->empty()) value = parsed;
+  }
+  if (!value) return not_a(given, kCountKind);
+  if (*value > std::numeric_limits<T>::max()) {
+    return agent::Complaint{std::to_string(*value) + " is out of range",
+                            "choose at most " + std::to_string(std::numeric_limits<T>::max())};
+  }
+  into = static_cast<T>(*value);
+  return std::nullopt;
+}
+
+}  // namespace hearsay::experiments

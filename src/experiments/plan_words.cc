@@ -1,0 +1,54 @@
+#include "experiments/plan_words.h"
+
+#include "agent/config.h"
+#include "agent/settings.h"
+#include "agent/text.h"
+#include "experiments/fault_words.h"
+
+namespace hearsay::experiments {
+
+std::string plan_words(const sim::ClusterPlan& plan) {
+  std::string words = "--nodes " + std::to_string(plan.nodes) + " --for " + agent::duration_text(plan.duration) +
+                      " --seed " + std::to_string(plan.seed) + " --latency " +
+                      agent::duration_text(plan.network.latency);
+  if (plan.network.jitter > Duration{}) words += " --jitter " + agent::duration_text(plan.network.jitter);
+  if (plan.network.loss > 0) words += " --loss " + number_text(plan.network.loss);
+  const sim::Network::Options calm;
+  const auto& network = plan.network;
+  const auto set = [&](const char* key, const std::string& value, bool differs) {
+    if (differs) words += std::string(" --set network.") + key + "=" + value;
+  };
+  set("sigma", number_text(network.sigma), network.sigma != calm.sigma);
+  set("duplicate", number_text(network.duplicate), network.duplicate != calm.duplicate);
+  set("reorder", number_text(network.reorder), network.reorder != calm.reorder);
+  set("reorder_by", agent::duration_text(network.reorder_by), network.reorder_by != calm.reorder_by);
+  set("corrupt", number_text(network.corrupt), network.corrupt != calm.corrupt);
+  set("bandwidth", std::to_string(network.bandwidth), network.bandwidth != calm.bandwidth);
+  set("queue_bytes", std::to_string(network.queue_bytes), network.queue_bytes != calm.queue_bytes);
+  set("mtu_bytes", std::to_string(network.mtu_bytes), network.mtu_bytes != calm.mtu_bytes);
+  set("refuse", number_text(network.refuse), network.refuse != calm.refuse);
+  set("reset", number_text(network.reset), network.reset != calm.reset);
+  set("stall", number_text(network.stall), network.stall != calm.stall);
+  const sim::ClusterPlan usual_plan;
+  if (plan.joined) words += " --joined";
+  if (plan.settle_max != usual_plan.settle_max)
+    words += " --set cluster.settle_max=" + agent::duration_text(plan.settle_max);
+  if (plan.patience != usual_plan.patience)
+    words += " --set cluster.patience=" + agent::duration_text(plan.patience);
+  if (plan.taped) words += " --set cluster.tape=" + std::to_string(*plan.taped);
+  agent::AgentConfig tried = agent::load_config_text("", "", {}).config;
+  const agent::AgentConfig usual = tried;
+  tried.node = plan.config;
+  tried.node.name = usual.node.name;
+  for (const auto& setting : agent::settings()) {
+    const auto value = setting.show(tried);
+    if (value != setting.show(usual)) words += " --set " + std::string(setting.key) + "=" + value;
+  }
+  for (const auto& fault : plan.faults) {
+    const bool loss = fault.what == sim::Fault::What::loss;  // "--loss" is the loss of the whole run
+    words += std::string(" --") + (loss ? "lossy" : name_of(fault.what)) + " " + fault_text(fault);
+  }
+  return words;
+}
+
+}  // namespace hearsay::experiments

@@ -1,0 +1,160 @@
+// Rumors: what still has to be sent, to whom, and how often (memberlist's TransmitLimitedQueue, SWIM section 4.1).
+//
+// Every rumor is sent retransmit_mult * ceil(log10(N + 1)) times and then dropped. By then it has most likely
+// reached every member, and push/pull repairs the rest. Rumors that were sent least often go first; among equals
+// the longest, so that packets are filled well. A rumor keeps the bytes it came with. A newer rumor about the same
+// subject replaces the older one. Each class gets a fair share of a packet, so that a storm of membership news
+// does not starve the others.
+//
+// Rumors that were sent equally often form a tier, a sorted vector. They are taken from its front and enter the
+// next tier in much the same order, so both steps are cheap. Messages and subjects are stored in the interner:
+// when many nodes run in one process, all hold the same news.
+#pragma once
+
+#include <array>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/interner.h"
+#include "hearsay/bytes.h"
+#include "hearsay/counters.h"
+#include "hearsay/ids.h"
+
+namespace hearsay::broadcast {
+
+// Who gets a rumor. Serf and memberlist peers are never sent what is for hearsay nodes only.
+enum class Audience : std::uint8_t { all, hearsay };
+
+// In the order in which a packet is filled: memberlist's own news, then Serf's, then what hearsay nodes add. A
+// departure has its own class, so that it is sent before and beside the member's next alive message. Without it,
+// peers do not believe a member that returns at another address.
+enum class RumorClass : std::uint8_t { departure, membership, intent, query, user_event, state };
+inline constexpr std::size_t kRumorClasses = 6;
+
+// How often a rumor is sent in a cluster of `nodes`: mult * ceil(log10(nodes + 1)).
+unsigned transmit_limit(unsigned mult, std::uint32_t nodes);
+// Given as a limit: this transmission does not count.
+inline constexpr unsigned kUncounted = ~0u;
+
+class RumorQueue {
+ public:
+  struct Limits {
+    std::size_t rumors_max = 8192;
+    std::size_t bytes_max = 4u << 20;
+    std::size_t message_bytes_max = 1395;  // larger ones would fit into no packet
+  };
+  RumorQueue(base::Interner& interner, const Limits& limits, Counters& counters)
+      : interner_(&interner), limits_(limits), counters_(&counters) {}
+  ~RumorQueue() { clear(); }
+  RumorQueue(const RumorQueue&) = delete;
+  RumorQueue& operator=(const RumorQueue&) = delete;
+
+  // Queues a message (type byte included) about `subject`. It replaces a queued rumor of the same class about the
+  // same non-empty subject. An oversized message is refused (id 0) and counted. If the queue is full, the rumor
+  // that was sent most often is dropped and counted.
+  RumorId push(RumorClass rumor_class, Audience audience, std::string_view subject, ByteView message);
+  // True while the latest rumor of this class about the subject is still to be sent.
+  bool pending(RumorClass rumor_class, std::string_view subject) const {
+    return find(rumor_class, interner_->find(subject)) != kNone;
+  }
+  void clear();
+
+  // Appends to `out` the messages for a packet to such a peer: at most `parts_max`, in at most `room` bytes with
+  // `overhead` bytes for each. Each counts as sent once. Views are valid until the next call of fill or push.
+  void fill(Audience peer, unsigned limit, std::size_t room, std::size_t overhead, std::size_t parts_max,
+            std::vector<ByteView>& out);
+
+  std::size_t message_bytes_max() const { return limits_.message_bytes_max; }
+  bool empty() const { return size_ == 0; }
+  std::size_t size() const { return size_; }
+  std::size_t bytes() const { return bytes_; }
+  // How many rumors were ever queued. If this grows, there is news.
+  std::uint64_t queued() const { return ids_; }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(ids_);
+    for (auto& tiers : queues_) {
+      for (const Tier& tier : tiers) {
+        for (const Waiting& waiting : tier.row()) {
+          const Rumor& rumor = rumors_[waiting.slot];
+          unsigned told = rumor.told;
+          std::uint64_t id = waiting.id;
+          std::string subject(interner_->text(rumor.subject));
+          Bytes message = to_bytes(interner_->view(rumor.message));
+          archive(told, id, subject, message);
+        }
+      }
+    }
+  }
+
+ private:
+  using Handle = base::Interner::Handle;
+  using Slot = std::uint32_t;
+  static constexpr Slot kNone = UINT32_MAX;
+  struct Rumor {
+    std::uint64_t id = 0;
+    Handle subject = 0;
+    Handle message = 0;
+    std::uint32_t length = 0;
+    std::uint16_t told = 0;
+    std::uint8_t queue = 0;
+    RumorClass rumor_class = RumorClass::membership;
+  };
+  struct Waiting {
+    std::uint64_t id = 0;
+    std::uint32_t length = 0;
+    Slot slot = 0;
+    // The longest first, then the newest.
+    bool before(const Waiting& other) const {
+      return length != other.length ? length > other.length : id > other.id;
+    }
+  };
+  // A sorted vector that is consumed from its front.
+  class Tier {
+   public:
+    std::span<const Waiting> row() const { return std::span(row_).subspan(first_); }
+    bool empty() const { return first_ == row_.size(); }
+    void insert(const Waiting& waiting);
+    void erase(std::size_t at);
+    // The first entry that is not longer; the size of the row if there is none.
+    std::size_t find(std::size_t length_max) const;
+    // The position of this entry. REQUIRES: it is in the row.
+    std::size_t find(const Waiting& waiting) const;
+
+   private:
+    std::vector<Waiting> row_;
+    std::size_t first_ = 0;  // entries before it are erased
+  };
+  // Indexed by how often the rumors were sent. One for each class and audience.
+  using Tiers = std::vector<Tier>;
+
+  Slot find(RumorClass rumor_class, Handle subject) const;
+  struct Taking;
+  void take(Tiers& tiers, std::size_t budget, Taking& taking);
+  void insert(Slot slot);
+  // Frees the slot of a rumor that was taken out of its tier.
+  void free(Slot slot);
+  void drop(Slot slot);
+  void make_room(std::size_t bytes);
+  void forget_spent();
+
+  base::Interner* interner_;
+  Limits limits_;
+  Counters* counters_;
+  std::uint64_t ids_ = 0;
+  std::size_t size_ = 0;
+  std::size_t bytes_ = 0;
+  std::vector<Rumor> rumors_;  // by slot
+  std::vector<Slot> free_;
+  std::array<Tiers, kRumorClasses * 2> queues_;
+  std::array<boost::unordered_flat_map<Handle, Slot>, kRumorClasses> by_subject_;
+  std::vector<Slot> taken_;    // sent in this packet, to be put back
+  std::vector<Handle> spent_;  // sent often enough; kept while views may point to them
+};
+
+}  // namespace hearsay::broadcast

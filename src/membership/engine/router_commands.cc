@@ -1,0 +1,206 @@
+// Commands: checks what must hold before a component gets them.
+#include <algorithm>
+#include <utility>
+
+#include "hearsay/keys.h"
+#include "membership/engine/router.h"
+#include "services/service.h"
+#include "wire/serf.h"
+
+namespace hearsay::engine {
+
+namespace {
+
+Error gone(std::string cure) { return {Errc::wrong_state, "this node is leaving or has left", std::move(cure)}; }
+
+std::optional<Error> faults_of(const Config& config) {
+  Error faults{Errc::invalid_config, {}, {}};
+  for (const auto& fault : validate(config)) {
+    faults.cause += (faults.cause.empty() ? "" : "; ") + fault.key + ": " + fault.cause;
+    faults.cure += (faults.cure.empty() ? "" : "; ") + fault.key + ": " + fault.cure;
+  }
+  if (faults.cause.empty()) return std::nullopt;
+  return faults;
+}
+
+}  // namespace
+
+bool Router::is_gone() const { return protocol_->is_leaving() || !table::is_up(members_.self_row().verdict); }
+
+void Router::command(Context& context, const hearsay::Join& join) {
+  if (protocol_->is_leaving()) {
+    out_.notify({context.now, CommandDone{join.id, 0,
+                                          Error{Errc::wrong_state, "this node is leaving",
+                                                "wait until it has left, then join again"}}});
+    return;
+  }
+  if (!protocol_->accepts(context, join)) return;
+  if (const auto back = protocol_->come_back(context); !back) {
+    out_.notify({context.now, CommandDone{join.id, 0, back.error()}});
+    return;
+  }
+  drain(context);
+  protocol_->join(context, join, false);
+}
+
+void Router::command(Context& context, const hearsay::Leave& leave) { protocol_->leave(context, leave.id); }
+
+void Router::command(Context& context, const hearsay::Goodbye& goodbye) {
+  crash_->say_goodbye(context);
+  out_.notify({context.now, CommandDone{goodbye.id, 0, {}}});
+}
+
+void Router::command(Context& context, const hearsay::SetTags& set_tags) {
+  Bytes meta = wire::encode_tags(set_tags.tags);
+  if (meta.size() > kMetaBytesMax) {
+    out_.notify({context.now, CommandDone{set_tags.id, 0,
+                                          Error{Errc::too_large, tags_complaint(set_tags.tags),
+                                                "use at most " + std::to_string(kMetaBytesMax) + " bytes"}}});
+    return;
+  }
+  if (is_gone()) {
+    out_.notify({context.now, CommandDone{set_tags.id, 0, gone("join again first")}});
+    return;
+  }
+  const auto set = protocol_->set_meta(context, std::move(meta));
+  drain(context);
+  out_.notify({context.now, CommandDone{set_tags.id, 0, set ? std::nullopt : std::optional(set.error())}});
+}
+
+void Router::command(Context& context, const hearsay::ChangeTags& change) {
+  Tags tags = wire::decode_tags(members_.meta(members_.self()));
+  command(context, SetTags{change.id, with_changes(std::move(tags), change.set, change.remove)});
+}
+
+void Router::command(Context& context, const hearsay::Ask& ask) {
+  const bool by_driver = ask.id == CommandId{};
+  if (is_gone() && !by_driver) {
+    out_.notify({context.now, CommandDone{ask.id, 0, gone("join again first")}});
+    return;
+  }
+  if (std::any answer = read(ask.what); answer.has_value())  // a question
+    return context.out.notify({context.now, CommandDone{ask.id, 0, std::nullopt, std::move(answer)}});
+  if (const auto* take = ask.as<TakeKeys>()) return take_keys(context, ask.id, take->keys);
+  services_.on_command(context, ask);
+}
+
+void Router::take_keys(Context& context, CommandId id, const std::vector<Bytes>& keys) {
+  using Change = wire::Keyring::Change;
+  wire::Keyring next;
+  for (const Bytes& key : keys) {
+    if (const Change change = next.add(key); change == Change::bad_key || change == Change::full) {
+      return services::refuse(
+          context, id,
+          {Errc::invalid_argument, change == Change::full ? "these are too many keys" : "one of the keys is no key",
+           "give 1 to " + std::to_string(wire::Keyring::kKeysMax) + " keys of 16, 24 or 32 bytes"});
+    }
+  }
+  if (next.empty())
+    return services::refuse(context, id, {Errc::invalid_argument, "there are no keys", "give some"});
+  if (envelope_.keyring.empty()) {
+    return services::refuse(context, id,
+                            {Errc::wrong_state, "this node was started without keys", "restart it with them"});
+  }
+  const bool changed = next.keys() != envelope_.keyring.keys();
+  if (changed) {
+    envelope_.keyring = std::move(next);
+    counters_.add(Count::key_changes);
+    out_.notify({context.now, KeysChanged{KeyAction::use, config_.name,
+                                          static_cast<std::uint32_t>(envelope_.keyring.keys().size())}});
+  }
+  services::done<TakeKeys>(context, id, {changed});
+}
+
+void Router::command(Context& context, const hearsay::Why& why) { protocol_->why(context, why); }
+
+void Router::command(Context& context, const hearsay::ManageKeys& manage_keys) {
+  protocol_->manage_keys(context, manage_keys);
+}
+
+void Router::command(Context& context, const hearsay::ForceLeave& force_leave) {
+  auto error = is_gone() ? std::optional(gone("ask a node that is a member of the cluster"))
+                         : protocol_->force_leave(context, force_leave.name, force_leave.prune);
+  drain(context);
+  out_.notify({context.now, CommandDone{force_leave.id, 0, std::move(error)}});
+}
+
+void Router::command(Context& context, const hearsay::Reconfigure& wanted) {
+  auto error = reconfigure(context, wanted.config);
+  drain(context);
+  out_.notify({context.now, CommandDone{wanted.id, 0, std::move(error)}});
+}
+
+std::optional<Error> Router::reconfigure(Context& context, const Config& wanted) {
+  const auto take = [&wanted](Config& config) {
+    config.tags = wanted.tags;
+    config.swim = wanted.swim;
+    config.heartbeat = wanted.heartbeat;
+    config.serf = wanted.serf;
+    config.contact = wanted.contact;
+    config.crash = wanted.crash;
+    config.state = wanted.state;
+    config.events = wanted.events;
+    const bool keeps = std::exchange(config.kv, wanted.kv).keep;
+    config.kv.keep = keeps;
+    config.admission = wanted.admission;
+    config.limits.members_max = wanted.limits.members_max;
+  };
+  Config next = config_;
+  take(next);
+  if (auto faults = faults_of(next)) return faults;
+  Bytes meta = wire::encode_tags(wanted.tags);
+  const bool other_tags = !same_bytes(meta, members_.meta(members_.self()));
+  if (other_tags && is_gone()) {
+    return Error{Errc::wrong_state, "this node is leaving or has left: its tags cannot change", "join again first"};
+  }
+  take(config_);  // in place, so that views of the name stay valid
+  members_.configure(config_);
+  services_.on_reconfigured(config_);
+  crash_->on_reconfigured(context);
+  protocol_->on_reconfigured(context);
+  if (other_tags) protocol_->set_meta(context, std::move(meta));
+  forget_refused(context);
+  return std::nullopt;
+}
+
+void Router::command(Context& context, const hearsay::ChangeAddress& change) {
+  Config next = config_;
+  next.advertise = change.advertise;
+  auto error = faults_of(next);
+  if (!error) {
+    const bool moves = change.advertise != config_.advertise;
+    config_.advertise = change.advertise;
+    config_.also_at = change.also_at;
+    // A node that has left publishes its address when it comes back.
+    if (moves && !is_gone()) {
+      const auto told = protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
+      if (!told) error = told.error();
+    }
+  }
+  drain(context);
+  out_.notify({context.now, CommandDone{change.id, 0, std::move(error)}});
+}
+
+void Router::forget_refused(Context& context) {
+  const auto& policy = config_.admission;
+  if (policy.admits_all()) return;
+  for (const MemberId id : members_.order()) {
+    if (members_.is_self(id)) continue;
+    const Member member = describe(members_, id);
+    auto reason = refuses(policy, member.name, member.address, member.tags);
+    if (!reason) continue;
+    const auto& row = members_.row(id);
+    admission_.refused(context.now, out_,
+                       {members_.name(id), {row.incarnation}, members_.addr(id), row.port, {}, {}}, {},
+                       *std::move(reason));
+    refused_.push_back(member.name);
+  }
+  for (auto& name : refused_) {
+    table::Claim forget{table::ForgetClaim{std::move(name)}, {}};
+    forget.evidence.source = Evidence::Source::command;
+    context.submit(std::move(forget));
+  }
+  refused_.clear();
+}
+
+}  // namespace hearsay::engine

@@ -1,0 +1,164 @@
+#include "membership/engine/unread.h"
+
+#include <algorithm>
+
+#include "base/listed.h"
+
+namespace hearsay::engine {
+
+using component::Context;
+using table::MemberTable;
+
+namespace {
+
+// The shortest time between two warnings. Each names all senders.
+constexpr Duration kUnreadPause = std::chrono::minutes(1);
+
+// The member at an address. Without a port, the machine's only member.
+MemberId member_at(const MemberTable& members, const Address& place) {
+  MemberId found;
+  for (const MemberId id : members.order()) {
+    const Address address = members.address(id);
+    if (members.is_self(id) || (place.port != 0 ? !same_place(address, place) : !same_ip(address, place))) continue;
+    if (found.valid()) return {};
+    found = id;
+  }
+  return found;
+}
+
+std::string name_at(const MemberTable& members, const Address& place) {
+  const MemberId member = member_at(members, place);
+  if (member.valid()) return std::string(members.name(member));
+  return place.port != 0 ? to_string(place) : ip_to_string(place);
+}
+
+std::string give(const std::vector<std::string>& names) {
+  const bool one = names.size() == 1;
+  return "Give " + (one ? names.front() : "them") + " the keys of this node (its keyring file), and restart " +
+         (one ? "it" : "them");
+}
+
+}  // namespace
+
+void Unread::on_unread(Context& context, const Address& from, By by, wire::Fault fault) {
+  if (fault != wire::Fault::not_opened && fault != wire::Fault::plaintext) return;
+  const bool plaintext = fault == wire::Fault::plaintext;
+  const Address place = by == By::stream ? from.machine() : from;
+  // Anybody can send datagrams and plaintext. An encrypted stream comes from a node that wants to join.
+  const bool joins = by == By::answer || (by == By::stream && !plaintext);
+  if (!joins && !context.members.is_known_address(place)) return;
+  note(context, place, by == By::answer, {context.now.steady, plaintext, {}});
+}
+
+void Unread::take_read(Context& context, const Address& from, By by, std::size_t key) {
+  if (key != 0) {
+    const Address place = by == By::stream ? from.machine() : from;
+    return note(context, place, by == By::answer,
+                {context.now.steady, false, key_fingerprint(keyring_->keys().at(key))});
+  }
+  std::erase_if(heard_, [&](const Heard& one) {
+    return (one.from.port == 0 || by == By::stream ? same_ip(one.from, from) : same_place(one.from, from)) ||
+           context.now.steady - one.what.last > kUnreadFor;
+  });
+}
+
+void Unread::note(Context& context, const Address& place, bool asked, Unreadable what) {
+  const Time now = context.now.steady;
+  auto entry = std::ranges::find(heard_, place, &Heard::from);
+  if (entry == heard_.end() && heard_.size() < kUnreadMax) entry = heard_.insert(entry, Heard{});
+  if (entry == heard_.end())
+    entry = std::ranges::min_element(heard_, {}, [](const Heard& one) { return one.what.last; });
+  const bool goes_on = entry->from == place && entry->what.old_key.empty() == what.old_key.empty() &&
+                       now - entry->what.last <= kUnreadFor;
+  if (!goes_on) *entry = {place, false, now, {}, false};
+  entry->asked = entry->asked || asked;
+  entry->what = std::move(what);
+  // While this node is alone, its failed joins are logged with their reason.
+  if (entry->told || now < next_warning_ || context.members.size() == 1 || now - entry->since < kUnreadWarns ||
+      !is_trouble(now, context.members, *entry))
+    return;
+  next_warning_ = context.after(kUnreadPause);
+  for (Heard& one : heard_) one.told = one.told || is_trouble(now, context.members, one);
+  context.out.notify(
+      {context.now, Warning{describe(groups(now, context.members), context.members, context.counters)}});
+}
+
+std::optional<Unreadable> Unread::of(Time now, const MemberTable& members, MemberId member) const {
+  if (!members.contains(member) || members.is_self(member)) return std::nullopt;
+  const auto& row = members.row(member);
+  if (table::status_of(row) == Status::alive) return std::nullopt;
+  std::optional<Unreadable> latest;
+  for (const Heard& one : heard_) {
+    if (one.what.last < row.status_since || now - one.what.last > kUnreadFor) continue;
+    if (member_at(members, one.from) != member) continue;
+    if (!latest || one.what.last > latest->last) latest = one.what;
+  }
+  return latest;
+}
+
+// During a change of the keys some members still use the old one. That is trouble only if they do not answer.
+bool Unread::is_trouble(Time now, const MemberTable& members, const Heard& one) const {
+  if (now - one.what.last > kUnreadFor) return false;
+  if (one.what.old_key.empty()) return one.asked || one.what.last - one.since >= kUnreadLasts;
+  return of(now, members, member_at(members, one.from)).has_value();
+}
+
+Unread::Groups Unread::groups(Time now, const MemberTable& members) const {
+  Groups groups;
+  for (const Heard& one : heard_) {
+    if (!is_trouble(now, members, one)) continue;
+    auto& group = one.what.plaintext         ? groups.plaintext
+                  : one.what.old_key.empty() ? groups.other_key
+                                             : groups.old_key;
+    const std::string name = name_at(members, one.from);
+    if (std::ranges::find(group, name) != group.end()) continue;  // it sent datagrams and opened streams
+    group.push_back(name);
+    if (!one.what.old_key.empty()) groups.old = one.what.old_key;
+    if (one.what.old_key.empty()) groups.since = std::min(groups.since, one.since);
+  }
+  return groups;
+}
+
+std::string Unread::describe(const Groups& groups, const MemberTable& members, const Counters& counters) const {
+  const auto& [other_key, plaintext, old_key, old, since] = groups;
+  const auto& keys = keyring_->keys();
+  std::vector<std::string> parts;
+  if (!other_key.empty()) {
+    const bool one = other_key.size() == 1;
+    std::vector<std::string> own;
+    for (const Bytes& key : keys) own.push_back(key_fingerprint(key));
+    // A node whose own keys have changed did not miss the change.
+    std::size_t read = counters[Count::key_changes] != 0 ? 1 : 0;
+    for (const MemberId id : members.order()) {
+      if (!members.is_self(id) && members.row(id).last_contact > since) ++read;
+    }
+    parts.push_back(
+        base::listed(other_key) + (one ? " uses" : " use") + " a key that this node does not have (it has " +
+        (own.empty() ? "none" : base::in_words(own)) + "). " +
+        (other_key.size() <= read ? give(other_key)
+                                  : "Give this node the keys of " + (one ? other_key.front() : "one of them") +
+                                        " (its keyring file), and restart it"));
+  }
+  if (!plaintext.empty())
+    parts.push_back(base::listed(plaintext) + (plaintext.size() == 1 ? " does" : " do") +
+                    " not encrypt, and this node reads only encrypted messages. " + give(plaintext));
+  if (!old_key.empty())
+    parts.push_back(base::listed(old_key) + " still " + (old_key.size() == 1 ? "uses" : "use") + " the old key " +
+                    old + " and cannot be reached, probably without the new key " + key_fingerprint(keys.front()) +
+                    ". " + give(old_key));
+  std::string text;
+  for (const auto& part : parts) text += (text.empty() ? "" : ". ") + part;
+  return text;
+}
+
+KeyFigures Unread::figures(Time now, const MemberTable& members, const Counters& counters) const {
+  KeyFigures figures;
+  for (const Bytes& key : keyring_->keys()) figures.held.push_back(key_fingerprint(key));
+  if (heard_.empty()) return figures;
+  const Groups differing = groups(now, members);
+  figures.differ = static_cast<std::uint32_t>(differing.size());
+  figures.trouble = describe(differing, members, counters);
+  return figures;
+}
+
+}  // namespace hearsay::engine

@@ -1,0 +1,72 @@
+// Members that this node knew before its restart and that have not come back. After a power cut some machines may
+// stay off, and no running node has seen them fail. So this node declares them failed itself, after the time that
+// every member has for a restart.
+//
+// What the cluster knows counts for more. If a peer has been up since before our restart, members that it no
+// longer knows are gone for good: forced to leave, pruned or forgotten. A restarted peer cannot tell.
+//
+// The verdict is this node's own opinion and is not gossiped. Any message of the member itself overrides it,
+// because the row has incarnation 0.
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "hearsay/node.h"
+#include "membership/component/context.h"
+
+namespace hearsay::join {
+
+// How long a restarted node looks for its former peers before it counts as back, and alone.
+inline constexpr Duration kFindWithin = std::chrono::seconds(5);
+
+class Former {
+ public:
+  explicit Former(std::span<const FormerMember> known) : missed_(known.begin(), known.end()) {}
+
+  void start(const component::Context& context);
+  void on_outcome(const component::Context& context, const component::Outcome& outcome);
+  void on_time(component::Context& context);
+  Time next_deadline() const { return first_of(alone_, due_); }
+
+  // A peer that remembers our previous run has told all it knows. We miss only the members that it knows, too.
+  template <class IsKnown>
+  void keep_only(IsKnown is_known) {
+    std::erase_if(missed_, [&](const FormerMember& one) { return !is_known(std::string_view(one.name)); });
+  }
+  // A peer has found these members failed, so there is no need to wait.
+  template <class IsFailed>
+  void fail_now(component::Context& context, IsFailed is_failed) {
+    std::vector<FormerMember> gone;
+    for (const FormerMember& one : missed_) {
+      if (is_failed(std::string_view(one.name))) gone.push_back(one);
+    }
+    if (gone.empty()) return;
+    std::erase_if(missed_, [&](const FormerMember& one) { return is_failed(std::string_view(one.name)); });
+    fail(context, std::move(gone));
+  }
+  // Members that may still return.
+  const std::vector<FormerMember>& missed() const { return missed_; }
+  // This node had peers before its restart, has looked for them, and goes on without them.
+  bool is_back() const { return is_back_; }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    for (FormerMember& one : missed_) archive(one.name, one.address);
+    archive(alone_, due_, is_back_);
+  }
+
+ private:
+  void fail(component::Context& context, std::vector<FormerMember> gone);
+
+  std::vector<FormerMember> missed_;
+  std::vector<FormerMember> failed_;  // claims point into it
+  Time alone_ = kNever;
+  Time due_ = kNever;
+  bool is_back_ = false;
+};
+
+}  // namespace hearsay::join

@@ -1,0 +1,68 @@
+#include "membership/join/reap.h"
+
+#include "support/component_fixture.h"
+
+namespace hearsay::join {
+namespace {
+
+using std::chrono::hours;
+
+class ReapTest : public tests::ComponentFixture {
+ protected:
+  ReapTest() { add(2); }
+  template <class Body>
+  void say(const Body& body) {
+    const auto outcome = submit(body);
+    auto now_context = context();
+    reap.on_outcome(now_context, outcome);
+  }
+  void run() {
+    auto now_context = context();
+    reap.on_time(now_context);
+    drain([&](const component::Outcome& outcome) { reap.on_outcome(now_context, outcome); });
+  }
+  Reap reap;
+};
+
+TEST_F(ReapTest, a_failed_member_is_forgotten_after_its_time) {
+  say(table::DeadClaim{"n2", {1}, "n3"});
+  EXPECT_EQ(reap.next_deadline(), steady + hours(72));
+  steady += hours(72);
+  run();
+  EXPECT_FALSE(id("n2").valid());
+  EXPECT_EQ(reap.next_deadline(), kNever);
+}
+
+TEST_F(ReapTest, a_left_member_is_forgotten_sooner) {
+  say(table::DeadClaim{"n2", {1}, "n2"});
+  EXPECT_EQ(reap.next_deadline(), steady + hours(24));
+}
+
+TEST_F(ReapTest, a_failed_member_that_is_forced_out_is_forgotten_as_left) {
+  say(table::DeadClaim{"n2", {1}, "n3"});
+  steady += hours(1);
+  say(table::IntentClaim{"n2", {7}, table::Intent::leaving});
+  EXPECT_EQ(reap.next_deadline(), steady + hours(24));
+}
+
+TEST_F(ReapTest, a_member_that_comes_back_is_not_forgotten) {
+  say(table::DeadClaim{"n2", {1}, "n3"});
+  say(alive("n2", 2, 2));
+  EXPECT_EQ(reap.next_deadline(), kNever);
+}
+
+TEST_F(ReapTest, the_claim_still_names_the_member_when_its_outcome_is_offered) {
+  const std::string name(100, 'x');
+  submit(alive(name, 1, 3));
+  say(table::DeadClaim{name, {1}, "n2"});
+  steady += hours(72);
+  auto now_context = context();
+  reap.on_time(now_context);
+  EXPECT_EQ(drain([&](const component::Outcome& outcome) {
+              EXPECT_EQ(std::get<table::ForgetClaim>(outcome.claim->body).name, name);
+            }),
+            1);
+}
+
+}  // namespace
+}  // namespace hearsay::join

@@ -1,0 +1,103 @@
+#include "membership/join/reconnect.h"
+
+#include <algorithm>
+
+#include "membership/broadcast/peer_picker.h"
+#include "membership/join/presence.h"
+
+namespace hearsay::join {
+
+using component::Context;
+
+double reconnect_chance(std::uint32_t failed, std::uint32_t up) {
+  return up == 0 ? 1.0 : std::min(1.0, static_cast<double>(failed) / up);
+}
+
+double seek_chance(std::uint32_t missing, std::uint32_t up) { return reconnect_chance(16 * missing, up); }
+
+namespace {
+// With a majority's verdict, a suspect may never become failed. If only this node suspects it, contact may help.
+bool seeks_suspects(const Config& config) {
+  return config.family == Family::heartbeat && config.heartbeat.verdict == VerdictRule::majority;
+}
+bool is_sought(const Config& config, const table::Row& row) {
+  const Status status = table::status_of(row);
+  return status == Status::failed || (status == Status::suspect && seeks_suspects(config));
+}
+// A seed with a node's name is present if we know that member at all. If it failed, it is contacted as such.
+bool is_present(const Context& context, const std::string& seed) {
+  if (const Wanted wanted = read_wanted(seed); !wanted.node.empty())
+    return context.members.find(wanted.node).valid();
+  const auto address = parse_address(seed);
+  return address && is_there(context, *address);
+}
+}  // namespace
+
+void Reconnect::start(Context& context) {
+  attempt_ = context.after(rng_.within(context.config.contact.reconnect_interval));
+  plan_while_alone(context);
+}
+
+void Reconnect::plan_while_alone(Context& context) {
+  alone_ = kNever;
+  if (context.config.contact.seeds.empty() || !join_->is_alone(context.members)) return;
+  if (alone_pause_ >= context.config.contact.reconnect_interval) return;
+  alone_ = context.after(alone_pause_ + alone_rng_.within(alone_pause_));
+  alone_pause_ *= 2;
+}
+
+void Reconnect::on_time(Context& context) {
+  const bool due = context.now.steady >= attempt_;
+  if (context.now.steady >= alone_) {
+    const bool tries = !due && join_->is_alone(context.members) && table::is_up(context.members.self_row().verdict);
+    if (tries) try_seed(context);
+    plan_while_alone(context);
+  }
+  if (!due) return;
+  attempt_ = context.after(context.config.contact.reconnect_interval);
+  if (!table::is_up(context.members.self_row().verdict)) return;
+  try_failed(context);
+  try_seed(context);
+}
+
+void Reconnect::try_failed(Context& context) {
+  const std::uint32_t failed = context.members.count(Status::failed) +
+                               (seeks_suspects(context.config) ? context.members.count(Status::suspect) : 0);
+  if (failed == 0 || !rng_.chance(reconnect_chance(failed, context.members.up()))) return;
+  broadcast::pick_peers(
+      context.members, rng_, 1, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); },
+      picked_);
+  if (picked_.empty()) return;
+  // With its name, because another node may have the address now.
+  const MemberId failed_one = picked_[0];
+  context.out.join(
+      {std::string(context.members.name(failed_one)) + "/" + to_string(context.members.address(failed_one))});
+}
+
+// Any of the seeds may be up first.
+void Reconnect::try_all(Context& context) {
+  std::vector<std::string> all;
+  for (std::size_t i = 0; i < join_->contacts(context.config) && all.size() < kJoinPeersMax; ++i) {
+    if (!is_present(context, join_->contact(context.config, i))) all.push_back(join_->contact(context.config, i));
+  }
+  context.out.join(std::move(all));
+}
+
+void Reconnect::try_seed(Context& context) {
+  const std::size_t seeds = join_->contacts(context.config);
+  std::size_t next = seeds;
+  std::uint32_t missing = 0;
+  for (std::size_t i = 0; i < seeds; ++i) {
+    const std::size_t place = (next_seed_ + i) % seeds;
+    if (is_present(context, join_->contact(context.config, place))) continue;
+    ++missing;  // a host name counts as missing until it is resolved
+    if (next == seeds) next = place;
+  }
+  const double chance = join_->has_joined() ? seek_chance(missing, context.members.up()) : 1.0;
+  if (next == seeds || !rng_.chance(chance)) return;
+  if (join_->is_alone(context.members)) return try_all(context);
+  next_seed_ = next + 1;
+  context.out.join({join_->contact(context.config, next)});
+}
+
+}  // namespace hearsay::join

@@ -1,0 +1,173 @@
+#include "membership/serf/intents.h"
+
+#include <utility>
+
+#include "membership/component/errors.h"
+
+namespace hearsay::serf {
+
+using component::Context;
+using component::Origin;
+using component::Outcome;
+using table::Intent;
+using table::IntentClaim;
+
+namespace {
+
+// Gossips the intent in a user message.
+template <class Message>
+void tell(Context& context, const Message& message) {
+  Bytes payload;
+  base::ByteWriter inner(payload);
+  wire::encode(inner, message);
+  Bytes packed;
+  base::ByteWriter outer(packed);
+  wire::encode(outer, wire::User{payload});
+  context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, message.node, packed);
+}
+
+void tell_on(Context& context, const Origin& origin, std::string_view subject) {
+  if (origin.verbatim.empty()) return;
+  context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, subject, origin.verbatim);
+}
+
+}  // namespace
+
+void Intents::on_message(Context& context, const Origin& origin, const wire::JoinIntent& intent) {
+  if (take(context, origin, {intent.node, intent.time, Intent::joining})) tell_on(context, origin, intent.node);
+}
+
+void Intents::on_message(Context& context, const Origin& origin, const wire::LeaveIntent& intent) {
+  const IntentClaim claim{intent.node, counted(context, intent.node, intent.time), Intent::leaving, intent.prune};
+  if (take(context, origin, claim)) tell_on(context, origin, intent.node);
+}
+
+LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, bool up) {
+  const bool counts = intent == Intent::joining || (intent == Intent::none && !up);
+  return told == held && counts ? LamportTime{told.value + 1} : told;
+}
+
+void Intents::on_left(Context& context, const Origin& origin, std::string_view name, LamportTime told) {
+  LamportTime time = counted(context, name, told);
+  // A table dates a leave in progress one too early (see Sync). If that leave has the same time as our join, the
+  // peer has ignored the join. So we date the leave later than our join, and then announce a new one.
+  const auto& self = context.members.self_row();
+  const bool tied = self.intent == Intent::joining && told.value + 1 == self.intent_time.value;
+  if (tied && name == context.config.name) time.value += 2;
+  take(context, origin, {name, time, Intent::leaving});
+}
+
+LamportTime Intents::counted(const Context& context, std::string_view name, LamportTime told) {
+  const MemberId id = context.members.find(name);
+  if (!id.valid()) return told;
+  const auto& row = context.members.row(id);
+  return time_of_leave(told, row.intent_time, row.intent, table::is_up(row.verdict));
+}
+
+bool Intents::take(Context& context, const Origin& origin, const IntentClaim& intent) {
+  if (intent.name.empty() || intent.name.size() > kNameBytesMax ||
+      !clock_->witness(context.now.steady, intent.time)) {
+    context.counters.add(Count::dropped_malformed);
+    return false;
+  }
+  table::Claim claim{intent, {}};
+  claim.evidence.source = origin.is_stream() ? Evidence::Source::push_pull : Evidence::Source::gossip;
+  claim.evidence.heard_from = origin.from;
+  const Outcome outcome = context.submit(claim);
+  switch (outcome.kind) {
+    case Outcome::Kind::accepted:
+      return true;
+    case Outcome::Kind::refused:
+      return keep(context, intent);
+    case Outcome::Kind::about_self:
+      announce_join(context);
+      return false;
+    default:
+      return false;
+  }
+}
+
+bool Intents::keep(Context& context, const IntentClaim& intent) {
+  const auto found = kept_.find(intent.name);
+  if (found != kept_.end() && !(intent.time > found->second.time)) return false;
+  if (found == kept_.end() && kept_.size() >= kBufferedMax) {
+    context.counters.add(Count::dropped_intent_limit);
+    return false;
+  }
+  const std::string name(intent.name);
+  kept_[name] = {intent.time, intent.intent};
+  expire_.set(name, context.after(context.config.serf.recent_intent_timeout));
+  return true;
+}
+
+void Intents::announce_join(Context& context) {
+  LamportTime time = clock_->reading();
+  if (!std::exchange(has_joined_, true)) time.value += kFirstJoinGap;
+  clock_->follow(time);
+  table::Claim claim{IntentClaim{context.config.name, time, Intent::joining}, {}};
+  claim.kind = table::Claim::Kind::own;
+  context.submit(std::move(claim));
+  tell(context, wire::JoinIntent{time, context.config.name});
+}
+
+void Intents::announce_leave(Context& context) {
+  const LamportTime time = clock_->tick();
+  table::Claim claim{IntentClaim{context.config.name, time, Intent::leaving}, {}};
+  claim.kind = table::Claim::Kind::own;
+  claim.evidence.source = Evidence::Source::command;
+  context.submit(std::move(claim));
+  tell(context, wire::LeaveIntent{time, context.config.name, false});
+}
+
+std::optional<Error> Intents::force_leave(Context& context, std::string_view name, bool prune) {
+  if (auto fault = component::not_forced(context.members, name)) return fault;
+  const MemberId id = context.members.find(name);
+  const Status status = table::status_of(context.members.row(id));
+  if (status == Status::alive || status == Status::suspect) {
+    return Error{Errc::wrong_state,
+                 component::in_quotes(name) + " is " + name_of(status) + ": it would refute that it left, and stay",
+                 status == Status::alive ? "make it leave itself with `hearsay leave` there, or end its agent first"
+                                         : "wait until it has refuted or failed"};
+  }
+  const LamportTime time = clock_->tick();
+  table::Claim claim{IntentClaim{context.members.name(id), time, Intent::leaving, prune}, {}};
+  claim.evidence.source = Evidence::Source::command;
+  context.submit(std::move(claim));
+  tell(context, wire::LeaveIntent{time, name, prune});
+  return std::nullopt;
+}
+
+void Intents::on_outcome(Context& context, const Outcome& outcome) {
+  if (!outcome.accepted()) return;
+  if (const auto* intent = std::get_if<IntentClaim>(&outcome.claim->body)) {
+    if (intent->prune && !context.members.is_self(outcome.member)) prune(context, outcome);
+    return;
+  }
+  if (!outcome.appeared) return;
+  const auto found = kept_.find(std::get<table::AliveClaim>(outcome.claim->body).name);
+  if (found == kept_.end()) return;
+  const auto kept = kept_.extract(found);
+  expire_.cancel(kept.key());
+  table::Claim claim{IntentClaim{context.members.name(outcome.member), kept.mapped().time, kept.mapped().intent},
+                     {}};
+  claim.evidence.source = Evidence::Source::gossip;
+  context.submit(std::move(claim));
+}
+
+// Serf removes a pruned member in any state. A member that is up would return with its next message, so we keep it
+// until it is down.
+void Intents::prune(Context& context, const Outcome& outcome) {
+  if (outcome.after != Status::left) return;
+  // An earlier leave may still be gossiped. Without this entry, we would take it for news about an unknown member,
+  // and it would replace this leave among the rumors.
+  keep(context, std::get<IntentClaim>(outcome.claim->body));
+  table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member))}, {}};
+  forget.evidence = outcome.claim->evidence;
+  context.submit(std::move(forget));
+}
+
+void Intents::on_time(Context& context) {
+  while (const auto due = expire_.take_due(context.now.steady)) kept_.erase(*due);
+}
+
+}  // namespace hearsay::serf

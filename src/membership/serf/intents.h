@@ -1,0 +1,79 @@
+// Join and leave intents (Serf serf.go handleNodeJoinIntent, handleNodeLeaveIntent) tell why a member disappears. A
+// member that announced its leave and then dies has left. Without an announcement, it has failed.
+//
+// Intents travel apart from membership changes, and may arrive first. So intents about unknown members are kept for
+// a while. If there is a leave intent about ourselves that we did not send, we refute it with a join intent.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/timers.h"
+#include "membership/component/context.h"
+#include "membership/component/lamport_clock.h"
+#include "wire/serf.h"
+
+namespace hearsay::serf {
+
+// The first join intent after a start gets a time this much later than the clock. The node that we joined may not
+// yet know the leave of our previous run. If a leave and a join have the same time, the leave wins for ever.
+inline constexpr std::uint64_t kFirstJoinGap = 16;
+// At most this many intents about unknown members are kept.
+inline constexpr std::size_t kBufferedMax = 1024;
+
+// The time at which a leave counts, if a message says that a member is leaving or has left at `told`. Serf's tables
+// also list a leave in progress with the leave's time, where it looks like a join. So a leave must win against a
+// join of the same time, and against a failure; then it counts one later. Serf adds one to every time from a table.
+// If two tables exchange a leave, they would date it later and later, until it beats the member's return. A member
+// that has returned has no intent until it announces one. The old leave does not count against it.
+LamportTime time_of_leave(LamportTime told, LamportTime held, table::Intent intent, bool up);
+
+class Intents {
+ public:
+  explicit Intents(component::LamportClock& clock) : clock_(&clock) {}
+
+  void on_message(component::Context& context, const component::Origin& origin, const wire::JoinIntent& intent);
+  void on_message(component::Context& context, const component::Origin& origin, const wire::LeaveIntent& intent);
+  // Call if a push/pull lists the member as left. `told` is its status time there.
+  void on_left(component::Context& context, const component::Origin& origin, std::string_view name,
+               LamportTime told);
+  // Gossips that we have joined, at the clock's present time or later.
+  void announce_join(component::Context& context);
+  // Gossips that we are leaving.
+  void announce_leave(component::Context& context);
+  // Gossips a leave in a member's name. Returns the reason if that is not allowed.
+  std::optional<Error> force_leave(component::Context& context, std::string_view name, bool prune);
+  void on_outcome(component::Context& context, const component::Outcome& outcome);
+  void on_time(component::Context& context);
+  Time next_deadline() const { return expire_.next_deadline(); }
+  std::size_t kept() const { return kept_.size(); }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(kept_, expire_, has_joined_);
+  }
+
+ private:
+  struct Kept {
+    LamportTime time;
+    table::Intent intent = table::Intent::none;
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(time, intent);
+    }
+  };
+  // time_of_leave() with what we know of the member.
+  static LamportTime counted(const component::Context& context, std::string_view name, LamportTime told);
+  // True if it was new; then pass it on.
+  bool take(component::Context& context, const component::Origin& origin, const table::IntentClaim& intent);
+  void prune(component::Context& context, const component::Outcome& outcome);
+  bool keep(component::Context& context, const table::IntentClaim& intent);
+
+  component::LamportClock* clock_;
+  std::map<std::string, Kept, std::less<>> kept_;
+  base::Timers<std::string> expire_;  // of the kept intents
+  bool has_joined_ = false;           // and announced it, since the start
+};
+
+}  // namespace hearsay::serf

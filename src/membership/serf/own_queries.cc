@@ -1,0 +1,60 @@
+#include "membership/serf/own_queries.h"
+
+#include "wire/serf_query.h"
+
+namespace hearsay::serf {
+
+using component::Asker;
+using component::Context;
+using component::Origin;
+
+namespace {
+
+// Serf's MemberStatus.
+std::uint8_t serf_status(Status status) {
+  switch (status) {
+    case Status::alive:
+    case Status::suspect:
+      return 1;
+    case Status::leaving:
+      return 2;
+    case Status::left:
+      return 3;
+    case Status::failed:
+      return 4;
+  }
+  return 0;
+}
+
+}  // namespace
+
+void OwnQueries::on_query(Context& context, const Origin& origin, const Asker& asker, const wire::Query& query) {
+  if (query.name == component::kConflictQuery) return answer_conflict(context, asker, as_text(query.payload));
+  const auto action = key_action_of(query.name);
+  if (!action) return;
+  if (*action != KeyAction::list && !(obeys_from_ && query.time >= *obeys_from_))
+    return keys_->refuse_old(context, asker, *action);
+  keys_->on_query(context, origin, asker, *action, query.payload);
+}
+
+void OwnQueries::answer_conflict(Context& context, const Asker& asker, std::string_view name) {
+  if (name == context.config.name) return;  // the node in question must not vote
+  Bytes payload;
+  base::ByteWriter writer(payload);
+  const MemberId id = context.members.find(name);
+  if (id.valid()) {
+    const auto& row = context.members.row(id);
+    wire::ConflictResponse known{name,
+                                 context.members.addr(id),
+                                 row.port,
+                                 wire::decode_tags(context.members.meta(id)),
+                                 serf_status(table::status_of(row)),
+                                 row.versions};
+    wire::encode(writer, known);
+  } else {
+    wire::encode_unknown_member(writer);
+  }
+  queries_->answer(context, asker, 0, payload);
+}
+
+}  // namespace hearsay::serf

@@ -1,0 +1,78 @@
+#include "membership/serf/sync.h"
+
+#include <algorithm>
+
+namespace hearsay::serf {
+
+using component::Context;
+using component::Origin;
+
+namespace {
+
+// Readers of a table take a status time for that of a join, unless the member is listed as left. Then they date its
+// leave one later. So we list a leave in progress as complete, and date it one earlier. A reader that took its time
+// for that of a join would ignore the leave itself, and see a failure.
+LamportTime just_before(LamportTime leave) { return {leave.value - std::min<std::uint64_t>(leave.value, 1)}; }
+
+}  // namespace
+
+void Sync::write(Context& context, Bytes& out) {
+  wire::SerfPushPull state;
+  state.time = clock_->reading();
+  state.event_time = services_->events().reading();
+  state.query_time = services_->queries().reading();
+  state.status_times.reserve(context.members.size());
+  for (const MemberId id : context.members.order()) {
+    const auto& row = context.members.row(id);
+    const Status status = table::status_of(row);
+    state.status_times.push_back(
+        {context.members.name(id), status == Status::leaving ? just_before(row.intent_time) : row.intent_time});
+    if (status == Status::left || status == Status::leaving) state.left_members.push_back(context.members.name(id));
+  }
+  if (missed_ != nullptr) {
+    for (const FormerMember& one : *missed_) state.status_times.push_back({one.name, {}});
+  }
+  state.events = services_->events().recent();
+  base::ByteWriter writer(out);
+  wire::encode(writer, state);
+}
+
+// Each part only grows, so equal sums mean that no part has changed.
+std::uint64_t Sync::version() const {
+  return clock_->reading().value + services_->queries().reading().value + services_->events().version() -
+         (missed_ == nullptr ? 0 : missed_->size());
+}
+
+void Sync::merge(Context& context, const Origin& origin, ByteView state, bool joined) {
+  const auto decoded = wire::decode_serf(state);
+  const auto* sync = decoded ? std::get_if<wire::SerfPushPull>(&*decoded) : nullptr;
+  if (sync == nullptr) {
+    context.counters.add(Count::dropped_malformed);
+    return;
+  }
+  clock_->learn(context.now.steady, sync->time, origin.answers_us());
+  services_->queries().learn(context, origin, sync->query_time);
+  Origin quiet = origin;
+  quiet.verbatim = {};  // what comes in a table is not gossiped
+  std::vector<std::string_view> left = sync->left_members;
+  std::ranges::sort(left);
+  const auto has_left = [&](std::string_view name) { return std::ranges::binary_search(left, name); };
+  for (const auto& status : sync->status_times) {
+    if (has_left(status.name)) intents_->on_left(context, quiet, status.name, status.time);
+  }
+  // If a peer has a later time for us than we ever sent, that time comes from an older leave. Only a join with a
+  // still later time corrects it.
+  const LamportTime told = context.members.self_row().intent_time;
+  for (const auto& status : sync->status_times) {
+    if (!has_left(status.name) && status.time.value > 0) {
+      intents_->on_message(context, quiet, wire::JoinIntent{status.time, status.name});
+    }
+  }
+  const auto& self = context.members.self_row();
+  const bool outdated = self.intent_time > told;
+  if ((joined || outdated) && table::is_up(self.verdict) && self.intent != table::Intent::leaving)
+    intents_->announce_join(context);
+  services_->merge_events(context, quiet, sync->event_time, sync->events);
+}
+
+}  // namespace hearsay::serf

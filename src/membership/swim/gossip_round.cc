@@ -1,0 +1,118 @@
+#include "membership/swim/gossip_round.h"
+
+#include "membership/broadcast/peer_picker.h"
+#include "membership/swim/suspicion.h"
+
+namespace hearsay::swim {
+
+using component::Context;
+using component::Origin;
+using component::Outcome;
+using table::Verdict;
+
+namespace {
+
+table::Claim heard(const Context& context, const Origin& origin, std::string_view accuser) {
+  table::Claim claim;
+  claim.evidence.source = Evidence::Source::gossip;
+  claim.evidence.accuser = accuser;
+  claim.evidence.heard_from = origin.from;
+  claim.verbatim = origin.verbatim;
+  claim.trust = component::trust_in(context, origin);
+  return claim;
+}
+
+// Every implementation names the accuser, so a message without one is damaged. Accepting it would give a verdict
+// without evidence, here and at every node that we pass it on to.
+bool is_nobodys(Context& context, std::string_view accuser) {
+  if (accuser.empty()) context.counters.add(Count::dropped_malformed);
+  return accuser.empty();
+}
+
+}  // namespace
+
+void GossipRound::start(Context& context) {
+  tick_ = context.after(rng_.within(context.config.swim.gossip_interval));
+}
+
+void GossipRound::on_message(Context& context, const Origin& origin, const wire::Alive& alive) {
+  const table::AliveClaim body{alive.node, alive.incarnation,
+                               alive.addr, component::port_or_own(context, alive.port),
+                               alive.meta, alive.vsn};
+  if (context.members.is_echo(body)) return;
+  auto claim = heard(context, origin, {});
+  claim.body = body;
+  context.submit(std::move(claim));
+}
+
+void GossipRound::on_message(Context& context, const Origin& origin, const wire::Suspect& suspect) {
+  if (is_nobodys(context, suspect.from)) return;
+  auto claim = heard(context, origin, suspect.from);
+  claim.body = table::SuspectClaim{suspect.node, suspect.incarnation, suspect.from};
+  context.submit(std::move(claim));
+}
+
+void GossipRound::on_message(Context& context, const Origin& origin, const wire::Dead& dead) {
+  if (is_nobodys(context, dead.from)) return;
+  auto claim = heard(context, origin, dead.from == dead.node ? std::string_view{} : dead.from);
+  claim.body = table::DeadClaim{dead.node, dead.incarnation, dead.from};
+  context.submit(std::move(claim));
+}
+
+void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
+  const bool confirms =
+      outcome.kind == Outcome::Kind::confirmed &&
+      outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.up()).confirmations;
+  const auto kind = outcome.claim->kind;
+  const bool is_untold = kind == table::Claim::Kind::known || kind == table::Claim::Kind::missed;
+  if ((!outcome.accepted() && !confirms) || is_untold) return;
+  const auto& claim = *outcome.claim;
+  encoded_.clear();
+  base::ByteWriter writer(encoded_);
+  std::string_view subject;
+  auto rumor_class = broadcast::RumorClass::membership;
+  if (const auto* alive = std::get_if<table::AliveClaim>(&claim.body)) {
+    subject = alive->name;
+    // Taken from the row: a claim about ourselves may point to memory that has been freed.
+    const auto& row = context.members.row(outcome.member);
+    wire::encode(writer, wire::Alive{Incarnation{row.incarnation}, subject, context.members.addr(outcome.member),
+                                     row.port, context.members.meta(outcome.member), row.versions});
+  } else if (const auto* suspect = std::get_if<table::SuspectClaim>(&claim.body)) {
+    subject = suspect->name;
+    wire::encode(writer, wire::Suspect{suspect->incarnation, suspect->name, suspect->from});
+  } else if (const auto* dead = std::get_if<table::DeadClaim>(&claim.body)) {
+    subject = dead->name;
+    if (dead->from == dead->name) rumor_class = broadcast::RumorClass::departure;
+    wire::encode(writer, wire::Dead{dead->incarnation, dead->name, dead->from});
+  } else {
+    return;
+  }
+  context.rumors.push(rumor_class, broadcast::Audience::all, subject,
+                      claim.verbatim.empty() ? ByteView(encoded_) : claim.verbatim);
+}
+
+void GossipRound::maybe_wake(const Context& context) {
+  if (!asleep_ || context.rumors.empty()) return;
+  asleep_ = false;
+  const Duration interval = context.config.swim.gossip_interval;
+  if (tick_ < context.now.steady)
+    tick_ += (context.now.steady - tick_ + interval - Duration(1)) / interval * interval;
+}
+
+void GossipRound::on_time(Context& context) {
+  if (asleep_ || context.now.steady < tick_) return;
+  tick_ = context.after(context.config.swim.gossip_interval);
+  asleep_ = context.rumors.empty();
+  if (asleep_) return;
+  broadcast::pick_peers(
+      context.members, rng_, context.config.swim.gossip_fanout,
+      [&](MemberId, const table::Row& row) {
+        if (table::is_up(row.verdict)) return !row.refuses;
+        return row.verdict == Verdict::dead &&
+               context.now.steady - row.verdict_since <= context.config.swim.gossip_to_the_dead;
+      },
+      picked_);
+  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer));
+}
+
+}  // namespace hearsay::swim

@@ -1,0 +1,40 @@
+// Gossip (SWIM section 4.1, memberlist state.go gossip). Every accepted change becomes a rumor; if it came as a
+// message, it is passed on byte for byte. In every gossip interval a few random peers get a packet of rumors.
+// Rumors also travel on pings and acks. While there are none, the timer sleeps; it resumes in its old rhythm.
+#pragma once
+
+#include <vector>
+
+#include "base/rng.h"
+#include "membership/component/context.h"
+
+namespace hearsay::swim {
+
+class GossipRound {
+ public:
+  explicit GossipRound(base::Rng rng) : rng_(rng) {}
+
+  void start(component::Context& context);
+  void on_message(component::Context& context, const component::Origin& origin, const wire::Alive& alive);
+  void on_message(component::Context& context, const component::Origin& origin, const wire::Suspect& suspect);
+  void on_message(component::Context& context, const component::Origin& origin, const wire::Dead& dead);
+  void on_outcome(component::Context& context, const component::Outcome& outcome);
+  void on_time(component::Context& context);
+  // Call after each input: restarts the timer if there are rumors again.
+  void maybe_wake(const component::Context& context);
+  Time next_deadline() const { return asleep_ ? kNever : tick_; }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(rng_, tick_, asleep_);
+  }
+
+ private:
+  base::Rng rng_;
+  Time tick_ = kNever;
+  bool asleep_ = false;
+  std::vector<MemberId> picked_;  // scratch
+  Bytes encoded_;                 // scratch
+};
+
+}  // namespace hearsay::swim

@@ -1,0 +1,107 @@
+// Failure detection by probes (SWIM sections 3.1 and 4.3, memberlist state.go probeNode).
+//
+// In each probe interval this node pings one member. It goes through a shuffled list, so that every member is
+// pinged within N intervals. If no ack comes in time, a few other members are asked to ping the target too,
+// because our own link may be broken. We also ping it over TCP, because UDP may be blocked. If nothing of this
+// succeeds before the deadline, the member is suspected.
+//
+// The ping to a suspect carries the accusation, so that it can refute at once (Lifeguard's buddy system).
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "base/rng.h"
+#include "membership/component/context.h"
+#include "membership/swim/local_health.h"
+
+namespace hearsay::swim {
+
+class Probe {
+ public:
+  Probe(base::Rng rng, LocalHealth& health);
+
+  void start(component::Context& context);
+  // Probes this member next if it is alive, because another component needs to know what it runs.
+  void prefer(MemberId member) { preferred_ = member; }
+  void hurry(const component::Context& context) { next_round_ = context.now.steady; }
+  // Returns the sender if the name and the IP address belong to one member, otherwise an invalid id.
+  MemberId on_message(component::Context& context, const component::Origin& origin, const wire::Ping& ping);
+  // Returns false if no probe of ours waits for it.
+  bool on_message(component::Context& context, const component::Origin& origin, const wire::Ack& ack);
+  bool on_message(component::Context& context, const component::Origin& origin, const wire::Nack& nack);
+  // The probed member, if the ack comes from its own address. Invalid for acks of helpers and strangers.
+  MemberId sender_of(const component::Origin& origin, const wire::Ack& ack) const;
+  void on_stream_end(component::Context& context, StreamId stream);
+  void on_outcome(component::Context& context, const component::Outcome& outcome);
+  // This process was paused for `length`. Drops the running probe: its target may have answered meanwhile.
+  void on_pause(component::Context& context, Duration length);
+  void on_time(component::Context& context);
+  Time next_deadline() const;
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(rng_, next_round_, order_, next_, in_doubt_, answered_, next_heard_, preferred_, seq_, round_);
+  }
+
+ private:
+  struct Helper {
+    MemberId member;
+    Address address;
+    bool nacked = false;
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(member, address, nacked);
+    }
+  };
+  struct Round {
+    MemberId target;
+    Incarnation incarnation;  // when probed: silence says nothing about a later one (a restart meanwhile)
+    Address address;
+    SeqNo seq;
+    Time began{};
+    Time indirect_at{};     // no ack yet: ask helpers and try TCP
+    Time deadline{};        // no answer at all: suspect the target
+    bool indirect = false;  // helpers were asked
+    std::uint8_t nacks_expected = 0;
+    std::vector<Helper> helpers;
+    StreamId stream;
+    bool stream_tried = false;
+    bool stream_answered = false;
+
+    std::uint8_t nacks() const;
+    bool expects(const Address& from) const;
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(target, incarnation, address, seq, began, indirect_at, deadline, indirect, nacks_expected, helpers,
+              stream, stream_tried, stream_answered);
+    }
+  };
+
+  MemberId pick_target(const component::Context& context);
+  MemberId pick_heard(const component::Context& context);
+  void begin(component::Context& context, MemberId target);
+  void ask_helpers(component::Context& context);
+  void give_up(component::Context& context);
+  void succeed(component::Context& context, OwnProbe::Answer answer, MemberId through, ByteView payload);
+  static void report(component::Context& context, const Round& round, OwnProbe::Answer answer,
+                     MemberId through = {}, ByteView payload = {});
+  void finish(component::Context& context);
+
+  base::Rng rng_;
+  LocalHealth* health_;
+  Time next_round_ = kNever;
+  std::vector<MemberId> order_;
+  std::size_t next_ = 0;
+  // A member that was never heard and does not answer may not exist: an attacker can invent thousands. After each
+  // such failure the next probe goes to a member that was heard before, so that crashes are still noticed.
+  bool in_doubt_ = false;
+  bool answered_ = false;  // the last probed member that was heard before did answer
+  std::size_t next_heard_ = 0;
+  MemberId preferred_;
+  SeqNo seq_;
+  std::optional<Round> round_;
+  std::vector<MemberId> picked_;  // scratch
+};
+
+}  // namespace hearsay::swim

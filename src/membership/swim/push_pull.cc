@@ -1,0 +1,315 @@
+#include "membership/swim/push_pull.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "membership/broadcast/peer_picker.h"
+#include "membership/component/own_facts.h"
+#include "membership/table/precedence.h"
+
+namespace hearsay::swim {
+
+using component::Context;
+using component::Origin;
+using table::Verdict;
+
+namespace {
+// After a join, tables are exchanged until kCaughtUp exchanges in a row bring nothing new, but at most
+// kCatchUpsMax times. The pause between two is one to two times kCatchUpLeast.
+constexpr unsigned kCaughtUp = 2;
+constexpr unsigned kCatchUpsMax = 16;
+constexpr Duration kCatchUpLeast = std::chrono::milliseconds(500);
+constexpr Duration kHurryPause = std::chrono::seconds(1);
+// News of a newcomer reaches every member well within this time.
+constexpr Duration kUnknownFor = std::chrono::seconds(30);
+
+table::AliveClaim alive_claim(const Context& context, const wire::PushNode& node) {
+  return {node.name, node.incarnation, node.addr, component::port_or_own(context, node.port), node.meta, node.vsn};
+}
+
+}  // namespace
+
+std::optional<table::AliveClaim> newcomer_in(const Context& context, const wire::PushPull& table,
+                                             const Address& from) {
+  if (!table.join) return std::nullopt;
+  const auto is_there = [&](const wire::PushNode& node) {
+    return node.state == wire::NodeState::alive && same_ip(Address::from_ip(node.addr, node.port), from);
+  };
+  auto found = table.nodes.begin();
+  if (table.nodes.size() != 1) {
+    found = std::ranges::find_if(table.nodes, is_there);
+    if (found == table.nodes.end() || std::find_if(found + 1, table.nodes.end(), is_there) != table.nodes.end())
+      return std::nullopt;
+  }
+  if (found->state != wire::NodeState::alive) return std::nullopt;
+  return alive_claim(context, *found);
+}
+
+Duration push_pull_period(Duration interval, std::uint32_t nodes) {
+  constexpr std::uint32_t kUnscaled = 32;
+  if (nodes <= kUnscaled) return interval;
+  // ceil(log2 n) is the width of n - 1.
+  const auto ceiling = static_cast<int>(std::bit_width(nodes - 1));
+  return interval * (ceiling - 5 + 1);
+}
+
+wire::PushPull make_push_pull(const Context& context, bool join, ByteView user_state) {
+  const auto& members = context.members;
+  constexpr wire::NodeState kStates[] = {wire::NodeState::alive, wire::NodeState::suspect, wire::NodeState::dead,
+                                         wire::NodeState::left};
+  wire::PushPull table;
+  table.join = join;
+  table.cluster = context.config.cluster;
+  table.user_state = user_state;
+  table.nodes.reserve(members.size());
+  for (const MemberId id : members.order()) {
+    const auto& row = members.row(id);
+    const bool gone = row.verdict == Verdict::left && !members.is_self(id) &&
+                      context.now.steady - row.verdict_since > context.config.swim.gossip_to_the_dead;
+    if (gone || row.incarnation == 0) continue;  // incarnation 0: known only from our previous run
+    table.nodes.push_back({members.name(id), members.addr(id), row.port, members.meta(id),
+                           Incarnation{row.incarnation}, kStates[static_cast<std::size_t>(row.verdict)],
+                           row.versions});
+  }
+  return table;
+}
+
+void PushPull::start(Context& context) {
+  const Duration interval = context.config.swim.push_pull_interval;
+  if (interval == Duration::zero()) return;
+  tick_ = context.after(rng_.within(interval));
+}
+
+StreamId PushPull::greet(Context& context, const Address& peer, std::string_view node) {
+  if (node.empty() && context.config.cluster.empty()) return {};
+  const Bytes greeting = wire::greeting(context.extension, context.config.cluster);
+  return context.out.request(peer, context.after(context.config.swim.stream_timeout),
+                             component::ping(context, {}, node, greeting));
+}
+
+StreamId PushPull::introduce(Context& context, const Address& peer, std::string_view /*node*/) {
+  Bytes state;
+  user_state_->write(context, state);
+  return context.out.request(peer, context.after(context.config.swim.stream_timeout),
+                             make_push_pull(context, true, state));
+}
+
+StreamId PushPull::ask_for(Context& context, const Address& peer, std::string_view node, SeqNo number,
+                           Time deadline) {
+  const Bytes greeting = wire::greeting(context.extension, context.config.cluster);
+  const wire::Ping ping = component::ping(context, number, node, greeting);
+  context.out.send_bare({peer}, ping);
+  return context.out.request(peer, deadline, ping);
+}
+
+void PushPull::readmit(Context& context, const table::AliveClaim& newcomer, Incarnation held) {
+  context.submit(component::next_life(newcomer, held));
+}
+
+void PushPull::welcome(Context& context, StreamId stream, std::string_view /*newcomer*/) {
+  answer(context, stream, true);
+}
+
+void PushPull::on_reconfigured(Context& context) {
+  if (context.config.swim.push_pull_interval == Duration::zero()) {
+    tick_ = kNever;
+  } else if (tick_ == kNever) {
+    start(context);
+  }
+}
+
+void PushPull::on_time(Context& context) {
+  const bool up = table::is_up(context.members.self_row().verdict);
+  if (context.now.steady >= tick_) {
+    tick_ = context.after(push_pull_period(context.config.swim.push_pull_interval, context.members.up()));
+    if (up) exchange_with_anyone(context);
+  }
+  if (context.now.steady >= catch_up_) {
+    catch_up_ = kNever;
+    if (up) exchange_with_anyone(context);
+  }
+}
+
+void PushPull::hurry(Context& context) {
+  catch_up_ = std::min(catch_up_, std::max(context.now.steady, asked_ + kHurryPause));
+}
+
+void PushPull::exchange_with_anyone(Context& context) {
+  broadcast::pick_peers(
+      context.members, rng_, 1, [](MemberId, const table::Row& row) { return row.verdict == Verdict::alive; },
+      picked_);
+  if (!picked_.empty()) exchange_with(context, picked_[0]);
+}
+
+void PushPull::exchange_with(Context& context, MemberId member) {
+  const Address peer = context.members.address(member);
+  const Time deadline = context.after(context.config.swim.stream_timeout);
+  asked_ = context.now.steady;
+  if (const ByteView own = own_table(context); !own.empty()) {
+    pending_.push_back(context.out.request_encoded(peer, deadline, own));
+    return;
+  }
+  Bytes state;
+  user_state_->write(context, state);
+  pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
+}
+
+void PushPull::answer(Context& context, StreamId stream, bool join) {
+  Bytes state;
+  user_state_->write(context, state);
+  context.out.answer(stream, make_push_pull(context, join, state));
+}
+
+std::array<std::uint64_t, 3> PushPull::stamp(const Context& context) const {
+  return {memo_->number(), context.members.version(), user_state_->version()};
+}
+
+ByteView PushPull::own_table(const Context& context) const {
+  // Members that left drop out of the table as time passes, without a new version.
+  return own_ == stamp(context) && context.members.count(Status::left) == 0 ? memo_->plain() : ByteView();
+}
+
+bool PushPull::is_our_own(Context& context, ByteView message) {
+  if (!own_table(context).empty()) return true;
+  Bytes state;
+  user_state_->write(context, state);
+  const wire::PushPull table = make_push_pull(context, false, state);
+  if (std::ranges::any_of(table.nodes, [](const auto& node) { return node.state == wire::NodeState::suspect; }))
+    return false;
+  Bytes own;
+  base::ByteWriter writer(own);
+  wire::encode(writer, table);
+  if (!same_bytes(own, message)) return false;
+  own_ = stamp(context);
+  return true;
+}
+
+void PushPull::on_our_own(Context& context, const Origin& origin, Role role) {
+  std::erase(pending_, origin.stream);
+  unknown_since_ = {};
+  is_unseen_ = false;
+  if (role == Role::request) context.out.answer_encoded(origin.stream, memo_->plain());
+  finish(context, role, false);
+}
+
+void PushPull::plan_catch_up(Context& context, bool news) {
+  nothing_new_ = news ? 0 : nothing_new_ + 1;
+  if (nothing_new_ >= kCaughtUp || ++catch_ups_ > kCatchUpsMax) return;
+  catch_up_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
+}
+
+void PushPull::on_message(Context& context, const Origin& origin, const wire::PushPull& table, Role role) {
+  std::erase(pending_, origin.stream);
+  if (role == Role::request) {
+    if (const std::string why = refusal_of_sender(context, origin, table); !why.empty()) {
+      context.out.answer(origin.stream, wire::ErrorReply{why});
+      return;
+    }
+    answer(context, origin.stream, table.join);
+    if (!answered_) hurry(context);
+  }
+  // A joining node that knew nobody does not gossip what it learns: all whom it could tell know it already. If
+  // hundreds join at once, such echoes would crowd out real news.
+  const bool known = role == Role::join_answer && context.members.up() <= 1;
+  bool news = false;
+  for (const auto& node : table.nodes) news = merge(context, origin, node, known) || news;
+  if (!table.user_state.empty()) user_state_->merge(context, origin, table.user_state, role == Role::join_answer);
+  if (role == Role::answer) look_for_self(context, origin, table);
+  finish(context, role, news);
+}
+
+void PushPull::look_for_self(Context& context, const Origin& origin, const wire::PushPull& table) {
+  if (std::ranges::any_of(table.nodes, [&](const auto& node) { return node.name == context.config.name; })) {
+    unknown_since_ = {};
+    is_unseen_ = false;
+    return;
+  }
+  if (unknown_since_ == Time{}) unknown_since_ = context.now.steady;
+  if (context.now.steady - unknown_since_ < kUnknownFor) return;
+  unknown_since_ = context.now.steady;
+  is_unseen_ = true;
+  context.out.notify({context.now, Warning{"the member at " + to_string(origin.from) +
+                                           " answers, but does not know this node: others may not reach it at " +
+                                           to_string(context.config.advertise) +
+                                           "; check the address that it advertises, and the firewalls"}});
+}
+
+void PushPull::finish(Context& context, Role role, bool news) {
+  context.counters.add(Count::push_pulls);
+  if (role != Role::request) answered_ = true;
+  if (role == Role::join_answer) {
+    nothing_new_ = 0;
+    catch_ups_ = 0;
+    plan_catch_up(context, true);
+  } else if (role == Role::answer && catch_ups_ > 0 && catch_up_ == kNever && nothing_new_ < kCaughtUp) {
+    plan_catch_up(context, news);
+  }
+}
+
+// A table does not name its sender. If all its members at the address it came from are refused, the sender is one
+// of them. It is told why, and gets no table.
+std::string PushPull::refusal_of_sender(Context& context, const Origin& origin, const wire::PushPull& table) {
+  const auto& policy = context.config.admission;
+  if (context.admission == nullptr || policy.admits_all()) return {};
+  std::string why;
+  for (const auto& node : table.nodes) {
+    const Address address = Address::from_ip(node.addr, component::port_or_own(context, node.port));
+    if (!same_ip(address, origin.from)) continue;
+    const table::AliveClaim alive = alive_claim(context, node);
+    auto reason = context.admission->refuses(policy, context.members, alive);
+    if (!reason) return {};
+    context.counters.add(Count::dropped_admission);
+    if (why.empty()) {
+      why = context.config.name + " does not admit " + std::string(node.name.substr(0, kNameBytesMax)) + " at " +
+            to_string(address) + ": " + *reason;
+    }
+    context.admission->refused(context.now, context.out, alive, origin.from, *std::move(reason));
+  }
+  return why;
+}
+
+void PushPull::on_stream_end(Context& context, StreamId stream) {
+  if (std::erase(pending_, stream) > 0) context.counters.add(Count::push_pull_failures);
+}
+
+bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNode& node, bool known) {
+  // A bad entry is skipped. memberlist rejects the whole exchange, so that one node could block all joins.
+  if (!table::versions_fit(node.vsn, context.members.our_versions())) {
+    context.counters.add(Count::dropped_merge_entry);
+    return false;
+  }
+  const table::AliveClaim alive = alive_claim(context, node);
+  if (node.state == wire::NodeState::alive && context.members.is_echo(alive)) return false;
+  const std::string_view self = context.members.name(context.members.self());
+  table::Claim claim;
+  claim.evidence.source = Evidence::Source::push_pull;
+  claim.evidence.heard_from = origin.from;
+  claim.trust = component::trust_in(context, origin);
+  const MemberId known_as = context.members.find(node.name);
+  if (context.members.is_self(known_as)) {  // another node on our machine does not speak for us
+    claim.authority = origin.answers_us() ? table::Authority::answer : table::Authority::anybody;
+  } else {
+    claim.authority = component::authority_of(
+        origin, known_as.valid() ? context.members.address(known_as) : Address::from_ip(node.addr, node.port));
+  }
+  switch (node.state) {
+    default:  // a state that memberlist does not have yet
+      context.counters.add(Count::dropped_merge_entry);
+      return false;
+    case wire::NodeState::alive:
+      if (known) claim.kind = table::Claim::Kind::known;
+      claim.body = alive;
+      break;
+    case wire::NodeState::left:
+      claim.body = table::DeadClaim{node.name, node.incarnation, node.name};
+      break;
+    case wire::NodeState::suspect:
+    case wire::NodeState::dead:
+      claim.evidence.accuser = self;
+      claim.body = table::SuspectClaim{node.name, node.incarnation, self};
+      break;
+  }
+  return context.submit(std::move(claim)).accepted();
+}
+
+}  // namespace hearsay::swim

@@ -1,0 +1,106 @@
+// Exchanges whole tables with a random member (memberlist state.go pushPull, net.go sendAndReceiveState). This
+// repairs what gossip missed, and tells a newcomer everything at once.
+//
+// The initiator sends its table over a stream, the responder answers with its own, and both merge. A suspect or
+// dead entry becomes a suspicion of our own, so that the member can refute: no table declares anybody dead.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/rng.h"
+#include "membership/component/context.h"
+#include "wire/compression_memo.h"
+
+namespace hearsay::swim {
+
+// `interval` for up to 32 nodes; above that, times ceil(log2 nodes - 5) + 1 (memberlist util.go pushPullScale).
+Duration push_pull_period(Duration interval, std::uint32_t nodes);
+
+// Our table as a message; valid until the table changes. `user_state` must outlive it. Members that left more than
+// `gossip_to_the_dead` ago are omitted: memberlist peers may have forgotten them, and would take the entry for news
+// of a new member with the same name.
+wire::PushPull make_push_pull(const component::Context& context, bool join, ByteView user_state);
+
+// The node that asks to join with this table: its only row, or its only alive row at `from`. None if ambiguous.
+std::optional<table::AliveClaim> newcomer_in(const component::Context& context, const wire::PushPull& table,
+                                             const Address& from);
+
+class PushPull final : public component::Introduction, public component::Reception {
+ public:
+  PushPull(base::Rng rng, component::UserState& user_state, const wire::CompressionMemo& memo)
+      : rng_(rng), user_state_(&user_state), memo_(&memo) {}
+
+  void start(component::Context& context);
+  // Sends a ping that only `node` answers, and only if it is in our cluster. Serf agents ignore the cluster.
+  StreamId greet(component::Context& context, const Address& peer, std::string_view node) override;
+  // Asks to join, by exchanging tables.
+  StreamId introduce(component::Context& context, const Address& peer, std::string_view node) override;
+  StreamId ask_for(component::Context& context, const Address& peer, std::string_view node, SeqNo number,
+                   Time deadline) override;
+  void readmit(component::Context& context, const table::AliveClaim& newcomer, Incarnation held) override;
+  void welcome(component::Context& context, StreamId stream, std::string_view newcomer) override;
+  // A request, an answer to one of our requests, or the answer to our join.
+  enum class Role : std::uint8_t { request, answer, join_answer };
+  void on_message(component::Context& context, const component::Origin& origin, const wire::PushPull& table,
+                  Role role);
+  // Returns true if the message is, byte for byte, the table that we would send now: then there is nothing to
+  // learn from it. Returns false while a member is suspect, because an accusation by another node counts.
+  // REQUIRES: the memo holds this message.
+  bool is_our_own(component::Context& context, ByteView message);
+  // The peer sent our own table, so a request is answered with the same bytes. Not for answers to joins.
+  void on_our_own(component::Context& context, const component::Origin& origin, Role role);
+  void on_stream_end(component::Context& context, StreamId stream);
+  void exchange_with(component::Context& context, MemberId member);
+  // Members have answered us for some time, but none of them has this node in its table.
+  bool is_unseen() const { return is_unseen_; }
+  // Exchanges tables with a random member now, or within a second if that was just done. Use it when others know
+  // something that gossip does not bring.
+  void hurry(component::Context& context);
+  // Starts or stops the periodic exchange if its interval was, or is now, zero.
+  void on_reconfigured(component::Context& context);
+  void on_time(component::Context& context);
+  Time next_deadline() const { return std::min(tick_, catch_up_); }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(rng_, tick_, catch_up_, asked_, answered_, nothing_new_, catch_ups_, unknown_since_, pending_);
+  }
+
+ private:
+  // Why the admission policy refuses the sender of this table; empty if it is admitted.
+  std::string refusal_of_sender(component::Context& context, const component::Origin& origin,
+                                const wire::PushPull& table);
+  // Returns true if the entry was news.
+  bool merge(component::Context& context, const component::Origin& origin, const wire::PushNode& node, bool known);
+  void exchange_with_anyone(component::Context& context);
+  // The memo's message if it is known to be our table, otherwise empty: then the table must be encoded.
+  ByteView own_table(const component::Context& context) const;
+  // While this is the same, so are the memo's message and our table.
+  std::array<std::uint64_t, 3> stamp(const component::Context& context) const;
+  void answer(component::Context& context, StreamId stream, bool join);
+  // Warns if members have answered for some time, but none of them has this node in its table.
+  void look_for_self(component::Context& context, const component::Origin& origin, const wire::PushPull& table);
+  void finish(component::Context& context, Role role, bool news);
+  void plan_catch_up(component::Context& context, bool news);
+
+  base::Rng rng_;
+  component::UserState* user_state_;
+  const wire::CompressionMemo* memo_;
+  std::array<std::uint64_t, 3> own_{};  // the stamp at which the memo's message was our table
+  Time tick_ = kNever;
+  Time catch_up_ = kNever;    // after a join: the next exchange, until two in a row bring nothing new
+  Time asked_{};              // when we last started an exchange
+  bool answered_ = false;     // somebody has answered since our start; before that our table may be outdated
+  unsigned nothing_new_ = 0;  // exchanges in a row without news since the join
+  unsigned catch_ups_ = 0;    // exchanges since the join
+  Time unknown_since_{};      // to the members that answer us; Time{}: the latest one knows us
+  bool is_unseen_ = false;    // ... and we have warned about it
+  std::vector<StreamId> pending_;
+  std::vector<MemberId> picked_;  // scratch
+};
+
+}  // namespace hearsay::swim

@@ -1,0 +1,43 @@
+// A bounded record of accepted changes with their evidence.
+//
+// All changes share one pool of bytes, from which the oldest are dropped first. The last verdict about a known
+// member is kept longer if it is not simply alive, so that `hearsay why` can still explain it.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "hearsay/notice.h"
+
+namespace hearsay::table {
+
+class History {
+ public:
+  explicit History(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  void add(const Now& at, const MemberChange& change);
+  // Oldest first.
+  std::vector<Notice> all() const;
+  std::size_t bytes() const { return bytes_; }
+
+ private:
+  struct Entry {
+    std::uint64_t number = 0;
+    Notice notice;
+    std::size_t bytes = 0;
+  };
+  void shrink();
+  static const MemberChange& change_of(const Entry& entry) { return std::get<MemberChange>(entry.notice.body); }
+
+  std::size_t bytes_max_;
+  std::size_t bytes_ = 0;  // of recent_; what is kept beside it is bounded by the size of the table
+  std::uint64_t numbers_ = 0;
+  std::deque<Entry> recent_;
+  std::map<std::string, Entry, std::less<>> kept_;  // by member: last verdict, after it was dropped from recent_
+  std::map<std::string, std::uint64_t, std::less<>> verdict_;  // by member: number of its last verdict
+};
+
+}  // namespace hearsay::table

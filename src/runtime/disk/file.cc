@@ -1,0 +1,110 @@
+#include "runtime/disk/file.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <system_error>
+
+#include "runtime/net/socket.h"
+
+namespace hearsay::disk {
+namespace {
+
+// Returns 0 or errno.
+int write_synced(int directory, const std::string& name, std::string_view bytes) {
+  ::unlinkat(directory, name.c_str(), 0);  // a crash may have left it behind, perhaps with other rights
+  const int fd = ::openat(directory, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (fd < 0) return errno;
+  int error = write_all(fd, bytes) && ::fsync(fd) == 0 ? 0 : errno;
+  if (::close(fd) != 0 && error == 0) error = errno;
+  return error;
+}
+
+std::string resolved(const std::string& path) {
+  char* real = ::realpath(path.c_str(), nullptr);
+  if (real == nullptr) return path;
+  std::string out = real;
+  std::free(real);
+  return out;
+}
+
+}  // namespace
+
+Failure<Error> io_fault(const std::string& what, int error, std::string_view elsewhere) {
+  const std::string other = "choose another " + std::string(elsewhere);
+  std::string cure = "look at the kernel's log for the state of the disk";
+  if (error == EACCES || error == EPERM)
+    cure = "give this process's user the right to read and write there (`chown -R USER DIRECTORY`), or " + other;
+  if (error == EROFS) cure = "the file system is mounted read-only: " + other;
+  if (error == ENOSPC) cure = "the disk is full: free some space";
+  if (error == EDQUOT) cure = "the quota of this process's user is used up: free some space, or raise it";
+  if (error == EFBIG) cure = "the limit on the size of files is reached: raise `ulimit -f`, in systemd LimitFSIZE";
+  if (error == ENOENT) cure = "make its parent directory first, or " + other;
+  if (error == ELOOP) cure = "that is a link, which is not followed: remove it, or " + other;
+  if (error == ENOTDIR) cure = "that is a file, or leads through one: " + other;
+  return fail(Errc::io, what + ": " + std::strerror(error), std::move(cure));
+}
+
+bool write_all(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(fd, bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written <= 0) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return true;
+}
+
+Result<std::string> read_file(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return fail(Errc::io, "cannot read " + path + ": " + std::generic_category().message(errno),
+                "check the path and its permissions");
+  }
+  std::string text(kReadBytesMax + 1, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (file.bad() || (text.empty() && !file.eof())) {
+    return fail(Errc::io, "cannot read " + path + ": it is not a file", "check the path");
+  }
+  if (text.size() > kReadBytesMax) return fail(Errc::too_large, path + " is over 1 MiB", "is it the right file?");
+  return text;
+}
+
+Result<std::string> read_text_file(const std::string& path) {
+  auto text = read_file(path);
+  if (text && text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
+  return text;
+}
+
+Result<void> replace_file_in(int directory, const std::string& path, std::string_view bytes,
+                             std::string_view elsewhere) {
+  const std::string name = path.substr(path.rfind('/') + 1);
+  const std::string temporary = name + ".new";
+  if (const int error = write_synced(directory, temporary, bytes); error != 0) {
+    ::unlinkat(directory, temporary.c_str(), 0);
+    return io_fault("cannot write " + path + ".new", error, elsewhere);
+  }
+  if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0) {
+    const int error = errno;
+    ::unlinkat(directory, temporary.c_str(), 0);
+    return io_fault("cannot replace " + path, error, elsewhere);
+  }
+  if (::fsync(directory) != 0) return io_fault("cannot sync the directory of " + path, errno, elsewhere);
+  return {};
+}
+
+Result<void> replace_file(const std::string& path, std::string_view bytes, std::string_view elsewhere) {
+  const std::string file = resolved(path);
+  const std::size_t slash = file.rfind('/');
+  const std::string parent = slash == std::string::npos ? "." : file.substr(0, slash + 1);
+  const net::Fd directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.get() < 0) return io_fault("cannot open the directory of " + file, errno, elsewhere);
+  return replace_file_in(directory.get(), file, bytes, elsewhere);
+}
+
+}  // namespace hearsay::disk

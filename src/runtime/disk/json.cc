@@ -1,0 +1,105 @@
+#include "runtime/disk/json.h"
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/stream_parser.hpp>
+#include <boost/json/value.hpp>
+#include <charconv>
+#include <cmath>
+
+#include "base/utf8.h"
+
+namespace hearsay::disk {
+namespace {
+
+// The shortest text that gives the same number again, without an exponent where people would not write one.
+std::string number_text(double value) {
+  char text[32];
+  const auto end = std::to_chars(text, text + sizeof text, value).ptr;
+  return std::isfinite(value) ? std::string(text, end) : "null";
+}
+
+bool is_list_of_numbers(const boost::json::array& array) {
+  return std::all_of(array.begin(), array.end(), [](const auto& entry) { return entry.is_number(); });
+}
+
+void write_pretty(const boost::json::value& value, std::size_t indent, std::string& out) {
+  if (value.is_object() && !value.get_object().empty()) {
+    out += "{";
+    const char* separator = "\n";
+    for (const auto& [key, entry] : value.get_object()) {
+      out += separator;
+      out.append(indent + 2, ' ');
+      out += boost::json::serialize(boost::json::string_view(key)) + ": ";
+      write_pretty(entry, indent + 2, out);
+      separator = ",\n";
+    }
+    out += "\n";
+    out.append(indent, ' ');
+    out += "}";
+  } else if (value.is_double()) {
+    out += number_text(value.get_double());
+  } else if (value.is_array() && is_list_of_numbers(value.get_array())) {
+    out += "[";
+    const char* separator = "";
+    for (const auto& entry : value.get_array()) {
+      out += separator;
+      write_pretty(entry, 0, out);
+      separator = ", ";
+    }
+    out += "]";
+  } else if (value.is_array()) {
+    out += "[";
+    const char* separator = "\n";
+    for (const auto& entry : value.get_array()) {
+      out += separator;
+      out.append(indent + 2, ' ');
+      write_pretty(entry, indent + 2, out);
+      separator = ",\n";
+    }
+    out += "\n";
+    out.append(indent, ' ');
+    out += "]";
+  } else {
+    out += boost::json::serialize(value);
+  }
+}
+
+}  // namespace
+
+Result<boost::json::value> parse_json(std::string_view text) {
+  boost::json::parse_options options;
+  options.max_depth = kJsonDepthMax;
+  boost::json::stream_parser parser({}, options);
+  boost::system::error_code error;
+  const std::size_t used = parser.write_some(text.data(), text.size(), error);
+  if (!error && used < text.size()) error = boost::json::error::extra_data;
+  if (!error) parser.finish(error);
+  if (!error) return parser.release();
+  const std::string_view before = text.substr(0, used);
+  const auto line = std::count(before.begin(), before.end(), '\n') + 1;
+  const std::size_t line_start = before.rfind('\n') == std::string_view::npos ? 0 : before.rfind('\n') + 1;
+  return fail(Errc::invalid_argument, "not valid JSON: " + error.message() + " at line " + std::to_string(line) +
+                                          ", column " + std::to_string(used - line_start + 1));
+}
+
+std::string clean_text(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const std::string_view before = text;
+    bool broken = false;
+    base::take_rune(text, &broken);
+    out += broken ? "\xef\xbf\xbd" : before.substr(0, before.size() - text.size());
+  }
+  return out;
+}
+
+std::string pretty(const boost::json::value& value) {
+  std::string out;
+  write_pretty(value, 0, out);
+  return out;
+}
+
+}  // namespace hearsay::disk

@@ -1,0 +1,22 @@
+// A host on a given Boost.Asio loop. For the agent, whose HTTP server runs there too. Embedders use
+// HostOptions::deliver instead, because their version of Boost may differ.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <memory>
+
+#include "hearsay/host.h"
+
+namespace hearsay::host {
+
+class Persistence;
+
+struct OnLoop {
+  // One thread at a time runs the loop, which outlives the host. Callbacks run on it, and calls that wait need it
+  // to be running. After the host's end, callbacks may still run, unless the host ended on the loop's thread.
+  // `persistence`: already opened with these options, by a caller that saves tags there.
+  static Result<std::unique_ptr<Host>> start(boost::asio::io_context& loop, HostOptions options,
+                                             std::shared_ptr<Persistence> persistence = nullptr);
+};
+
+}  // namespace hearsay::host

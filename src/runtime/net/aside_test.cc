@@ -1,0 +1,65 @@
+#include "runtime/net/aside.h"
+
+#include <gmock/gmock.h>
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <future>
+
+namespace hearsay::net {
+namespace {
+
+constexpr std::chrono::seconds kLong{60};
+constexpr std::chrono::milliseconds kNoPatience{0};
+
+class AsideTest : public testing::Test {
+ protected:
+  // Work that returns `value` after the test calls let_go_.set_value().
+  Aside<int>::Work hanging(int value) {
+    return [gate = gate_, value] {
+      gate.wait();
+      return value;
+    };
+  }
+  // Runs the loop until the work has ended or was given up.
+  void run(Aside<int>::Work work, std::chrono::milliseconds patience) {
+    bool done = false;
+    aside_->run(std::move(work), patience, [&](std::optional<int> value) {
+      got_ = value;
+      done = true;
+    });
+    while (!done) loop_.run_one();
+  }
+
+  boost::asio::io_context loop_;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{loop_.get_executor()};
+  std::unique_ptr<Aside<int>> aside_ = std::make_unique<Aside<int>>(loop_);
+  std::promise<void> let_go_;
+  std::shared_future<void> gate_ = let_go_.get_future().share();
+  std::optional<int> got_;
+};
+
+TEST_F(AsideTest, what_the_work_brings_comes_to_the_loop) {
+  run([] { return 7; }, kLong);
+  EXPECT_EQ(got_, 7);
+  EXPECT_FALSE(aside_->busy());
+}
+
+TEST_F(AsideTest, work_that_hangs_is_given_up_and_what_it_brings_later_is_dropped) {
+  run(hanging(7), kNoPatience);
+  EXPECT_FALSE(got_);
+  EXPECT_TRUE(aside_->busy());
+  let_go_.set_value();
+  while (aside_->busy()) std::this_thread::yield();
+  run([] { return 8; }, kLong);
+  EXPECT_EQ(got_, 8);
+}
+
+TEST_F(AsideTest, nobody_waits_for_work_at_the_end) {
+  aside_->run(hanging(7), kLong, [](std::optional<int>) { FAIL() << "nobody wants to know any more"; });
+  aside_.reset();
+  let_go_.set_value();
+  loop_.poll();
+}
+
+}  // namespace
+}  // namespace hearsay::net

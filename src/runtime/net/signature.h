@@ -1,0 +1,29 @@
+// Ed25519 signatures (RFC 8032) with OpenSSL.
+#pragma once
+
+#include <string>
+
+#include "hearsay/bytes.h"
+#include "hearsay/result.h"
+
+namespace hearsay::net {
+
+// For Config::kv.verify. Also false if the signature cannot be checked.
+bool verify_ed25519(ByteView public_key, ByteView text, ByteView signature);
+
+// Signs with a private key from a file as `openssl genpkey -algorithm ed25519` writes it.
+class Signer {
+ public:
+  // Errors: io; invalid_argument (no such key, or it has a password).
+  static Result<Signer> load(const std::string& path);
+  const Bytes& public_key() const { return public_key_; }
+  Bytes sign(ByteView text) const;
+
+ private:
+  Signer(Bytes private_key, Bytes public_key)
+      : private_key_(std::move(private_key)), public_key_(std::move(public_key)) {}
+  Bytes private_key_;
+  Bytes public_key_;
+};
+
+}  // namespace hearsay::net

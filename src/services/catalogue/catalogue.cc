@@ -1,0 +1,251 @@
+#include "services/catalogue/catalogue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "hearsay/coordinates.h"
+#include "services/catalogue/codec.h"
+
+namespace hearsay::services {
+
+using catalogue::kFactsPrefix;
+using catalogue::kHealthPrefix;
+using component::Outcome;
+
+namespace {
+
+std::string facts_key(std::string_view id) { return std::string(kFactsPrefix) + std::string(id); }
+std::string health_key(std::string_view id) { return std::string(kHealthPrefix) + std::string(id); }
+
+const std::string* value_of(const NodeState& state, std::string_view key) {
+  const auto item = std::ranges::find(state.items, key, &StateItem::key);
+  return item == state.items.end() ? nullptr : &item->value;
+}
+
+bool has_tags(const ServiceInstance& instance, const std::vector<std::string>& tags) {
+  return std::ranges::all_of(
+      tags, [&](const std::string& tag) { return std::ranges::find(instance.tags, tag) != instance.tags.end(); });
+}
+
+}  // namespace
+
+void Catalogue::on_command(Context& context, CommandId id, const RegisterService& command) {
+  ServiceInstance instance = command.instance;
+  if (instance.id.empty()) instance.id = instance.service;
+  for (const CheckResult& check : instance.checks) instance.health = std::max(instance.health, check.health);
+  if (auto fault = fault_of(instance)) return refuse(context, id, *std::move(fault));
+  // What has not changed gets no new version, and is not sent.
+  const std::vector<StateWrite> writes{{facts_key(instance.id), catalogue::encode_facts(instance)},
+                                       {health_key(instance.id), catalogue::encode_health(instance)}};
+  registry_->on_command(context, Ask{id, WriteState{writes}});
+}
+
+void Catalogue::on_command(Context& context, CommandId id, const DeregisterService& command) {
+  if (index_.find(self_, command.id) == nullptr) {
+    return refuse(context, id,
+                  {Errc::not_found, "this member has no instance \"" + command.id.substr(0, 128) + "\"",
+                   "`hearsay service list` shows its instances; others are deregistered at their own member"});
+  }
+  const std::vector<StateWrite> writes{{facts_key(command.id), std::nullopt},
+                                       {health_key(command.id), std::nullopt}};
+  registry_->on_command(context, Ask{id, WriteState{writes}});
+}
+
+std::vector<FoundInstance> Catalogue::read(const FindInstances& question, Time now) const {
+  std::vector<FoundInstance> out;
+  const auto view = index_.view(question.service);
+  if (view == nullptr) return out;
+  for (const FoundInstance& one : view->instances) {
+    if (one.overall() <= question.worst && has_tags(one, question.tags)) out.push_back(one);
+  }
+  if (question.near.empty()) return out;
+  const std::string& near = question.near == "self" ? self_ : question.near;
+  std::map<std::string, std::size_t> ranks{{near, 0}};
+  const auto nearest = answer_in<ReadNearest>(registry_->read(ReadNearest{near}, now));
+  for (const Distance& one : nearest) ranks.emplace(one.member, ranks.size());
+  std::ranges::stable_sort(out, {}, [&](const FoundInstance& one) {
+    const auto rank = ranks.find(one.member);
+    return rank == ranks.end() ? ranks.size() : rank->second;
+  });
+  return out;
+}
+
+ServiceRegistry::Reply Catalogue::on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
+                                               std::string_view name, ByteView /*payload*/) {
+  if (name != kChecksQuery) return ServiceRegistry::Reply::none;
+  context.out.notify({context.now, ChecksAsked{ticket, std::string(asker)}});
+  return ServiceRegistry::Reply::later;
+}
+
+void Catalogue::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
+  const auto concerns = [](const std::string& key) {
+    return key.starts_with(kFactsPrefix) || key.starts_with(kHealthPrefix) || key == state_keys::kHealth;
+  };
+  const bool has_returned = returned_.erase(std::string(member)) > 0;
+  if (has_returned) doubts_.erase(std::string(member));
+  if (!has_returned && std::ranges::none_of(keys, concerns)) return;
+  update(context, std::string(member), keys);
+  spread(context);
+}
+
+void Catalogue::update(Context& context, const std::string& member, const std::vector<std::string>& keys) {
+  const MemberId id = context.members.find(member);
+  if (!id.valid()) return;
+  // Both keys of an instance are needed.
+  std::set<std::string> ids;
+  std::vector<std::string> wanted;
+  for (const std::string& key : keys) {
+    if (key == state_keys::kHealth) wanted.push_back(key);
+    const bool facts = key.starts_with(kFactsPrefix);
+    if (facts || key.starts_with(kHealthPrefix))
+      ids.insert(key.substr((facts ? kFactsPrefix : kHealthPrefix).size()));
+  }
+  for (const std::string& one : ids) {
+    wanted.push_back(facts_key(one));
+    wanted.push_back(health_key(one));
+  }
+  const auto state = answer_in<ReadState>(registry_->read(ReadState{member, wanted}, context.now.steady));
+  if (!wanted.empty() && wanted.front() == state_keys::kHealth) {
+    const std::string* text = state ? value_of(*state, state_keys::kHealth) : nullptr;
+    const auto health = text == nullptr ? Health::passing : read_health(*text).value_or(Health::passing);
+    if (health == Health::passing) {
+      published_.erase(member);
+    } else {
+      published_[member] = health;
+    }
+  }
+  index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+  for (const std::string& one : ids) {
+    const std::string* facts = state ? value_of(*state, facts_key(one)) : nullptr;
+    const std::string* health = state ? value_of(*state, health_key(one)) : nullptr;
+    ServiceInstance instance;
+    instance.id = one;
+    if (facts == nullptr || !catalogue::decode_facts(*facts, instance)) {
+      index_.remove(context.now.wall, member, one);
+      continue;
+    }
+    catalogue::decode_health(health == nullptr ? std::string_view() : *health, instance);
+    index_.put(context.now.wall, member, std::move(instance));
+  }
+  context.members.serves(id, index_.has_instances(member));
+}
+
+catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, const std::string& member) const {
+  const table::Row& row = context.members.row(id);
+  const Status status = table::status_of(row);
+  const auto published = published_.find(member);
+  Health health = published == published_.end() ? Health::passing : published->second;
+  const bool doubted = doubts_.contains(member);
+  if (!table::is_up(row.verdict) || doubted) health = Health::critical;
+  return {context.members.address(id), status != Status::left, health};
+}
+
+void Catalogue::on_outcome(Context& context, const Outcome& outcome) {
+  if (!outcome.accepted()) return;
+  if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
+    index_.forget(context.now.wall, forget->name);
+    published_.erase(forget->name);
+    doubts_.erase(forget->name);
+    returned_.erase(forget->name);
+    return spread(context);
+  }
+  if (!context.members.contains(outcome.member)) return;
+  const std::string_view member = context.members.name(outcome.member);
+  if (!index_.has_instances(member)) return;
+  const auto& body = outcome.claim->body;
+  const bool is_alive =
+      std::holds_alternative<table::AliveClaim>(body) || std::holds_alternative<table::NewLifeClaim>(body);
+  const bool stands_still = std::holds_alternative<table::ExcuseClaim>(body) &&
+                            outcome.claim->evidence.source == Evidence::Source::stands_still;
+  if (std::holds_alternative<table::DoubtClaim>(body) || stands_still) {
+    doubts_[std::string(member)] = context.after(kDoubted);
+    returned_.erase(std::string(member));
+  } else if (outcome.what == MemberChange::What::joined && member != self_) {
+    doubts_[std::string(member)] = context.after(kDoubted);
+    returned_.emplace(member);
+  } else if (is_alive && !returned_.contains(member)) {
+    if (const auto doubt = doubts_.find(member); doubt != doubts_.end()) doubts_.erase(doubt);
+  }
+  review(context, outcome.member);
+}
+
+void Catalogue::review(Context& context, MemberId id) {
+  const std::string member(context.members.name(id));
+  index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+  spread(context);
+}
+
+void Catalogue::on_time(Context& context) {
+  for (auto doubt = doubts_.begin(); doubt != doubts_.end();) {
+    if (context.now.steady < doubt->second) {
+      ++doubt;
+      continue;
+    }
+    const MemberId id = context.members.find(doubt->first);
+    // A paused member stays out until it is heard again, or has failed.
+    if (id.valid() && context.members.row(id).verdict == table::Verdict::suspect &&
+        context.members.is_excused(context.now.steady, id)) {
+      doubt->second = context.after(kDoubted);
+      ++doubt;
+      continue;
+    }
+    returned_.erase(doubt->first);
+    doubt = doubts_.erase(doubt);
+    if (id.valid()) review(context, id);
+  }
+  if (context.now.steady >= tell_) tell_at_once(context);
+  if (context.now.steady >= notice_) tell_application(context);
+}
+
+Time Catalogue::next_deadline() const {
+  Time next = first_of(tell_, notice_);
+  for (const auto& [member, until] : doubts_) next = first_of(next, until);
+  return next;
+}
+
+void Catalogue::spread(Context& context) {
+  catalogue::Index::Changes changes = index_.take_changes();
+  if (changes.services.empty()) return;
+  changed_.merge(changes.services);
+  if (changes.lost) tell_at_once(context);
+  tell_application(context);
+}
+
+void Catalogue::tell_at_once(Context& context) {
+  if (told_ != Time{} && context.now.steady - told_ < kLossPause) {
+    tell_ = std::min(tell_, told_ + kLossPause);
+    return;
+  }
+  told_ = context.now.steady;
+  tell_ = kNever;
+  pick_hearsay_peers(context, rng_, kLossToldAtOnce, picked_);
+  // Some of these members may be silent, so these transmissions do not count.
+  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer), true);
+}
+
+void Catalogue::tell_application(Context& context) {
+  if (noticed_ != Time{} && context.now.steady - noticed_ < kChangesPause) {
+    notice_ = std::min(notice_, noticed_ + kChangesPause);
+    return;
+  }
+  noticed_ = context.now.steady;
+  notice_ = kNever;
+  for (const std::string& service : std::exchange(changed_, {})) {
+    ++changes_;
+    context.out.notify({context.now, index_.summary(service)});
+  }
+}
+
+void Catalogue::fill(NodeInfo& info) const {
+  CatalogueFigures figures;
+  for (const ServiceSummary& one : index_.list().services) {
+    ++figures.services;
+    figures.passing += one.passing;
+    figures.warning += one.warning;
+    figures.critical += one.critical;
+  }
+  figures.changes = changes_;
+  info.services.emplace_back(figures);
+}
+
+}  // namespace hearsay::services

@@ -1,0 +1,84 @@
+// The catalogue of services (hearsay/catalogue.h). Instances travel with the published values of their members
+// (services/state), and this service keeps an index of them.
+//
+// When an instance goes out of service, the news is sent at once to some members, and they do the same, so that all
+// know within milliseconds. When the machine of a member refuses the first connection, its instances are left out
+// for a moment, although the membership still waits for a quick restart. A member that returns after a failure
+// may no longer have its instances, so they stay out until its values arrive, at most for the same moment.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/rng.h"
+#include "hearsay/catalogue.h"
+#include "services/catalogue/index.h"
+#include "services/service.h"
+
+namespace hearsay::services {
+
+inline constexpr std::size_t kLossToldAtOnce = 6;
+// Between two such messages, and between two notices for the same reason.
+inline constexpr Duration kLossPause = std::chrono::milliseconds(25);
+inline constexpr Duration kChangesPause = std::chrono::milliseconds(50);
+// How long the instances of a member are left out after the first refusal. By then it has failed, or is back.
+inline constexpr Duration kDoubted = std::chrono::seconds(2);
+
+class Catalogue final : public Service {
+ public:
+  Catalogue(const Config& config, base::Rng rng) : self_(config.name), rng_(rng) {}
+
+  void on_command(Context& context, CommandId id, const RegisterService& command);
+  void on_command(Context& context, CommandId id, const DeregisterService& command);
+  std::vector<FoundInstance> read(const FindInstances& question, Time now) const;
+  std::shared_ptr<const ServiceView> read(const ReadService& question, Time /*now*/) const {
+    return index_.view(question.service);
+  }
+  ServiceList read(const ListServices& /*question*/, Time /*now*/) const { return index_.list(); }
+  std::vector<FoundInstance> read(const ReadInstances& question, Time /*now*/) const {
+    return index_.instances_of(question.member);
+  }
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
+                                      std::string_view name, ByteView payload) override;
+  void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_time(Context& context) override;
+  Time next_deadline() const override;
+  void fill(NodeInfo& info) const override;
+  void hash(component::HashArchive& archive) override {
+    archive(index_, rng_, published_, doubts_, tell_, notice_);
+  }
+
+ private:
+  // Reads these keys again, of a member in the table.
+  void update(Context& context, const std::string& member, const std::vector<std::string>& keys);
+  // What the table and the member itself say about its health.
+  catalogue::Standing standing_of(const Context& context, MemberId id, const std::string& member) const;
+  void review(Context& context, MemberId id);
+  // Tells the application and other members what has changed.
+  void spread(Context& context);
+  void tell_at_once(Context& context);
+  void tell_application(Context& context);
+
+  const std::string self_;
+  base::Rng rng_;
+  ServiceRegistry* registry_ = nullptr;
+  catalogue::Index index_;
+  std::map<std::string, Health, std::less<>> published_;  // "health" of members that publish one
+  std::map<std::string, Time, std::less<>> doubts_;       // members that are left out until this time
+  std::set<std::string, std::less<>> returned_;           // ... or until their values arrive
+  std::set<std::string> changed_;                         // services, not yet reported
+  std::uint64_t changes_ = 0;
+  Time told_{};
+  Time tell_ = kNever;
+  Time noticed_{};
+  Time notice_ = kNever;
+  std::vector<MemberId> picked_;  // reused buffer
+};
+
+}  // namespace hearsay::services

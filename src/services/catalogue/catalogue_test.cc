@@ -1,0 +1,54 @@
+// What the catalogue answers; the rest is tested in whole clusters (sim/testing/catalogue_test.cc).
+#include "services/catalogue/catalogue.h"
+
+#include <gmock/gmock.h>
+
+#include "hearsay/coordinates.h"
+#include "support/component_fixture.h"
+
+namespace hearsay::services {
+namespace {
+
+// Every member publishes an instance of "web", and nobody has measured a distance.
+class PublishedWeb final : public ServiceRegistry {
+ public:
+  void on_command(component::Context& /*context*/, const Ask& /*ask*/) override {}
+  Reply on_own_query(component::Context& /*context*/, std::string_view /*asker*/, std::uint64_t /*ticket*/,
+                     std::string_view /*name*/, ByteView /*payload*/) override {
+    return Reply::none;
+  }
+  std::any read(const std::any& question, Time /*now*/) const override {
+    const auto* state = std::any_cast<ReadState>(&question);
+    if (state == nullptr) return ReadNearest::Answer{};
+    NodeState web;
+    web.member = state->member;
+    web.items = {{"health:web", "passing", 1, {}, {}}, {"service:web", "service web", 1, {}, {}}};
+    return std::optional(web);
+  }
+};
+
+class CatalogueTest : public tests::ComponentFixture {};
+
+TEST_F(CatalogueTest, a_node_finds_its_own_instance_first_without_knowing_its_name) {
+  config.name = "n3";
+  Catalogue catalogue(config, base::Rng(1));
+  PublishedWeb published;
+  catalogue.meet(published);
+  for (const std::uint8_t last : std::initializer_list<std::uint8_t>{2, 3, 4}) {
+    add(last);
+    auto now_context = context();
+    catalogue.on_published(now_context, "n" + std::to_string(last), {"health:web", "service:web"});
+  }
+  const auto members = [&](const std::string& near) {
+    std::string text;
+    for (const auto& one : catalogue.read(FindInstances{"web", Health::passing, {}, near}, steady))
+      text += one.member + " ";
+    return text;
+  };
+  EXPECT_EQ(members(""), "n2 n3 n4 ");
+  EXPECT_EQ(members("n4"), "n4 n2 n3 ");
+  EXPECT_EQ(members("self"), "n3 n2 n4 ");
+}
+
+}  // namespace
+}  // namespace hearsay::services

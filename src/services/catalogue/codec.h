@@ -1,0 +1,31 @@
+// The form of an instance in the published values of its member: lines of text, which `hearsay state` shows.
+//
+//   service:web-1   service web           health:web-1   critical
+//                   port 8080                            check critical http service:web-1 Service 'web' check
+//                   weight 10 1
+//                   tag v1
+//                   meta rack 7
+//
+// What describes the instance is apart from its health, so that a change of health is a small rumor. In each word,
+// a backslash comes before a space, a backslash and an 'n' that stands for a new line. Unknown lines are ignored,
+// so that later versions can add some.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "hearsay/catalogue.h"
+
+namespace hearsay::catalogue {
+
+inline constexpr std::string_view kFactsPrefix = "service:";
+inline constexpr std::string_view kHealthPrefix = "health:";
+
+std::string encode_facts(const ServiceInstance& instance);
+std::string encode_health(const ServiceInstance& instance);
+// Fills in what the text says. False: it does not describe a valid instance.
+bool decode_facts(std::string_view text, ServiceInstance& instance);
+// Without a valid health, the instance is critical.
+void decode_health(std::string_view text, ServiceInstance& instance);
+
+}  // namespace hearsay::catalogue

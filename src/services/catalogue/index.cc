@@ -1,0 +1,188 @@
+#include "services/catalogue/index.h"
+
+#include <algorithm>
+
+namespace hearsay::catalogue {
+namespace {
+
+constexpr std::size_t kToldMax = 64;
+
+bool serves(Health member, Health instance) { return std::max(member, instance) != Health::critical; }
+
+std::string place_of(const FoundInstance& instance) {
+  const std::string host = instance.host();
+  const std::string quoted = host.find(':') == std::string::npos ? host : "[" + host + "]";
+  return instance.port == 0 ? quoted : quoted + ":" + std::to_string(instance.port);
+}
+
+}  // namespace
+
+std::uint64_t Index::next_version(WallTime now) {
+  const auto ms = now.time_since_epoch() / std::chrono::milliseconds(1);
+  version_ = std::max(version_ + 1, static_cast<std::uint64_t>(std::max<std::int64_t>(ms, 1)));
+  return version_;
+}
+
+void Index::touch(WallTime now, const std::string& service, bool listed) {
+  Service& changed = services_[service];
+  changed.version = next_version(now);
+  changed.view.reset();
+  list_.reset();
+  if (listed) list_version_ = changed.version;
+  changes_.services.insert(service);
+}
+
+void Index::set_standing(WallTime now, const std::string& member, const Standing& standing) {
+  MemberEntry& entry = members_[member];
+  if (entry.standing == standing) return;
+  const Standing before = std::exchange(entry.standing, standing);
+  std::set<std::string> names;
+  for (const auto& [id, held] : entry.instances) {
+    names.insert(service_key(held.instance.service));
+    const bool served = before.listed && serves(before.health, held.instance.health);
+    if (served && !(standing.listed && serves(standing.health, held.instance.health))) changes_.lost = true;
+  }
+  for (const std::string& name : names) touch(now, name, before.listed != standing.listed);
+}
+
+void Index::put(WallTime now, const std::string& member, ServiceInstance instance) {
+  MemberEntry& entry = members_[member];
+  const auto before = entry.instances.find(instance.id);
+  const bool known = before != entry.instances.end();
+  if (known && before->second.instance == instance) return;
+  if (known && service_key(before->second.instance.service) != service_key(instance.service))
+    remove(now, member, instance.id);
+  Held& held = entry.instances[instance.id];
+  const bool same_list = held.created != 0 && held.instance.tags == instance.tags;
+  if (held.created != 0 && serves(entry.standing.health, held.instance.health) &&
+      !serves(entry.standing.health, instance.health))
+    changes_.lost = true;
+  const std::string key = service_key(instance.service);
+  Service& service = services_[key];
+  if (service.instances.empty() && service.version != 0) --empty_;
+  service.instances.emplace(member, instance.id);
+  touch(now, key, !same_list);
+  held.changed = version_;
+  if (held.created == 0) held.created = version_;
+  held.instance = std::move(instance);
+}
+
+void Index::remove(WallTime now, const std::string& member, const std::string& id) {
+  const auto entry = members_.find(member);
+  if (entry == members_.end()) return;
+  const auto held = entry->second.instances.find(id);
+  if (held == entry->second.instances.end()) return;
+  const std::string name = service_key(held->second.instance.service);
+  changes_.lost = changes_.lost || serves(entry->second.standing.health, held->second.instance.health);
+  entry->second.instances.erase(held);
+  Service& service = services_[name];
+  service.instances.erase({member, id});
+  touch(now, name, true);
+  if (!service.instances.empty() || ++empty_ <= kEmptyServicesMax) return;
+  const auto oldest = std::ranges::min_element(services_, {}, [](const auto& one) {
+    return one.second.instances.empty() ? one.second.version : UINT64_MAX;
+  });
+  services_.erase(oldest);
+  --empty_;
+}
+
+void Index::forget(WallTime now, const std::string& member) {
+  const auto entry = members_.find(member);
+  if (entry == members_.end()) return;
+  std::vector<std::string> ids;
+  for (const auto& [id, held] : entry->second.instances) ids.push_back(id);
+  for (const std::string& id : ids) remove(now, member, id);
+  members_.erase(entry);
+}
+
+const ServiceInstance* Index::find(std::string_view member, std::string_view id) const {
+  const auto entry = members_.find(member);
+  if (entry == members_.end()) return nullptr;
+  const auto held = entry->second.instances.find(id);
+  return held == entry->second.instances.end() ? nullptr : &held->second.instance;
+}
+
+FoundInstance Index::found(const std::string& member, const MemberEntry& entry, const Held& held) {
+  FoundInstance out;
+  static_cast<ServiceInstance&>(out) = held.instance;
+  out.member = member;
+  out.member_address = entry.standing.address;
+  out.member_health = entry.standing.health;
+  out.created = held.created;
+  out.changed = held.changed;
+  return out;
+}
+
+template <class F>
+void Index::each_of(const Service& service, F f) const {
+  for (const auto& [member, id] : service.instances) {
+    const MemberEntry& entry = members_.find(member)->second;
+    if (entry.standing.listed) f(member, entry, entry.instances.find(id)->second);
+  }
+}
+
+std::string Index::name_of(const std::string& key, const Service& service) const {
+  if (service.instances.empty()) return key;
+  const auto& [member, id] = *service.instances.begin();
+  return members_.find(member)->second.instances.find(id)->second.instance.service;
+}
+
+std::shared_ptr<const ServiceView> Index::view(const std::string& name) const {
+  const auto service = services_.find(service_key(name));
+  if (service == services_.end()) return nullptr;
+  if (service->second.view == nullptr) {
+    auto view = std::make_shared<ServiceView>();
+    view->service = name_of(service->first, service->second);
+    view->version = service->second.version;
+    each_of(service->second, [&](const std::string& member, const MemberEntry& entry, const Held& held) {
+      view->instances.push_back(found(member, entry, held));
+    });
+    service->second.view = std::move(view);
+  }
+  return service->second.view;
+}
+
+std::vector<FoundInstance> Index::instances_of(std::string_view member) const {
+  std::vector<FoundInstance> out;
+  const auto entry = members_.find(member);
+  if (entry == members_.end() || !entry->second.standing.listed) return out;
+  for (const auto& [id, held] : entry->second.instances) out.push_back(found(entry->first, entry->second, held));
+  return out;
+}
+
+const ServiceList& Index::list() const {
+  if (list_) return *list_;
+  list_.emplace().version = std::max<std::uint64_t>(list_version_, 1);
+  for (const auto& [name, service] : services_) {
+    ServiceSummary summary{name_of(name, service), {}, 0, 0, 0, service.version};
+    std::set<std::string> tags;
+    each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
+      tags.insert(held.instance.tags.begin(), held.instance.tags.end());
+      const Health health = std::max(entry.standing.health, held.instance.health);
+      ++(health == Health::passing   ? summary.passing
+         : health == Health::warning ? summary.warning
+                                     : summary.critical);
+    });
+    if (summary.passing + summary.warning + summary.critical == 0) continue;
+    summary.tags.assign(tags.begin(), tags.end());
+    list_->services.push_back(std::move(summary));
+  }
+  return *list_;
+}
+
+ServiceChanged Index::summary(const std::string& name) const {
+  ServiceChanged out;
+  const auto service = services_.find(service_key(name));
+  out.service = service == services_.end() ? name : name_of(service->first, service->second);
+  if (service == services_.end()) return out;
+  out.version = service->second.version;
+  each_of(service->second, [&](const std::string& member, const MemberEntry& entry, const Held& held) {
+    const Health health = std::max(entry.standing.health, held.instance.health);
+    ++(health == Health::passing ? out.passing : health == Health::warning ? out.warning : out.critical);
+    if (health != Health::critical && out.healthy.size() < kToldMax)
+      out.healthy.push_back(place_of(found(member, entry, held)));
+  });
+  return out;
+}
+
+}  // namespace hearsay::catalogue

@@ -1,0 +1,110 @@
+// All instances that a node knows, by member and by service, and the answers to questions about them.
+//
+// Each change of a service gives it a new version. Answers are built when somebody asks, and kept until the next
+// change.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "hearsay/catalogue.h"
+
+namespace hearsay::catalogue {
+
+// What the membership says about a member.
+struct Standing {
+  Address address;
+  bool listed = true;  // it has not left
+  Health health = Health::passing;
+  bool operator==(const Standing&) const = default;
+};
+
+// How many services without instances are remembered, so that their versions go on.
+inline constexpr std::size_t kEmptyServicesMax = 4096;
+
+class Index {
+ public:
+  // The functions that change something take the wall time, from which versions are made.
+  void set_standing(WallTime now, const std::string& member, const Standing& standing);
+  // Adds or replaces an instance.
+  void put(WallTime now, const std::string& member, ServiceInstance instance);
+  void remove(WallTime now, const std::string& member, const std::string& id);
+  void forget(WallTime now, const std::string& member);
+
+  // Null: there is none.
+  const ServiceInstance* find(std::string_view member, std::string_view id) const;
+  bool has_instances(std::string_view member) const {
+    const auto entry = members_.find(member);
+    return entry != members_.end() && !entry->second.instances.empty();
+  }
+
+  std::shared_ptr<const ServiceView> view(const std::string& service) const;
+  std::vector<FoundInstance> instances_of(std::string_view member) const;
+  const ServiceList& list() const;
+  ServiceChanged summary(const std::string& service) const;
+
+  // The services that have changed since the last call, and whether an instance went out of service.
+  struct Changes {
+    std::set<std::string> services;
+    bool lost = false;
+  };
+  Changes take_changes() { return std::exchange(changes_, {}); }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(members_, services_, version_, list_version_);
+  }
+
+ private:
+  struct Held {
+    ServiceInstance instance;
+    std::uint64_t created = 0;
+    std::uint64_t changed = 0;
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(instance.service, instance.port, instance.health, created, changed);
+    }
+  };
+  struct MemberEntry {
+    Standing standing;
+    std::map<std::string, Held, std::less<>> instances;  // by id
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(standing.address, standing.listed, standing.health, instances);
+    }
+  };
+  struct Service {
+    std::uint64_t version = 0;
+    std::set<std::pair<std::string, std::string>> instances;  // member and id
+    mutable std::shared_ptr<const ServiceView> view;          // null: not built since the last change
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(version);
+    }
+  };
+  std::uint64_t next_version(WallTime now);
+  // As its first instance spells it.
+  std::string name_of(const std::string& key, const Service& service) const;
+  // The service has changed. `listed`: the list of services may have changed, too.
+  void touch(WallTime now, const std::string& service, bool listed);
+  static FoundInstance found(const std::string& member, const MemberEntry& entry, const Held& held);
+  // Calls the function for each instance that is not hidden by the leave of its member.
+  template <class F>
+  void each_of(const Service& service, F f) const;
+
+  std::map<std::string, MemberEntry, std::less<>> members_;
+  std::map<std::string, Service, std::less<>> services_;  // by service_key()
+  std::size_t empty_ = 0;                                 // services without instances
+  std::uint64_t version_ = 0;
+  std::uint64_t list_version_ = 0;
+  mutable std::optional<ServiceList> list_;
+  Changes changes_;
+};
+
+}  // namespace hearsay::catalogue

@@ -1,0 +1,118 @@
+#include "services/catalogue/index.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace hearsay::catalogue {
+namespace {
+
+using std::chrono::milliseconds;
+using testing::ElementsAre;
+using testing::Field;
+using testing::IsEmpty;
+
+constexpr WallTime kNow{milliseconds(1'700'000'000'000)};
+
+ServiceInstance instance(std::string service, std::string id, Health health = Health::passing) {
+  ServiceInstance out;
+  out.service = std::move(service);
+  out.id = std::move(id);
+  out.port = 80;
+  out.health = health;
+  return out;
+}
+
+Standing at(const char* ip, Health health = Health::passing) {
+  return {parse_address(ip, 7946).value(), true, health};
+}
+
+struct CatalogueIndex : testing::Test {
+  CatalogueIndex() {
+    index.set_standing(kNow, "n1", at("10.0.0.1"));
+    index.set_standing(kNow, "n2", at("10.0.0.2"));
+    index.put(kNow, "n1", instance("web", "web"));
+    index.put(kNow, "n2", instance("web", "web"));
+    index.put(kNow, "n2", instance("db", "db"));
+    index.take_changes();
+  }
+  std::uint64_t version_of(const std::string& service) const { return index.view(service)->version; }
+  Index index;
+};
+
+TEST_F(CatalogueIndex, a_service_changes_alone) {
+  const std::uint64_t web = version_of("web");
+  const std::uint64_t db = version_of("db");
+  index.put(kNow, "n2", instance("db", "db", Health::critical));
+  EXPECT_EQ(version_of("web"), web);
+  EXPECT_GT(version_of("db"), db);
+  const auto changes = index.take_changes();
+  EXPECT_THAT(changes.services, ElementsAre("db"));
+  EXPECT_TRUE(changes.lost);
+}
+
+TEST_F(CatalogueIndex, what_says_the_same_changes_nothing) {
+  const std::uint64_t web = version_of("web");
+  index.put(kNow, "n1", instance("web", "web"));
+  index.set_standing(kNow, "n1", at("10.0.0.1"));
+  EXPECT_EQ(version_of("web"), web);
+  EXPECT_THAT(index.take_changes().services, IsEmpty());
+}
+
+TEST_F(CatalogueIndex, the_health_of_a_member_is_that_of_its_instances) {
+  index.set_standing(kNow, "n2", at("10.0.0.2", Health::critical));
+  EXPECT_TRUE(index.take_changes().lost);
+  EXPECT_EQ(index.view("web")->instances[1].overall(), Health::critical);
+  const ServiceChanged web = index.summary("web");
+  EXPECT_EQ(web.passing, 1u);
+  EXPECT_EQ(web.critical, 1u);
+  EXPECT_THAT(web.healthy, ElementsAre("10.0.0.1:80"));
+}
+
+TEST_F(CatalogueIndex, a_member_that_left_has_no_instances_until_it_returns) {
+  const std::uint64_t list = index.list().version;
+  index.set_standing(kNow, "n2", {at("10.0.0.2").address, false, Health::critical});
+  EXPECT_GT(index.list().version, list);
+  EXPECT_THAT(index.view("web")->instances, ElementsAre(Field(&FoundInstance::member, "n1")));
+  EXPECT_THAT(index.list().services, ElementsAre(Field(&ServiceSummary::service, "web")));
+  index.set_standing(kNow, "n2", at("10.0.0.2"));
+  EXPECT_EQ(index.list().services.size(), 2u);
+}
+
+TEST_F(CatalogueIndex, versions_go_on_when_the_last_instance_is_gone) {
+  const std::uint64_t before = version_of("db");
+  index.remove(kNow, "n2", "db");
+  EXPECT_GT(version_of("db"), before);
+  EXPECT_THAT(index.view("db")->instances, IsEmpty());
+  EXPECT_EQ(index.view("nothing"), nullptr);
+}
+
+TEST_F(CatalogueIndex, the_case_of_letters_makes_no_other_service) {
+  index.put(kNow, "n1", instance("WEB", "web2"));
+  EXPECT_EQ(index.view("Web")->instances.size(), 3u);
+  EXPECT_EQ(index.view("web"), index.view("WEB"));
+  EXPECT_EQ(index.list().services.size(), 2u);
+  index.put(kNow, "n1", instance("Web", "web"));
+  EXPECT_EQ(index.view("web")->instances.size(), 3u);
+}
+
+TEST_F(CatalogueIndex, an_id_can_move_to_another_service) {
+  index.put(kNow, "n2", instance("cache", "db"));
+  EXPECT_THAT(index.view("db")->instances, IsEmpty());
+  EXPECT_EQ(index.view("cache")->instances.size(), 1u);
+  index.forget(kNow, "n2");
+  EXPECT_THAT(index.view("cache")->instances, IsEmpty());
+  EXPECT_EQ(index.find("n2", "db"), nullptr);
+}
+
+TEST_F(CatalogueIndex, services_that_are_gone_are_forgotten_one_day) {
+  for (std::size_t i = 0; i < kEmptyServicesMax + 10; ++i) {
+    index.put(kNow, "n1", instance("s" + std::to_string(i), "x"));
+    index.remove(kNow, "n1", "x");
+  }
+  EXPECT_EQ(index.view("s0"), nullptr);
+  EXPECT_NE(index.view("s" + std::to_string(kEmptyServicesMax)), nullptr);
+  EXPECT_EQ(index.view("web")->instances.size(), 2u);
+}
+
+}  // namespace
+}  // namespace hearsay::catalogue

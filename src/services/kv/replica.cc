@@ -1,0 +1,64 @@
+#include "services/kv/replica.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+
+namespace hearsay::services::kv {
+
+using component::Context;
+
+namespace {
+
+std::uint64_t hash_of(std::string_view name) {
+  base::Hasher hasher;
+  hasher.add(name);
+  return hasher.value();
+}
+
+}  // namespace
+
+Time Replica::next_end(const Context& context) const {
+  const std::uint64_t ends = store.next_end_ms();
+  if (ends == 0) return kNever;
+  const std::uint64_t now = now_ms(context);
+  return ends <= now ? context.now.steady
+                     : context.after(std::chrono::milliseconds(std::min<std::uint64_t>(ends - now, 3'600'000)));
+}
+
+void Replica::forget_clock(std::string_view member) { clock.forget(hash_of(member)); }
+
+void Replica::on_clock(Context& context, const wire::KvView& theirs) {
+  clock.compare(hash_of(theirs.sender), theirs.clock_ms, context.now);
+  store.believe_until(clock.latest_of_most(context.now));
+  warnings.on_view(context, clock, theirs);
+}
+
+void Replica::witness(const Context& context, const std::vector<wire::KvRecord>& records) {
+  for (const wire::KvRecord& record : records) {
+    if (record.time <= clock.latest(context.now)) clock.witness(record.time);
+  }
+}
+
+void Replica::restore(const Context& context, const KvToKeep& kept) {
+  store.history.restore(kept.former);
+  for (const KeptKv& entry : kept.entries) {
+    store.restore(entry);
+    clock.witness(entry.version.time);
+  }
+  std::vector<std::string> ended;  // entries that expired while this node was down
+  store.expire(now_ms(context), ended);
+  store.known.merge(kept.known, UINT64_MAX);
+  for (const KnownKv& known : kept.known)
+    clock.witness(std::max(known.until, known.later.empty() ? 0 : known.later.back().time));
+}
+
+void Replica::tell_view(Context& context, MemberId to, bool hurry, bool asks) const {
+  wire::KvView view{self, store.tree().all().hash, store.known.hash(), hurry, now_ms(context)};
+  view.entries = store.tree().all().count;
+  view.asks = asks;
+  view.behind = newcomer.is_behind();
+  context.out.send_bare(component::peer_of(context.members, to), view);
+}
+
+}  // namespace hearsay::services::kv

@@ -1,0 +1,58 @@
+// Saves entries to this node's disk (KvConfig::keep). Its own writes are only applied and gossiped after they are
+// there. Entries of other nodes are saved as well. They are passed to the driver in groups, one at a time (the
+// action SaveKv).
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "membership/component/context.h"
+#include "services/kv/store.h"
+#include "services/kv/writing.h"
+
+namespace hearsay::services::kv {
+
+// Limit for the entries of one group.
+inline constexpr std::size_t kGroupMax = 8192;
+
+class Saving {
+ public:
+  explicit Saving(bool has_disk) : has_disk_(has_disk) {}
+
+  bool has_disk() const { return has_disk_; }
+  bool is_busy() const { return group_ != nullptr; }
+  // Passes on the next group with these writes, unless there is nothing to save. REQUIRES: has_disk() &&
+  // !is_busy().
+  void save(component::Context& context, Store& store, std::uint32_t life, std::vector<Write> writes);
+  // on_saved handles the answer for the present group, and returns its writes. `fault`: why the disk refused it.
+  bool waits_for(std::uint64_t group) const { return is_busy() && group == number_; }
+  std::vector<Write> on_saved(const component::Context& context, Store& store, const std::string& fault);
+  // More writes are known. That is saved with the next entries, or after a while.
+  void note_known(const component::Context& context);
+  Time next_deadline(const Store& store) const;
+
+  std::size_t entries_of_others() const { return keys_.size(); }
+  const std::string& fault() const { return fault_; }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    bool busy = is_busy();
+    archive(number_, busy);
+  }
+
+ private:
+  const bool has_disk_;
+  std::uint64_t number_ = 0;               // of the last group
+  std::shared_ptr<const KvToKeep> group_;  // being saved; null: none
+  std::vector<Write> writes_;              // in the group
+  std::vector<std::string> keys_;          // keys of other nodes' entries in the group
+  std::set<Known::Writer> known_;          // writers whose known writes are in the group
+  bool saves_known_ = false;               // whether the group has known writes
+  Time known_due_ = kNever;                // when to save the known writes at the latest
+  Time pause_until_{};  // pause after the disk has refused a group; our own writes do not wait for it
+  std::string fault_;
+};
+
+}  // namespace hearsay::services::kv

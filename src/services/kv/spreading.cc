@@ -1,0 +1,219 @@
+#include "services/kv/spreading.h"
+
+#include <algorithm>
+
+#include "services/service.h"
+
+namespace hearsay::services::kv {
+
+using component::Context;
+using component::Origin;
+
+namespace {
+
+// Rumors reach all nodes within this many gossip intervals.
+constexpr int kRumorIntervals = 6;
+// Quick comparisons: how many, and with how many members each.
+constexpr unsigned kHurries = 3;
+constexpr std::size_t kHurryPeers = 3;
+// On average, this many members tell a new one that there are entries.
+constexpr std::uint32_t kViewsForNewcomer = 5;
+// While rumors are on their way, a difference is ignored, but at most this many times in a row.
+constexpr unsigned kPassedOverMax = 3;
+
+}  // namespace
+
+// ---- writes ----
+
+void Spreading::tell(Context& context, std::uint64_t before, const std::vector<wire::KvRecord>& write) {
+  Bytes message;
+  std::size_t bytes = 0;
+  for (const wire::KvRecord& record : write) bytes += encoded_bytes(record);
+  // If many rumors are waiting, comparisons are faster, and leave room for other rumors.
+  if (bytes < context.rumors.message_bytes_max() && context.rumors.size() < context.config.limits.rumors_max / 8) {
+    base::ByteWriter writer(message);
+    encode(writer, wire::KvNews{before, write});
+  }
+  if (message.empty() || message.size() > context.rumors.message_bytes_max()) return hurry(context);
+  context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, message);
+}
+
+bool Spreading::on_news(Context& context, const Origin& origin, const wire::KvNews& news,
+                        std::vector<std::string>& changed) {
+  const std::uint64_t time = news.records.front().time;
+  const auto taken = time > replica_->clock.latest(context.now)
+                         ? Store::Taken::malformed
+                         : replica_->store.take(news.records, news.before, replica_->now_ms(context), changed);
+  switch (taken) {
+    case Store::Taken::news:
+    case Store::Taken::older:
+      break;
+    case Store::Taken::no_room:
+      context.counters.add(Count::dropped_state_limit);
+      return false;
+    case Store::Taken::refused:
+      context.counters.add(Count::dropped_unsigned);
+      return false;
+    case Store::Taken::malformed:
+      context.counters.add(Count::dropped_malformed);
+      return false;
+    case Store::Taken::held:
+    case Store::Taken::dead:
+    case Store::Taken::blocked:
+      return false;
+  }
+  replica_->clock.witness(time);
+  if (!origin.verbatim.empty() && !origin.is_stream() && tells_on(context))
+    context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, origin.verbatim);
+  return true;
+}
+
+// ---- comparing ----
+
+void Spreading::wake(const Context& context) {
+  if (replica_->is_empty()) return;
+  pauses_.start_again();
+  const Duration interval = context.config.state.sync_interval;
+  tick_ =
+      tick_ == kNever ? context.after(replica_->rng.within(interval)) : first_of(tick_, context.after(interval));
+}
+
+void Spreading::hurry(const Context& context) {
+  hurries_ = kHurries;
+  tick_ = context.now.steady;
+}
+
+void Spreading::wait_for_rumors(const Context& context) {
+  wake(context);
+  tick_ = first_of(tick_, context.after(kRumorIntervals * context.config.swim.gossip_interval));
+}
+
+void Spreading::on_changed(const Context& context) {
+  changed_at_ = context.now.steady;
+  wake(context);
+}
+
+void Spreading::greet(Context& context, MemberId member) {
+  wake(context);
+  const std::uint32_t up = context.members.up();
+  if ((up <= kViewsForNewcomer || replica_->rng.bounded(up) < kViewsForNewcomer) &&
+      component::speaks_hearsay(context, member))
+    replica_->tell_view(context, member, true);
+}
+
+void Spreading::on_time(Context& context) {
+  if (context.now.steady < tick_) return;
+  const Duration interval = context.config.state.sync_interval;
+  const Duration pause = pauses_.next(interval, replica_->store.tree().all().hash + replica_->store.known.hash());
+  tick_ = replica_->is_empty() ? kNever
+          : hurries_ > 0       ? context.after(std::min(interval, 2 * context.config.swim.gossip_interval))
+                               : context.after(pause);
+  if (table::is_up(context.members.self_row().verdict)) compare(context);
+}
+
+void Spreading::compare(Context& context) {
+  const bool hurry = hurries_ > 0;
+  const bool is_behind = replica_->newcomer.is_behind();
+  pick_hearsay_peers(context, replica_->rng, hurry ? kHurryPeers : 1, picked_);
+  for (const MemberId peer : picked_) replica_->tell_view(context, peer, hurry, is_behind);
+  if (hurry && !(is_behind && picked_.empty())) --hurries_;
+  // Our message only makes others ask. To learn that an entry was deleted, we must ask ourselves.
+  if (repair_.doubts() && !repair_.runs() && !picked_.empty())
+    repair_.begin(context, replica_->store, pick_to_ask(context), {});
+}
+
+MemberId Spreading::pick_to_ask(const Context& context) const {
+  const auto other =
+      std::ranges::find_if(picked_, [&](MemberId peer) { return context.members.name(peer) != silent_; });
+  return other != picked_.end() ? *other : picked_.empty() ? MemberId{} : picked_.front();
+}
+
+void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& theirs) {
+  if (theirs.asks) replica_->tell_view(context, sender, false);
+  const std::uint64_t ours = replica_->store.tree().all().hash;
+  if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
+    passed_over_ = 0;
+    return replica_->newcomer.on_equal(context, sender, theirs.behind);
+  }
+  if (repair_.runs() || theirs.asks) return;  // the peer begins the comparison itself
+  // The peer has no entries, so it should ask us.
+  if (theirs.hash == 0 && theirs.known == 0 && ours != 0) return replica_->tell_view(context, sender, true);
+  const bool rumors_run = context.now.steady - changed_at_ < kRumorIntervals * context.config.swim.gossip_interval;
+  if (!theirs.hurry && !replica_->newcomer.is_behind() && rumors_run && passed_over_ < kPassedOverMax &&
+      ours != 0) {
+    ++passed_over_;
+    return wake(context);
+  }
+  passed_over_ = 0;
+  repairs_with_newcomer_ = theirs.behind;
+  replica_->newcomer.on_answer(context);
+  const auto [fewer, more] = std::minmax({replica_->store.tree().all().count, theirs.entries});
+  repair_.begin(context, replica_->store, sender, {}, more - fewer);
+}
+
+// ---- repairs ----
+
+bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask,
+                       std::vector<std::string>& changed) {
+  if (!origin.is_stream() || origin.answers_us() || !answers_.spend(context.now.steady)) {
+    context.counters.add(Count::dropped_unexpected);
+    return false;
+  }
+  replica_->warnings.on_records(context, replica_->clock, ask.records);
+  const NotTaken rest = take_all(replica_->store, ask.records, replica_->now_ms(context),
+                                 replica_->clock.latest(context.now), changed);
+  context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
+  replica_->witness(context, ask.records);
+  Bytes answer;
+  base::ByteWriter writer(answer);
+  encode(writer, answer_to(replica_->store, ask, rest.outranked));
+  context.out.answer(origin.stream, wire::OnStream{ByteView(answer).subspan(1)});
+  return true;
+}
+
+bool Spreading::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes,
+                          std::vector<std::string>& changed) {
+  replica_->warnings.on_records(context, replica_->clock, answer.records);
+  replica_->newcomer.on_answer(context);
+  const bool ended = repair_.on_answer(context, replica_->store, answer, bytes, replica_->now_ms(context),
+                                       replica_->clock.latest(context.now), changed);
+  replica_->witness(context, answer.records);
+  return ended;
+}
+
+Result<MemberId> Spreading::pick_for_repair(Context& context, const std::string& peer) {
+  if (repair_.runs() && repair_.command().value != 0) {
+    return fail(Errc::wrong_state, "entries are being compared with " + repair_.peer() + " already",
+                "try again in a moment");
+  }
+  pick_hearsay_peers(context, replica_->rng, 2, picked_);
+  const MemberId picked = peer.empty() ? pick_to_ask(context) : context.members.find(peer);
+  if (!picked.valid() || context.members.is_self(picked) || !table::is_up(context.members.row(picked).verdict)) {
+    return fail(Errc::not_found, peer.empty() ? "nobody else is there" : "no other member " + peer + " is up",
+                "`hearsay members` shows who is there");
+  }
+  return picked;
+}
+
+void Spreading::begin_repair(Context& context, MemberId peer, CommandId command) {
+  repairs_with_newcomer_ = false;
+  repair_.begin(context, replica_->store, peer, command);
+}
+
+void Spreading::end_repair(const Context& context, bool answered) {
+  repair_.end();
+  const std::string& peer = repair_.found().peer;
+  silent_ = answered ? "" : peer;
+  if (repair_.differed()) ++repairs_;
+  if (const MemberId member = context.members.find(peer); answered && member.valid())
+    replica_->newcomer.on_equal(context, member, repairs_with_newcomer_);
+}
+
+void Spreading::after_repair(Context& context) {
+  const MemberId peer = context.members.find(repair_.found().peer);
+  if (repair_.holds_dead() && peer.valid()) replica_->tell_view(context, peer, true);
+  // Other nodes may lack these entries, too, and no rumor carries them.
+  if (repair_.differed() || repair_.doubts_anew()) hurry(context);
+}
+
+}  // namespace hearsay::services::kv
