@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -201,8 +202,10 @@ class UserState {
   virtual void write(Context& context, Bytes& out) = 0;
   // While this number and the table of members stay the same, write() writes the same.
   virtual std::uint64_t version() const = 0;
-  // Takes over a peer's state. `joined`: it is the answer to our own join.
-  virtual void merge(Context& context, const Origin& origin, ByteView state, bool joined) = 0;
+  // Takes over a peer's state. `joined`: it is the answer to our own join. `returned`: members, sorted by name,
+  // that the peer's table lists as down, and that we know to be up again.
+  virtual void merge(Context& context, const Origin& origin, ByteView state, bool joined,
+                     std::span<const std::string_view> returned) = 0;
 };
 
 // How a membership protocol gets to know the node at an address: it sends a request on a stream. The protocol gets

@@ -43,7 +43,8 @@ std::uint64_t Sync::version() const {
          (missed_ == nullptr ? 0 : missed_->size());
 }
 
-void Sync::merge(Context& context, const Origin& origin, ByteView state, bool joined) {
+void Sync::merge(Context& context, const Origin& origin, ByteView state, bool joined,
+                 std::span<const std::string_view> returned) {
   const auto decoded = wire::decode_serf(state);
   const auto* sync = decoded ? std::get_if<wire::SerfPushPull>(&*decoded) : nullptr;
   if (sync == nullptr) {
@@ -58,7 +59,10 @@ void Sync::merge(Context& context, const Origin& origin, ByteView state, bool jo
   std::ranges::sort(left);
   const auto has_left = [&](std::string_view name) { return std::ranges::binary_search(left, name); };
   for (const auto& status : sync->status_times) {
-    if (has_left(status.name)) intents_->on_left(context, quiet, status.name, status.time);
+    // A join intent may reach the peer before the member's return. Then the peer lists the old leave with the
+    // time of the new join, and it would win.
+    if (has_left(status.name) && !std::ranges::binary_search(returned, status.name))
+      intents_->on_left(context, quiet, status.name, status.time);
   }
   // If a peer has a later time for us than we ever sent, that time comes from an older leave. Only a join with a
   // still later time corrects it.

@@ -14,12 +14,13 @@ class SyncTest : public tests::ComponentFixture {
     tested.write(now_context, bytes);
     return tests::to_hex(bytes);
   }
-  void merge(const wire::SerfPushPull& state, bool joined = false) {
+  void merge(const wire::SerfPushPull& state, bool joined = false,
+             const std::vector<std::string_view>& returned = {}) {
     Bytes bytes;
     base::ByteWriter writer(bytes);
     wire::encode(writer, state);
     auto now_context = context();
-    tested.merge(now_context, on_stream(tests::ip(9), 1), bytes, joined);
+    tested.merge(now_context, on_stream(tests::ip(9), 1), bytes, joined, returned);
     drain();
   }
   std::uint64_t time_of(std::string_view name) const { return table->row(id(name)).intent_time.value; }
@@ -60,6 +61,15 @@ TEST_F(SyncTest, a_leave_under_way_is_told_as_a_leave) {
   const std::string bytes = written();
   EXPECT_NE(bytes.find("ab4c6566744d656d6265727391a26e32"), std::string::npos) << "LeftMembers [n2]";
   EXPECT_NE(bytes.find("a26e3206"), std::string::npos) << "StatusLTimes {n2: 6}";
+}
+
+TEST_F(SyncTest, an_old_leave_with_the_time_of_the_new_join_does_not_count_against_a_returned_member) {
+  add(2);
+  add(3);
+  for (const char* name : {"n2", "n3"}) submit(table::IntentClaim{name, {20}, table::Intent::joining});
+  merge({{40}, {{"n2", {20}}, {"n3", {20}}}, {"n2", "n3"}, {}, {}, {}}, false, {"n2"});
+  EXPECT_EQ(table::status_of(table->row(id("n2"))), Status::alive);
+  EXPECT_EQ(table::status_of(table->row(id("n3"))), Status::leaving);
 }
 
 TEST_F(SyncTest, the_clock_follows_to_the_peers_reading) {

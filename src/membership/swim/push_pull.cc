@@ -27,6 +27,20 @@ table::AliveClaim alive_claim(const Context& context, const wire::PushNode& node
   return {node.name, node.incarnation, node.addr, component::port_or_own(context, node.port), node.meta, node.vsn};
 }
 
+// The other members that are down in this table, and up at a higher incarnation in ours; sorted.
+std::vector<std::string_view> returned_since(const Context& context, const wire::PushPull& table) {
+  std::vector<std::string_view> names;
+  for (const auto& node : table.nodes) {
+    if (node.state != wire::NodeState::left && node.state != wire::NodeState::dead) continue;
+    const MemberId id = context.members.find(node.name);
+    if (!id.valid() || context.members.is_self(id)) continue;
+    const auto& row = context.members.row(id);
+    if (table::is_up(row.verdict) && row.incarnation > node.incarnation.value) names.push_back(node.name);
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
 }  // namespace
 
 std::optional<table::AliveClaim> newcomer_in(const Context& context, const wire::PushPull& table,
@@ -213,7 +227,9 @@ void PushPull::on_message(Context& context, const Origin& origin, const wire::Pu
   const bool known = role == Role::join_answer && context.members.up() <= 1;
   bool news = false;
   for (const auto& node : table.nodes) news = merge(context, origin, node, known) || news;
-  if (!table.user_state.empty()) user_state_->merge(context, origin, table.user_state, role == Role::join_answer);
+  if (!table.user_state.empty())
+    user_state_->merge(context, origin, table.user_state, role == Role::join_answer,
+                       returned_since(context, table));
   if (role == Role::answer) look_for_self(context, origin, table);
   finish(context, role, news);
 }

@@ -20,10 +20,13 @@ class RecordingState : public component::UserState {
  public:
   void write(component::Context&, Bytes& out) override { out = {'s', 't', 'a', 't', 'e'}; }
   std::uint64_t version() const override { return 1; }
-  void merge(component::Context&, const component::Origin&, ByteView state, bool joined) override {
+  void merge(component::Context&, const component::Origin&, ByteView state, bool joined,
+             std::span<const std::string_view> back) override {
+    returned.assign(back.begin(), back.end());
     merged += std::string(as_text(state)) + (joined ? " joined " : " ");
   }
   std::string merged;
+  std::vector<std::string> returned;
 };
 
 class PushPullTest : public tests::ComponentFixture {
@@ -64,6 +67,12 @@ class PushPullTest : public tests::ComponentFixture {
   wire::CompressionMemo memo{interner};
   PushPull push_pull{base::Rng(1), state, memo};
 };
+
+TEST_F(PushPullTest, the_user_state_is_told_which_members_have_returned_since_the_table_was_made) {
+  submit(alive("n2", 2, 2));
+  merge({node("n2", 7, 1, wire::NodeState::left), node("n3", 3, 1, wire::NodeState::left)});
+  EXPECT_EQ(state.returned, std::vector<std::string>{"n2"});
+}
 
 TEST_F(PushPullTest, a_node_that_is_in_no_members_table_warns) {
   const auto warned = [&](std::vector<wire::PushNode> nodes) {
