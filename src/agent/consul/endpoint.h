@@ -16,6 +16,7 @@
 #include "agent/cluster.h"
 #include "agent/consul/indexes.h"
 #include "agent/consul/objects.h"
+#include "agent/consul/recent_answers.h"
 #include "agent/consul/request.h"
 #include "agent/consul/waiting.h"
 #include "http/server.h"
@@ -34,6 +35,7 @@ struct Context {
   LocalServices& services;
   Indexes& indexes;
   const Objects& objects;
+  RecentAnswers& recent;
   std::string self;               // the name of this member
   std::function<void()> on_left;  // after the answer to agent/leave
 };

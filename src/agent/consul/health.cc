@@ -9,19 +9,24 @@ namespace {
 
 namespace json = boost::json;
 
+http::Response healthy_rows(const Context& context, const Call& call, const ServiceView* view, bool only_passing) {
+  json::array rows;
+  if (view == nullptr) return list_answer(call.request, rows);
+  for (const FoundInstance* instance : select_instances(context, call, *view)) {
+    if (only_passing && instance->overall() != Health::passing) continue;
+    rows.push_back(context.objects.health_row(*instance, call.nodes.find(instance->member)));
+  }
+  return list_answer(call.request, std::move(rows));
+}
+
 Found read_healthy_rows(const Context& context, const Call& call) {
   if (call.name.empty()) return found(text_answer(400, "Missing service name"));
   const auto passing = read_switch(call.request, "passing");
   if (!passing) return found(text_answer(400, "Invalid value for ?passing"));
   const auto view = context.cluster.read(ReadService{call.name});
   return {context.indexes.of_version(view ? view->version : 0), [&context, &call, view, passing] {
-            json::array rows;
-            if (view == nullptr) return list_answer(call.request, rows);
-            for (const FoundInstance* instance : select_instances(context, call, *view)) {
-              if (*passing && instance->overall() != Health::passing) continue;
-              rows.push_back(context.objects.health_row(*instance, call.nodes.find(instance->member)));
-            }
-            return list_answer(call.request, std::move(rows));
+            return context.recent.get(call.request, view, call.nodes.members(),
+                                      [&] { return healthy_rows(context, call, view.get(), *passing); });
           }};
 }
 

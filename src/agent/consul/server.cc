@@ -88,7 +88,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
         options(std::move(the_options)),
         indexes(options.member),
         objects(options.datacenter, indexes),
-        context{cluster, services, indexes, objects, options.member, options.on_left} {
+        context{cluster, services, indexes, objects, recent, options.member, options.on_left} {
     for (const auto& of_resource : {health_endpoints(), catalogue_endpoints(), node_endpoints(), kv_endpoints(),
                                     agent_endpoints(), registration_endpoints(), event_endpoints()})
       endpoints.insert(endpoints.end(), of_resource.begin(), of_resource.end());
@@ -118,6 +118,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   const Options options;
   Indexes indexes;
   const Objects objects;
+  RecentAnswers recent;
   const Context context;
   std::vector<Endpoint> endpoints;  // the longest paths first
   Access access = options.access;
