@@ -14,6 +14,7 @@
 #include "wire/memberlist.h"
 #include "wire/serf.h"
 #include "wire/state.h"
+#include "wire/zones.h"
 
 namespace hearsay::wire {
 
@@ -214,6 +215,12 @@ struct Words {
         return told(decode_excuse(body));
       case HearsayType::new_life:
         return told(decode_new_life(body));
+      case HearsayType::zone_ping:
+        return told(decode_zone_ping(body));
+      case HearsayType::zone_ack:
+        return told(decode_zone_ack(body));
+      case HearsayType::zone_relay:
+        return told(decode_zone_relay(body));
       case HearsayType::doubt:
         return told(decode_doubt(body));
       case HearsayType::event_view:
@@ -341,6 +348,11 @@ struct Words {
   void tell(const Excuse& m) {
     line.word("excuse").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);
     line.word(m.restarts ? "restarts" : "stands-still");
+  }
+  void tell(const ZonePing& m) { line.word("zone-ping").name("from=", m.sender); }
+  void tell(const ZoneAck& m) { line.word("zone-ack").name("from=", m.sender).number("zones=", m.reports.size()); }
+  void tell(const ZoneRelay& m) {
+    line.word("zone-relay").name("from=", m.from).name("to=", m.to).number("bytes=", m.message.size());
   }
   void tell(const Doubt& m) {
     line.word("doubt").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);

@@ -82,6 +82,9 @@ enum class HearsayType : std::uint8_t {
   kv_news = 49,
   kv_ask = 50,
   kv_answer = 51,
+  zone_ping = 56,  // these three: zones.h
+  zone_ack = 57,
+  zone_relay = 58,
   // Serf's messages that a service handles, as Serf's type + 0xf0. They are never sent in this form.
   serf_user_event = 0xf3,
   serf_query = 0xf4,

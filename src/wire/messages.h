@@ -38,7 +38,15 @@ enum class Type : std::uint8_t {
 };
 
 // State of an entry in a push/pull (memberlist `NodeStateType`). Skip entries with another value.
-enum class NodeState : std::uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };
+enum class NodeState : std::uint8_t {
+  alive = 0,
+  suspect = 1,
+  dead = 2,
+  left = 3,
+  // Our own: alive as last known, in a zone that is cut off. Only nodes with a zone read it. Others would take the
+  // member for a new one each time that they have forgotten it.
+  unreachable = 16,
+};
 
 // 0: are you there? Ignored by a receiver whose name differs from a non-empty `node`.
 // SeqNo, Node; SourceAddr, SourcePort, SourceNode are left out when empty.
