@@ -97,10 +97,13 @@ class Play {
       config_.heartbeat.verdict = (choice & 8) != 0 ? VerdictRule::majority : VerdictRule::own;
       config_.heartbeat.mode = (choice & 16) != 0 ? ExchangeMode::push_pull : ExchangeMode::digest;
     }
+    // Without keys, the second bit has no other meaning.
+    if ((choice & 3) == 2 && !is_heartbeat()) config_.zone = "a";
     for (unsigned member = 1; member <= 4; ++member) {
       known_.emplace_back().name = name_of_member(member);
       known_.back().address = address_of(member);
       known_.back().incarnation = Incarnation{1};
+      if (!config_.zone.empty()) known_.back().zone = std::string(1, "abbc"[member - 1]);
     }
     resources_.known = known_;
     envelope_.label = config_.label;

@@ -78,8 +78,8 @@ struct DeregisterService {
 struct FoundInstance : ServiceInstance {
   std::string member;
   Address member_address;
-  // Critical: the member has failed, its machine refuses connections, or it stands still. Otherwise the result of
-  // its own checks, which it publishes as "health".
+  // Critical: the member has failed, its machine refuses connections, it stands still, or its zone is cut off.
+  // Otherwise the result of its own checks, which it publishes as "health".
   Health member_health = Health::passing;
   std::uint64_t created = 0;  // when this node learned of it, and of its latest change: as ServiceView::version
   std::uint64_t changed = 0;

@@ -87,10 +87,10 @@ struct Why {
   std::string member;
 };
 
-// Declares that a failed member has left. It is no longer contacted, and is forgotten like other members that left.
-// All members are told (Serf's force-leave: a leave intent in its name). With `prune` it is forgotten at once.
-// Errors: not_found (no such member), invalid_argument (ourselves), wrong_state (it is up and would refute, or we
-// are leaving).
+// Declares that a failed or unreachable (zones.h) member has left. It is no longer contacted, and is forgotten like
+// other members that left. All members are told (Serf's force-leave: a leave intent in its name). With `prune` it
+// is forgotten at once. Errors: not_found (no such member), invalid_argument (ourselves), wrong_state (it is up and
+// would refute, or we are leaving).
 struct ForceLeave {
   CommandId id;
   std::string name;
@@ -98,9 +98,9 @@ struct ForceLeave {
 };
 
 // Applies the settings that a running node can change: tags, swim, heartbeat, serf, contact, crash, state, events,
-// kv, admission, limits.members_max; ignores the rest of `config`. Intervals that have begun keep their length.
-// Members that the new admission policy refuses are forgotten. All or nothing. Errors: invalid_config (all faults
-// in the cause), wrong_state (other tags while leaving).
+// kv, admission, limits.members_max, zones.interval, zones.timeout; ignores the rest of `config`. Intervals that
+// have begun keep their length. Members that the new admission policy refuses are forgotten. All or nothing.
+// Errors: invalid_config (all faults in the cause), wrong_state (other tags while leaving).
 struct Reconfigure {
   CommandId id;
   Config config;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -120,6 +121,25 @@ struct CrashConfig {
   // How long may a healthy machine be silent, during a live migration or while a switch restarts? 3 s; 100 ms .. 1
   // h. Shorter timeouts (swim, heartbeat) end the same wait earlier. Too small: interruptions count as failures.
   Duration silence_max = std::chrono::seconds(3);
+};
+
+inline constexpr std::size_t kZoneBytesMax = 32;
+// Members of further zones are treated like members without a zone.
+inline constexpr std::size_t kZonesMax = 32;
+
+// How a node with Config::zone speaks with other zones (zones.h).
+struct ZonesConfig {
+  // This node may be one of the three gateways of its zone. On. Turn it off where other zones cannot be reached.
+  // If all members that are up have it off, they are chosen anyway.
+  bool gateway = true;
+  // The address at which other zones reach this node, if they cannot reach Config::advertise (NAT). If some members
+  // of a zone have one, only they become gateways. None.
+  std::optional<Address> advertise{};
+  // How often a gateway pings each other zone. 1 s; 50 ms .. 1 min.
+  Duration interval = std::chrono::seconds(1);
+  // A zone is cut off when it was not heard for this long, neither directly nor through others. 8 s; 6 intervals
+  // .. 1 h. Too small: short interruptions are reported. Too large: its services stay in answers for that long.
+  Duration timeout = std::chrono::seconds(8);
 };
 
 // What nodes publish about themselves (state.h), with both protocols.
@@ -263,6 +283,10 @@ struct Config {
   Limits limits;
   // Who may be a member. Everybody.
   AdmissionConfig admission;
+  // The data centre or network of this node (zones.h), also published as the tag "zone". "": none, and this node
+  // speaks with all members. Up to 32 letters, digits, '-', '_' and '.'. Only with the swim protocol.
+  std::string zone{};
+  ZonesConfig zones{};
 
   // The defaults of a profile. Name and advertise must still be set.
   static Config of(Profile profile);

@@ -48,7 +48,8 @@ struct ReadRoundTrip {
   std::string to;
 };
 
-// All other members that are up and known, nearest first.
+// All other members that are up and known, nearest first. With zones, our own comes first, and members of another
+// one are as far as its gateways.
 struct Distance {
   std::string member;
   Duration round_trip{};

@@ -97,7 +97,10 @@ namespace hearsay {
   X(dropped_visits, "members not visited for others because too many were asked for")         \
   X(dropped_coordinates, "network coordinates, or round trips, that cannot be")               \
   X(push_pulls, "table exchanges completed")                                                  \
-  X(push_pull_failures, "table exchanges that failed")
+  X(push_pull_failures, "table exchanges that failed")                                        \
+  X(zone_rumors, "rumors sent to other zones")                                                \
+  X(zone_relays, "messages passed on between members of different zones")                     \
+  X(dropped_zone_relays, "messages for other zones not sent because no way is known")
 
 enum class Count : std::uint8_t {
 #define HEARSAY_COUNTER_NAME(name, help) name,

@@ -54,6 +54,9 @@ struct Member {
   // be noticed, because it is a Serf agent or CrashConfig::watch is off.
   std::optional<std::uint32_t> life{};
   bool is_self = false;
+  std::string zone{};  // its Config::zone; empty: none
+  // Its zone is cut off since then (zones.h). It was up at that time, and `status` is as last known.
+  std::optional<Time> unreachable_since{};
 };
 
 }  // namespace hearsay

@@ -54,7 +54,7 @@ constexpr ForeignName kForeignNames[] = {
     {"rejoin_after_leave", "join", "a node that left looks for these peers alone"},
     {"role", "tags.role"},
     {"node_meta", "tags"},
-    {"datacenter", "tags.dc", "or write cluster, to keep the nodes of others out"},
+    {"datacenter", "zone", "or write cluster, to keep the nodes of others out"},
     {"event_handlers", "[[on]]"},
     {"event_handler", "[[on]]"},
     {"watches", "[[on]]"},

@@ -73,6 +73,11 @@ constexpr Meaning kMeanings[] = {
      "names are in the log, so a wrong seed or a reused address does not merge two clusters. Serf agents, and "
      "nodes without a name, fit all clusters: one that is a member of two does not merge them, but each logs "
      "that it knows members of the other. This prevents mistakes, not attacks; keys do that."},
+    {"zone",
+     "The data centre or network of this machine: up to 32 letters, digits, `-`, `_` and `.`. A zone judges its "
+     "own "
+     "members, and only its gateways speak with other zones. Also published as the tag `zone`. Default: none. Only "
+     "with the swim family. See docs/zones.md."},
     {"label",
      "Separates clusters that share a network: packets with another label are dropped. At most 255 bytes. Serf "
      "agents have none, so leave it empty with them."},
@@ -82,7 +87,8 @@ constexpr Meaning kMeanings[] = {
      "address. See docs/configuration.md#admission."},
     {"admit", "Rules that admit or refuse members, each a table `[[admit]]`: docs/configuration.md#admission."},
     {"on",
-     "Programs that run on events, queries, changes of members, of the cluster's configuration and of leaders, "
+     "Programs that run on events, queries, changes of members, of zones, of the cluster's configuration and of "
+     "leaders, "
      "each a table `[[on]]`. See docs/configuration.md#handlers."},
     {"leader",
      "Elections in etcd in which this agent takes part, or whose winner it tells the others, each a table "
@@ -229,6 +235,20 @@ constexpr Meaning kMeanings[] = {
     {"crash.silence_max",
      "How long a machine may be silent (a live migration, a switch that restarts). Shorter timeouts of `[swim]` "
      "and `[heartbeat]` end the same wait earlier. Too short: brief interruptions become failures."},
+
+    {"zones", "How an agent with a `zone` speaks with other zones (docs/zones.md)."},
+    {"zones.gateway",
+     "This agent may become one of the three gateways of its zone. Turn it off where other zones cannot be "
+     "reached. "
+     "If all members that are up have it off, they are chosen anyway."},
+    {"zones.advertise",
+     "The address at which other zones reach this agent, if they cannot reach `advertise` (NAT). Forward UDP and "
+     "TCP "
+     "from there to the gossip port. If some members of a zone have one, only they become gateways."},
+    {"zones.interval", "How often a gateway pings each other zone. Give all nodes the same."},
+    {"zones.timeout",
+     "A zone is cut off when it was not heard for so long, neither directly nor through others. At least six "
+     "intervals. Shorter: brief interruptions are reported. Longer: its services stay in answers for so long."},
 
     {"state", "What members say about themselves: `hearsay state`, `hearsay members --state`."},
     {"state.sync_interval",

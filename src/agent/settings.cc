@@ -35,7 +35,7 @@ Read read_place(const Given& given, std::uint16_t port, net::Place& out) {
   return std::nullopt;
 }
 
-// Where a server listens that can be switched off.
+// An address that may be missing, such as that of a server that can be switched off.
 template <class Get>
 Setting optional_place(std::string_view key, std::uint16_t port, Get get) {
   return {key, "an address like that of bind, or \"\" for off",
@@ -149,6 +149,8 @@ constexpr std::string_view kReloaded[] = {"join",
                                           "service",
                                           "tls_cert_file",
                                           "tls_key_file",
+                                          "zones.interval",
+                                          "zones.timeout",
                                           "limits.members_max",
                                           "limits.handlers_max",
                                           "limits.handlers_waiting_max"};
@@ -232,6 +234,8 @@ void add_identity(std::vector<Setting>& all) {
       [](auto& c) -> auto& { return c.node.name_conflict; }));
   all.push_back(text(
       "cluster", "a text", [](auto& c) -> auto& { return c.node.cluster; }));
+  all.push_back(text(
+      "zone", "a name such as \"eu-west\"", [](auto& c) -> auto& { return c.node.zone; }));
   all.push_back(text(
       "label", "a text", [](auto& c) -> auto& { return c.node.label; }));
   all.push_back({"tags", kTableOfTexts, read_tags, [](const AgentConfig& c) { return show_texts(c.node.tags); },
@@ -383,6 +387,17 @@ void add_contact(std::vector<Setting>& all) {
       "contact.pause_min", [](auto& c) -> auto& { return c.node.contact.pause_min; }));
 }
 
+void add_zones(std::vector<Setting>& all) {
+  all.push_back(flag(
+      "zones.gateway", [](auto& c) -> auto& { return c.node.zones.gateway; }));
+  all.push_back(optional_place(
+      "zones.advertise", kGossipPort, [](auto& c) -> auto& { return c.node.zones.advertise; }));
+  all.push_back(duration(
+      "zones.interval", [](auto& c) -> auto& { return c.node.zones.interval; }));
+  all.push_back(duration(
+      "zones.timeout", [](auto& c) -> auto& { return c.node.zones.timeout; }));
+}
+
 void add_crash(std::vector<Setting>& all) {
   all.push_back(flag(
       "crash.watch", [](auto& c) -> auto& { return c.node.crash.watch; }));
@@ -472,7 +487,7 @@ void add_crypto(std::vector<Setting>& all) {
 std::vector<Setting> make_settings() {
   std::vector<Setting> all;
   for (const auto add : {add_addresses, add_identity, add_services, add_process, add_swim, add_heartbeat, add_serf,
-                         add_contact, add_crash, add_state, add_events, add_kv, add_limits, add_crypto})
+                         add_contact, add_crash, add_zones, add_state, add_events, add_kv, add_limits, add_crypto})
     add(all);
   for (Setting& setting : all) setting.reload = is_reloaded(setting.key);
   return all;

@@ -21,10 +21,11 @@ class Greetings {
  public:
   // This member may have missed rumors: it is new or has returned, or nobody knew that it understands them.
   void welcome(const component::Context& context, base::Rng& rng, MemberId member) {
-    if (context.members.is_self(member) || newcomers_.size() >= kGreetedMax) return;
+    if (context.members.is_self(member) || context.members.is_far(member) || newcomers_.size() >= kGreetedMax)
+      return;
     if (std::ranges::find(newcomers_, member, &Newcomer::member) != newcomers_.end()) return;
     const bool all_know = component::speaks_hearsay(context, member);
-    if (all_know && rng.bounded(std::max<std::size_t>(context.members.up(), 1)) >= kGreeters) return;
+    if (all_know && rng.bounded(std::max<std::size_t>(context.members.near_up(), 1)) >= kGreeters) return;
     newcomers_.push_back({member, context.after(kGreetingProbes * context.config.swim.probe_interval)});
     due_ = std::min(due_, context.after(rng.within(kGreetWithin)));
   }

@@ -82,6 +82,11 @@ class Service {
                             const std::vector<std::string>& /*keys*/) {}
   // One of our probes has ended. Only with the swim protocol.
   virtual void on_probe(Context& /*context*/, const component::ProbeReport& /*report*/) {}
+  // This node is a gateway, and this member of another zone answers it. A service that compares its data with
+  // random members does so with this one now: only near members are picked at random.
+  virtual void compare_with(Context& /*context*/, MemberId /*peer*/) {}
+  // A zone is cut off, or back (MemberTable::is_unreachable). There are no outcomes for its members.
+  virtual void on_zone_changed(Context& /*context*/) {}
 
   // As for every component (component/context.h).
   virtual void on_time(Context& /*context*/) {}
@@ -130,7 +135,7 @@ inline bool tells_on(component::Context& context) {
   return false;
 }
 
-// Picks random members that are up, and understand hearsay's own messages.
+// Picks random near members that are up, and understand hearsay's own messages.
 inline void pick_hearsay_peers(const component::Context& context, base::Rng& rng, std::size_t count,
                                std::vector<MemberId>& picked) {
   broadcast::pick_peers(

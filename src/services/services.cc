@@ -134,6 +134,16 @@ void Services::on_probe(Context& context, const component::ProbeReport& report) 
     let(context, i, [&](Service& service) { service.on_probe(context, report); });
 }
 
+void Services::compare_with(Context& context, MemberId peer) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.compare_with(context, peer); });
+}
+
+void Services::on_zone_changed(Context& context) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.on_zone_changed(context); });
+}
+
 void Services::on_time(Context& context) {
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (context.now.steady >= next_of(slots_[i]))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/base64.h"
+#include "base/types/zone_tags.h"
 #include "base/utf8.h"
 #include "hearsay/state.h"
 
@@ -43,6 +44,32 @@ class Faults {
 };
 
 bool printable(std::string_view name) { return base::is_printable(name) && name.find(' ') == name.npos; }
+
+void validate_zones(const Config& config, Faults& faults) {
+  const ZonesConfig& zones = config.zones;
+  faults.duration("zones.interval", zones.interval, milliseconds(50), seconds(60));
+  faults.duration("zones.timeout", zones.timeout, milliseconds(300), hours(1));
+  if (zones.advertise && (!zones.advertise->is_unicast() || zones.advertise->port == 0)) {
+    faults.add("zones.advertise", "\"" + to_string(*zones.advertise) + "\" is not an address that others can dial",
+               "give the IP address and the port that are forwarded to this node");
+  }
+  if (config.zone.empty()) return;
+  if (!is_zone_name(config.zone)) {
+    return faults.add(
+        "zone", "this is no name for a zone",
+        "use 1 to " + std::to_string(kZoneBytesMax) + " letters, digits, '-', '_' and '.', as in \"eu-west\"");
+  }
+  if (config.family != Family::swim)
+    faults.add("zone", "the heartbeat family has no zones", "use family = \"swim\", or leave the zone out");
+  if (const auto tag = config.tags.find(kZoneTag); tag != config.tags.end() && tag->second != config.zone) {
+    faults.add("tags", "the tag zone differs from this node's zone, \"" + config.zone + "\"",
+               "leave the tag out; to move the node, change the setting zone and restart it");
+  }
+  if (zones.timeout / 6 < zones.interval)
+    faults.add("zones.timeout", "it is shorter than six times zones.interval", "raise it, or lower the interval");
+  if (zones.advertise && !zones.gateway)
+    faults.add("zones.advertise", "only gateways use it, and zones.gateway is off", "remove one of the two");
+}
 
 void validate_swim(const SwimConfig& swim, Faults& faults) {
   faults.duration("swim.probe_interval", swim.probe_interval, milliseconds(10), hours(1));
@@ -263,7 +290,7 @@ std::vector<ConfigFault> validate(const Config& config) {
   } else if (config.advertise.port == 0) {
     faults.add("advertise", "the advertised port is 0", "advertise the port that this node is reached at");
   }
-  if (auto complaint = tags_complaint(config.tags); !complaint.empty()) {
+  if (auto complaint = tags_complaint(with_zone_tags(config.tags, config.zone, config.zones)); !complaint.empty()) {
     faults.add("tags", std::move(complaint),
                "they are sent with every update: use at most " + std::to_string(kMetaBytesMax) + " bytes");
   }
@@ -290,6 +317,7 @@ std::vector<ConfigFault> validate(const Config& config) {
   validate_contact(config.contact, faults);
   faults.duration("crash.pause_max", config.crash.pause_max, Duration{}, hours(1));
   faults.duration("crash.silence_max", config.crash.silence_max, milliseconds(100), hours(1));
+  validate_zones(config, faults);
   validate_state(config.state, faults);
   validate_events(config.events, faults);
   validate_kv(config.kv, faults);

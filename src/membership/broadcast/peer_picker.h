@@ -17,12 +17,11 @@ inline constexpr std::size_t kShuffledMax = 32;
 // Random draws per wanted member in larger clusters.
 inline constexpr std::size_t kDrawsPerPick = 64;
 
-// Replaces `out` by up to `count` members for which eligible(MemberId, const Row&) holds.
+// Replaces `out` by up to `count` of the members in `order` for which eligible(MemberId, const Row&) holds.
 template <class Eligible>
-void pick_peers(const table::MemberTable& members, base::Rng& rng, std::size_t count, Eligible eligible,
-                std::vector<MemberId>& out) {
+void pick_among(std::span<const MemberId> order, const table::MemberTable& members, base::Rng& rng,
+                std::size_t count, Eligible eligible, std::vector<MemberId>& out) {
   out.clear();
-  const auto order = members.order();
   const auto suits = [&](MemberId id) { return !members.is_self(id) && eligible(id, members.row(id)); };
   if (order.size() <= kShuffledMax) {
     for (const MemberId id : order) {
@@ -36,6 +35,13 @@ void pick_peers(const table::MemberTable& members, base::Rng& rng, std::size_t c
     const MemberId id = order[rng.bounded(order.size())];
     if (suits(id) && std::ranges::find(out, id) == out.end()) out.push_back(id);
   }
+}
+
+// The same among the near members: all, unless this node has a zone.
+template <class Eligible>
+void pick_peers(const table::MemberTable& members, base::Rng& rng, std::size_t count, Eligible eligible,
+                std::vector<MemberId>& out) {
+  pick_among(members.nearby(), members, rng, count, eligible, out);
 }
 
 }  // namespace hearsay::broadcast

@@ -56,6 +56,7 @@ RumorId RumorQueue::push(RumorClass rumor_class, Audience audience, std::string_
     counters_->add(Count::dropped_rumor_size);
     return {};
   }
+  if (copies_ != nullptr) copies_->push_back(to_bytes(message));
   Rumor rumor;
   rumor.id = ++ids_;
   rumor.subject = interner_->acquire(subject);

@@ -62,6 +62,8 @@ class RumorQueue {
     return find(rumor_class, interner_->find(subject)) != kNone;
   }
   void clear();
+  // From now on, each new rumor is also appended there; null: no more.
+  void copy_to(std::vector<Bytes>* copies) { copies_ = copies; }
 
   // Appends to `out` the messages for a packet to such a peer: at most `parts_max`, in at most `room` bytes with
   // `overhead` bytes for each. Each counts as sent once. Views are valid until the next call of fill or push.
@@ -146,6 +148,7 @@ class RumorQueue {
   base::Interner* interner_;
   Limits limits_;
   Counters* counters_;
+  std::vector<Bytes>* copies_ = nullptr;
   std::uint64_t ids_ = 0;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;

@@ -24,6 +24,7 @@
 #include "membership/component/admission.h"
 #include "membership/component/outbox.h"
 #include "membership/component/probe_report.h"
+#include "membership/component/zone_rules.h"
 #include "membership/table/member_table.h"
 
 namespace hearsay::component {
@@ -115,7 +116,7 @@ struct Context {
         claim.trust = table::Trust::stranger;
       }
     }
-    Outcome outcome = members.apply(now, claim);
+    Outcome outcome = members.zones().is_on() ? apply_in_zones(members, now, claim) : members.apply(now, claim);
     if (outcome.absurd) counters.add(Count::dropped_incarnation);
     if (alive != nullptr && !outcome.member.valid() && members.size() >= config.limits.members_max) {
       counters.add(Count::dropped_members_limit);
@@ -185,7 +186,8 @@ inline table::Authority authority_of(const Origin& origin, const Address& owner)
 
 // How often a rumor is sent in a cluster of the present size.
 inline unsigned transmit_limit(const Config& config, const table::MemberTable& members) {
-  return broadcast::transmit_limit(config.swim.retransmit_mult, members.size());
+  return broadcast::transmit_limit(config.swim.retransmit_mult,
+                                   static_cast<std::uint32_t>(members.nearby().size()));
 }
 
 // Port 0 stands for the receiver's own port (memberlist, for peers of protocol 1).

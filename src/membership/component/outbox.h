@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -38,11 +39,18 @@ struct Peer {
   Address to;
   bool crc = false;  // understands the checksum wrapper
   broadcast::Audience audience = broadcast::Audience::all;
+  MemberId far{};  // if valid, the datagram is for this member of another zone, and may go through gateways
 };
-inline Peer peer_of(const table::MemberTable& members, MemberId id) {
+// Straight to the member, in whatever zone it is.
+inline Peer direct_peer(const table::MemberTable& members, MemberId id) {
   const auto& row = members.row(id);
   return {members.address(id), row.versions[1] >= kCrcProtocol,
           row.speaks_hearsay ? broadcast::Audience::hearsay : broadcast::Audience::all};
+}
+inline Peer peer_of(const table::MemberTable& members, MemberId id) {
+  Peer peer = direct_peer(members, id);
+  if (members.is_far(id)) peer.far = id;
+  return peer;
 }
 
 // Where the answer to a datagram goes: to the address that its sender names, if that is a member's or on the same
@@ -139,6 +147,20 @@ class Outbox {
   void reply(const ReplyTo& to, const Message& message) {
     datagram(to.peer, to.trusted, to.again, message);
   }
+  // These encoded messages in one datagram, without rumors.
+  void send_encoded(const Peer& peer, std::span<const Bytes> messages) {
+    if (!may_send()) return;
+    const std::size_t first = memory_->parts.size();
+    for (const Bytes& message : messages) memory_->parts.push_back(copied(message));
+    put(Datagram{peer, first, messages.size()});
+  }
+  // Takes back the datagram at this place of items(), and returns its messages.
+  std::vector<Bytes> take_back(std::size_t item) {
+    const Datagram taken = std::exchange(std::get<Datagram>(memory_->items[item]), {});
+    std::vector<Bytes> messages;
+    for (std::size_t i = 0; i < taken.parts; ++i) messages.push_back(to_bytes(message(part(taken.first_part + i))));
+    return messages;
+  }
   // A packet of rumors, if there are any. `extra`: they do not use up retransmissions.
   void send_rumors(const Peer& peer, bool extra = false) { datagram(peer, true, extra); }
 
@@ -207,12 +229,13 @@ class Outbox {
   }
 
  private:
+  bool may_send() {
+    if (++datagrams_ > kDatagramsMax) counters_->add(Count::dropped_output_limit);
+    return datagrams_ <= kDatagramsMax;
+  }
   template <class... Message>
   void datagram(const Peer& peer, bool rumors, bool again, const Message&... messages) {
-    if (++datagrams_ > kDatagramsMax) {
-      counters_->add(Count::dropped_output_limit);
-      return;
-    }
+    if (!may_send()) return;
     std::vector<Part>& parts = memory_->parts;
     const std::size_t first = parts.size();
     (parts.push_back(encoded(messages)), ...);

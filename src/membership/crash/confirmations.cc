@@ -59,6 +59,9 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
     ++called;
   }
   call_others(context, one, kCalledAtOnce - std::min(called, kCalledAtOnce));
+  for (const MemberId helper : context.members.zones().helpers) {
+    if (!closed && context.members.contains(helper)) call(context, one, helper);
+  }
   one.settles = context.after((closed ? Duration{} : one.patience) + answer_time(context));
   return one.patience;
 }
@@ -66,7 +69,7 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
 void Confirmations::call(Context& context, Case& one, MemberId member) {
   one.probers.push_back({member});
   context.counters.add(Count::witnesses_called);
-  context.out.send_bare(component::peer_of(context.members, member),
+  context.out.send_bare(component::direct_peer(context.members, member),
                         wire::TcpProbeRequest{one.number, context.config.name, context.members.name(one.subject),
                                               whole_ms(one.patience)});
 }
@@ -86,14 +89,14 @@ std::size_t Confirmations::call_others(Context& context, Case& one, std::size_t 
 }
 
 std::size_t Confirmations::wanted(const Context& context, const Case& one) const {
-  if (context.members.up() > kCountedMax) return kProbers;
+  if (context.members.near_up() > kCountedMax) return kProbers;
   const auto is_gone = [&](MemberId id) {
     const auto prober = std::ranges::find(one.probers, id, &Prober::member);
     return (prober != one.probers.end() && prober->gone) ||
            std::ranges::any_of(cases_, [&](const Case& other) { return other.subject == id && other.closed; });
   };
   std::size_t there = 0;
-  for (const MemberId id : context.members.order()) {
+  for (const MemberId id : context.members.nearby()) {
     const bool up = table::is_up(context.members.row(id).verdict) && id != one.subject;
     if (up && (context.members.is_self(id) || component::speaks_hearsay(context, id)) && !is_gone(id)) ++there;
   }
@@ -117,6 +120,8 @@ void Confirmations::on_answer(Context& context, MemberId prober, const wire::Tcp
 void Confirmations::take(Context& context, Found found, MemberId prober, Finding finding) {
   const auto called = std::ranges::find(found->probers, prober, &Prober::member);
   if (called == found->probers.end()) return context.counters.add(Count::dropped_unexpected);
+  // Another zone can only tell that the member lives: a firewall may keep it out.
+  if (context.members.is_far(prober) && finding != Finding::answers && finding != Finding::accepts) return;
   called->found = prober == found->subject ? Finding::answers : finding;
   judge(context, found);
 }

@@ -118,7 +118,7 @@ void Detector::answer(Context& context, const TcpProbes::Asker& asker, MemberId 
   // process.
   if (finding == Finding::refused && lifelines_.is_open(subject)) finding = Finding::silent;
   if (asker.number == 0) return take_own_finding(context, subject, finding);
-  context.out.send_bare(component::peer_of(context.members, asker.member),
+  context.out.send_bare(component::direct_peer(context.members, asker.member),
                         wire::TcpProbeAnswer{asker.number, context.config.name, finding});
 }
 
@@ -265,6 +265,9 @@ void Detector::on_outcome(Context& context, const Outcome& outcome) {
       // It may have been down for a restart while we connected at growing intervals.
       if (std::holds_alternative<table::AliveClaim>(outcome.claim->body)) lifelines_.hurry(context, member);
       if (lifelines_.leads_elsewhere(context, member)) plan_review(context, Duration{});
+      // It may have got a zone, or another one.
+      if (context.members.zones().is_on() && std::holds_alternative<table::AliveClaim>(outcome.claim->body))
+        plan_review(context, kReviewPause);
       return;
     case Change::came:
       if (outcome.before == Status::failed && context.config.family == Family::heartbeat &&

@@ -7,6 +7,7 @@ namespace hearsay::crash {
 void IsolationDetector::on_outcome(component::Context& context, const component::Outcome& outcome) {
   const bool forgotten = outcome.accepted() && std::holds_alternative<table::ForgetClaim>(outcome.claim->body);
   if (!outcome.accepted() || (outcome.before == outcome.after && !forgotten)) return;
+  if (context.members.is_far(outcome.member)) return;
   // A node that left does not miss anybody.
   if (!table::is_up(context.members.self_row().verdict)) return;
   const Time now = context.now.steady;

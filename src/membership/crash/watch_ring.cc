@@ -28,8 +28,9 @@ WatchRing::WatchRing(const table::MemberTable& members, MemberId center, const T
   };
   const auto nearer_after = [](const Place& left, const Place& right) { return left.distance < right.distance; };
   const auto nearer_before = [](const Place& left, const Place& right) { return left.distance > right.distance; };
-  for (const MemberId id : members.order()) {
-    if (id == center || !takes_part(id, members.row(id))) continue;
+  for (const MemberId id : members.nearby()) {
+    if (id == center || members.zones().of(id) != members.zones().of(center) || !takes_part(id, members.row(id)))
+      continue;
     const Place place{place_of(members.name(id)) - at_, id};
     keep(after_, place, nearer_after);
     keep(before_, place, nearer_before);

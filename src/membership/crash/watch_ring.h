@@ -1,7 +1,7 @@
 // Which members watch each other. Every node computes it from its table, without any messages.
 //
-// The members form a ring in the order of the hashes of their names. Three of the next kWindow members watch each
-// one: first the nearest ones on other machines, then the nearest of the rest.
+// The members of each zone form a ring in the order of the hashes of their names. Three of the next kWindow members
+// watch each one: first the nearest ones on other machines, then the nearest of the rest.
 #pragma once
 
 #include <cstdint>

@@ -21,6 +21,8 @@ constexpr Duration kSharedPause = std::chrono::minutes(10);
 Member describe(const table::MemberTable& members, MemberId id) {
   Member member = members.describe(id);
   member.tags = wire::decode_tags(member.meta);
+  member.zone = read_zone_tags(member.tags).zone;
+  if (!member.zone.empty()) member.tags.erase(kGatewayTag);
   return member;
 }
 
@@ -31,7 +33,7 @@ void Notices::on_outcome(Context& context, const Outcome& outcome) {
   // Accusers beyond those that shorten the suspicion change nothing.
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
-      outcome.accusers - 1u <= swim::suspicion_bounds(context.config.swim, context.members.up()).confirmations;
+      outcome.accusers - 1u <= swim::suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
   if (!confirms && (!outcome.accepted() || !outcome.what)) return;
   MemberChange change;
   change.what = confirms ? MemberChange::What::confirmed : *outcome.what;

@@ -72,7 +72,10 @@ Router::Router(const Config& config, const Resources& resources, Now now)
       protocol_(make_protocol(
           {config_, counters_, envelope_, members_, out_, notices_, services_, crash_, inquiry_, memo_, unread_},
           resources)) {
+  if (!config.zone.empty())
+    zones_ = std::make_unique<ZoneLayer>(base::Rng(resources.seed).fork("zones"), members_, *protocol_, services_);
   input(now, [&](Context& context) {
+    if (zones_) zones_->warnings.start(context);
     protocol_->start(context);
     crash_->start(context);
     recall(context, resources.known);
@@ -96,10 +99,12 @@ void Router::input(Now now, Handle handle) {
     handle(context);
     drain(context);
     if (out_.wants_joins()) reconnect(context);
+    if (zones_) zones_->forwarding.on_input_end(context, sender_);
     pack();
+    sender_ = {};
     protocol_->on_input_end(context);
     next_ = first_of(streams_.next_deadline(), protocol_->next_deadline(), services_.next_deadline(),
-                     crash_.next_deadline(), inquiry_.next_deadline());
+                     crash_.next_deadline(), inquiry_.next_deadline(), zones_ ? zones_->next_deadline() : kNever);
     if (const auto why = protocol_->must_stop(); !why.empty()) turn_defunct(now, std::string(why));
   } catch (const base::CheckFailed& fault) {
     turn_defunct(now, std::string(fault.expression) + " at " + fault.file + ":" + std::to_string(fault.line));
@@ -135,6 +140,7 @@ void Router::offer(Context& context) {
   if (const auto report = outcomes_.take_report()) {
     protocol_->on_probe(context, *report);
     services_.on_probe(context, *report);
+    if (zones_) zones_->warnings.on_probe(context, *report);
   }
 }
 
@@ -142,6 +148,7 @@ void Router::offer_to_components(Context& context, const component::Outcome& out
   protocol_->on_outcome(context, outcome);
   services_.on_outcome(context, outcome);
   crash_->on_outcome(context, outcome);
+  if (zones_) zones_->on_outcome(context, outcome);
 }
 
 void Router::recall(Context& context, std::span<const Member> known) {
@@ -150,7 +157,7 @@ void Router::recall(Context& context, std::span<const Member> known) {
   members_.reserve(known.size());
   for (const Member& member : known) {
     if (member.name == config_.name) continue;
-    const Bytes meta = wire::encode_tags(member.tags);
+    const Bytes meta = wire::encode_tags(with_zone_tags(member.tags, member.zone, {}));
     table::Claim claim{table::AliveClaim{member.name, member.incarnation, member.address.ip_view(),
                                          member.address.port, meta, members_.our_versions()},
                        {}};
@@ -170,8 +177,10 @@ void Router::recall(Context& context, std::span<const Member> known) {
 
 // ---- inputs ----
 
-void Router::on_datagram(Now now, const Address& from, ByteView bytes) {
+void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
   input(now, [&](Context& context) {
+    if (zones_) sender_ = zones_->nat.inward(source);
+    const Address& from = zones_ ? sender_ : source;
     counters_.add(Count::datagrams_in);
     counters_.add(Count::datagram_bytes_in, bytes.size());
     wire::OpenedDatagram& opened = scratch_->opened;
@@ -193,7 +202,11 @@ void Router::on_datagram(Now now, const Address& from, ByteView bytes) {
     }
     Origin origin{from, {}, opened.sealed, {}, cluster && !config_.cluster.empty()};
     for (const ByteView message : messages) {
-      protocol_->on_message(context, origin, message);
+      if (zones_ && wire::is_of_zones(message)) {
+        zones_->on_message(context, origin, source, message);
+      } else {
+        protocol_->on_message(context, origin, message);
+      }
       drain(context);
     }
     protocol_->on_packet(context, from);
@@ -220,6 +233,7 @@ void Router::on_time(Now now) {
     services_.on_time(context);
     if (now.steady >= crash_.next_deadline()) crash_->on_time(context);
     if (now.steady >= inquiry_.next_deadline()) inquiry_->on_time(context);
+    if (zones_) zones_->on_time(context);
     drain(context);
   });
 }
@@ -240,6 +254,7 @@ void Router::guard_pause(Context& context) {
   streams_.on_pause(length);
   protocol_->on_pause(context, length);
   crash_->on_pause();
+  if (zones_) zones_->topology.on_pause(context.now.steady, length);
 }
 
 void Router::on_command(Now now, const Command& command_) {
@@ -268,7 +283,9 @@ void Router::on_send_failed(Now now, const Address& to, NetFault fault) {
 void Router::route_stream(Context& context, const Streams::Event& event) {
   if (event.ended) return end_stream(context, event, event.why, event.how);
   const bool ours = event.stream.value % 2 == 0;
-  const Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
+  Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
+  if (zones_ && !ours) origin.from = zones_->nat.stream_inward(event.peer);
+  if (zones_) sender_ = origin.from;
   if (event.remembered && event.owner == component::kNode &&
       protocol_->on_remembered(context, origin, event.message)) {
     counters_.add(Count::messages_in);
@@ -369,7 +386,8 @@ void Router::pack() {
   for (const auto& item : out_.items()) {
     if (const auto* datagram = std::get_if<component::Outbox::Datagram>(&item)) {
       const ByteView packet = packer_.pack(out_, *datagram, transmits, *scratch_);
-      if (!packet.empty()) scratch_->actions.push_back(SendDatagram{datagram->peer.to, packet});
+      if (!packet.empty())
+        scratch_->actions.push_back(SendDatagram{outward(datagram->peer.to, packet.size()), packet});
     } else if (const auto* request = std::get_if<component::Outbox::Request>(&item)) {
       pack_request(*request);
     } else if (const auto* answer = std::get_if<component::Outbox::Answer>(&item)) {
@@ -388,6 +406,12 @@ void Router::pack() {
   }
 }
 
+Address Router::outward(const Address& to, std::size_t bytes) {
+  if (!zones_) return to;
+  zones_->topology.on_sent(members_, to, bytes);
+  return zones_->nat.outward(to);
+}
+
 void Router::pack_request(const component::Outbox::Request& request) {
   Bytes& frame = scratch_->buffers.next();
   if (!wire::seal_stream(envelope_, out_.message(request.message), true, scratch_->seal, frame, &memo_)) {
@@ -397,8 +421,8 @@ void Router::pack_request(const component::Outbox::Request& request) {
   }
   packer_.count(out_.message(request.message));
   streams_.open(request.stream, request.to, request.deadline, frame, request.owner, request.first_byte);
-  scratch_->actions.push_back(
-      OpenStream{request.stream, request.to, std::min(request.deadline, request.first_byte)});
+  scratch_->actions.push_back(OpenStream{request.stream, outward(request.to, frame.size()),
+                                         std::min(request.deadline, request.first_byte)});
 }
 
 void Router::pack_answer(const component::Outbox::Answer& answer) {
@@ -409,6 +433,7 @@ void Router::pack_answer(const component::Outbox::Answer& answer) {
   if (sealed) {
     packer_.count(out_.message(answer.message));
     counters_.add(Count::stream_bytes_out, frame.size());
+    if (zones_) zones_->topology.on_sent(members_, sender_.machine(), frame.size());
     scratch_->actions.push_back(WriteStream{answer.stream, frame});
   } else {
     counters_.add(Count::stream_failures);
@@ -433,6 +458,8 @@ std::optional<Member> Router::member(std::string_view name) const {
 }
 
 std::any Router::read(const std::any& question) const {
+  if (question.type() == typeid(ReadZones))
+    return zones_ ? zones_->topology.read(config_, members_, latest_) : ReadZones::Answer();
   const auto* asked = std::any_cast<ReadMember>(&question);
   if (asked == nullptr) return services_.read(question, latest_);
   const auto known = member(asked->member);
@@ -462,6 +489,7 @@ NodeInfo Router::info() const {
   services_.fill(info);
   protocol_->fill(info);
   info.services.push_back(unread_.figures(latest_, members_, counters_));
+  info.services.emplace_back(zones_ ? zones_->figures(members_) : ZoneFigures());
   const auto state = info.of<StateFigures>();
   info.generation = state.generation;
   info.state_version = state.version;
@@ -477,6 +505,7 @@ std::uint64_t Router::state_hash() {
   services_.hash(archive);
   archive(crash_, inquiry_);
   protocol_->hash(archive);
+  if (zones_) archive(*zones_);
   archive(counters_.values);
   return archive.value();
 }

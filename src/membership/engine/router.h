@@ -20,6 +20,7 @@
 #include "membership/engine/scratch.h"
 #include "membership/engine/streams.h"
 #include "membership/engine/unread.h"
+#include "membership/engine/zone_layer.h"
 #include "membership/table/member_table.h"
 #include "wire/envelope.h"
 
@@ -29,7 +30,7 @@ class Router {
  public:
   Router(const Config& config, const Resources& resources, Now now);
 
-  void on_datagram(Now now, const Address& from, ByteView bytes);
+  void on_datagram(Now now, const Address& source, ByteView bytes);
   void on_stream(Now now, const StreamInput& input);
   void on_time(Now now);
   void on_command(Now now, const Command& command);
@@ -65,6 +66,8 @@ class Router {
   // Adds the members that the node knows from the start.
   void recall(Context& context, std::span<const Member> known);
   void pack();
+  // Where to send so many bytes that are meant for this address.
+  Address outward(const Address& to, std::size_t bytes);
   void pack_request(const component::Outbox::Request& request);
   void pack_answer(const component::Outbox::Answer& answer);
 
@@ -118,6 +121,8 @@ class Router {
   component::Sleeper<crash::Detector> crash_;
   component::Sleeper<services::Inquiry> inquiry_;
   std::unique_ptr<MembershipProtocol> protocol_;
+  std::unique_ptr<ZoneLayer> zones_;  // null: this node has no zone
+  Address sender_;                    // of the present input, if it has one; only with zones
 
   std::vector<std::string> refused_;  // scratch
   std::string defunct_;               // why; empty: it works

@@ -51,10 +51,18 @@ void Router::command(Context& context, const hearsay::Goodbye& goodbye) {
 }
 
 void Router::command(Context& context, const hearsay::SetTags& set_tags) {
-  Bytes meta = wire::encode_tags(set_tags.tags);
+  const auto zone = set_tags.tags.find(kZoneTag);
+  if (zones_ && zone != set_tags.tags.end() && zone->second != config_.zone) {
+    return services::refuse(
+        context, set_tags.id,
+        {Errc::invalid_argument, "the tag zone names this node's zone, \"" + config_.zone + "\"",
+         "to move the node, start it again with another Config::zone"});
+  }
+  const Tags tags = with_zone_tags(set_tags.tags, config_.zone, config_.zones);
+  Bytes meta = wire::encode_tags(tags);
   if (meta.size() > kMetaBytesMax) {
     out_.notify({context.now, CommandDone{set_tags.id, 0,
-                                          Error{Errc::too_large, tags_complaint(set_tags.tags),
+                                          Error{Errc::too_large, tags_complaint(tags),
                                                 "use at most " + std::to_string(kMetaBytesMax) + " bytes"}}});
     return;
   }
@@ -138,6 +146,8 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
     config.serf = wanted.serf;
     config.contact = wanted.contact;
     config.crash = wanted.crash;
+    config.zones.interval = wanted.zones.interval;
+    config.zones.timeout = wanted.zones.timeout;
     config.state = wanted.state;
     config.events = wanted.events;
     const bool keeps = std::exchange(config.kv, wanted.kv).keep;
@@ -148,7 +158,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
   Config next = config_;
   take(next);
   if (auto faults = faults_of(next)) return faults;
-  Bytes meta = wire::encode_tags(wanted.tags);
+  Bytes meta = component::own_meta(config_, wanted.tags);
   const bool other_tags = !same_bytes(meta, members_.meta(members_.self()));
   if (other_tags && is_gone()) {
     return Error{Errc::wrong_state, "this node is leaving or has left: its tags cannot change", "join again first"};

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "wire/serf.h"
-
 namespace hearsay::engine {
 
 SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
@@ -33,7 +31,7 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
       own_queries_(shared.services.queries(), keys_, key_rounds_, name_vote_) {}
 
 void SwimProtocol::start(Context& context) {
-  refute_.start(context, wire::encode_tags(context.config.tags));
+  refute_.start(context, component::own_meta(context.config, context.config.tags));
   probe_.start(context);
   gossip_round_.start(context);
   push_pull_.start(context);

@@ -20,6 +20,8 @@ inline bool is_there(const component::Context& context, const Address& address) 
   bool found = is_self(context.config, address);
   context.members.for_each_at(address,
                               [&](MemberId id) { found |= table::is_up(context.members.row(id).verdict); });
+  for (const auto& [id, outside] : context.members.zones().outside())
+    found |= same_place(outside, address) && table::is_up(context.members.row(id).verdict);
   return found;
 }
 

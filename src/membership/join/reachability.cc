@@ -15,7 +15,7 @@ using table::Verdict;
 namespace {
 // The time in which every member is probed once.
 Duration round_of(const Context& context) {
-  return context.config.swim.probe_interval * std::max<std::uint32_t>(context.members.up(), 2);
+  return context.config.swim.probe_interval * std::max<std::uint32_t>(context.members.near_up(), 2);
 }
 }  // namespace
 

@@ -63,7 +63,7 @@ void Reconnect::on_time(Context& context) {
 void Reconnect::try_failed(Context& context) {
   const std::uint32_t failed = context.members.count(Status::failed) +
                                (seeks_suspects(context.config) ? context.members.count(Status::suspect) : 0);
-  if (failed == 0 || !rng_.chance(reconnect_chance(failed, context.members.up()))) return;
+  if (failed == 0 || !rng_.chance(reconnect_chance(failed, context.members.near_up()))) return;
   broadcast::pick_peers(
       context.members, rng_, 1, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); },
       picked_);

@@ -122,6 +122,12 @@ void Intents::announce_leave(Context& context) {
 std::optional<Error> Intents::force_leave(Context& context, std::string_view name, bool prune) {
   if (auto fault = component::not_forced(context.members, name)) return fault;
   const MemberId id = context.members.find(name);
+  if (context.members.is_unreachable(id)) {
+    // Its zone cannot declare it failed any more. If it runs, it refutes when the zone is back.
+    table::Claim gone{table::DeadClaim{name, Incarnation{context.members.row(id).incarnation}, name}, {}};
+    gone.evidence.source = Evidence::Source::command;
+    context.submit(std::move(gone));
+  }
   const Status status = table::status_of(context.members.row(id));
   if (status == Status::alive || status == Status::suspect) {
     return Error{Errc::wrong_state,

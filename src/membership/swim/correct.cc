@@ -16,6 +16,7 @@ constexpr std::size_t kAskedAtOnce = 4;
 
 void Correct::on_outcome(Context& context, const Outcome& outcome) {
   if (context.members.is_self(outcome.member)) return ask_about_us(context, outcome);
+  if (context.members.is_far(outcome.member)) return;  // its own zone corrects it
   if (outcome.absurd) return expect_hearing(context, outcome.member);
   if (outcome.kind == Outcome::Kind::stale && !table::is_up(outcome.verdict)) return tell(context, outcome);
   // We accuse it because a peer's table does. Tables list members as dead long after they have returned.

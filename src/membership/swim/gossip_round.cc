@@ -62,7 +62,7 @@ void GossipRound::on_message(Context& context, const Origin& origin, const wire:
 void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
-      outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.up()).confirmations;
+      outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
   const auto kind = outcome.claim->kind;
   const bool is_untold = kind == table::Claim::Kind::known || kind == table::Claim::Kind::missed;
   if ((!outcome.accepted() && !confirms) || is_untold) return;

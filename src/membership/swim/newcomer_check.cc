@@ -33,6 +33,10 @@ void NewcomerCheck::on_outcome(Context& context, const Outcome& outcome) {
   Newcomer& newcomer = waiting_[seq_];
   newcomer.name = alive->name;
   newcomer.address = Address::from_ip(alive->addr, alive->port);
+  if (context.members.zones().is_on()) {
+    const ZoneTags tags = component::zone_tags_in(alive->meta);
+    if (tags.outside && tags.zone != context.config.zone) newcomer.address = *tags.outside;
+  }
   newcomer.verbatim = !claim.verbatim.empty();
   newcomer.source = claim.evidence.source;
   newcomer.heard_from = claim.evidence.heard_from;

@@ -60,7 +60,7 @@ MemberId Probe::pick_heard(const Context& context) {
   for (std::size_t tries = order_.size(); tries > 0; --tries) {
     if (next_heard_ >= order_.size()) next_heard_ = 0;
     const MemberId id = order_[next_heard_++];
-    if (!context.members.contains(id)) continue;
+    if (!context.members.contains(id) || context.members.is_far(id)) continue;
     const auto& row = context.members.row(id);
     if (table::is_up(row.verdict) && row.last_contact != Time{}) return id;
   }
@@ -81,7 +81,9 @@ MemberId Probe::pick_target(const Context& context) {
     }
     const MemberId id = order_[next_++];
     if (next_ < order_.size()) context.members.expect(order_[next_]);
-    if (context.members.contains(id) && table::is_up(context.members.row(id).verdict)) return id;
+    if (context.members.contains(id) && !context.members.is_far(id) &&
+        table::is_up(context.members.row(id).verdict))
+      return id;
   }
   return {};
 }
@@ -141,11 +143,15 @@ void Probe::ask_helpers(Context& context) {
         return id != round.target && row.verdict == Verdict::alive && !row.refuses;
       },
       picked_);
+  for (const MemberId helper : context.members.zones().helpers) {
+    if (context.members.contains(helper)) picked_.push_back(helper);
+  }
   for (const MemberId helper : picked_) {
-    const bool nack = context.members.row(helper).versions[1] >= kNackProtocol;
+    // A firewall may keep us from other zones, so their silence says nothing about our health.
+    const bool nack = !context.members.is_far(helper) && context.members.row(helper).versions[1] >= kNackProtocol;
     if (nack) ++round.nacks_expected;
     round.helpers.push_back({helper, context.members.address(helper)});
-    component::Peer peer = component::peer_of(context.members, helper);
+    component::Peer peer = component::direct_peer(context.members, helper);
     peer.crc = false;
     context.out.send(peer, wire::IndirectPing{round.seq, context.members.addr(round.target), target.port,
                                               context.members.name(round.target), nack,

@@ -78,12 +78,14 @@ wire::PushPull make_push_pull(const Context& context, bool join, ByteView user_s
   table.nodes.reserve(members.size());
   for (const MemberId id : members.order()) {
     const auto& row = members.row(id);
-    const bool gone = row.verdict == Verdict::left && !members.is_self(id) &&
+    // Other zones do not probe the member, so after a long cut they can learn of its leave only from a table.
+    const bool gone = row.verdict == Verdict::left && !members.is_self(id) && members.zones().of(id) == nullptr &&
                       context.now.steady - row.verdict_since > context.config.swim.gossip_to_the_dead;
     if (gone || row.incarnation == 0) continue;  // incarnation 0: known only from our previous run
-    table.nodes.push_back({members.name(id), members.addr(id), row.port, members.meta(id),
-                           Incarnation{row.incarnation}, kStates[static_cast<std::size_t>(row.verdict)],
-                           row.versions});
+    table.nodes.push_back(
+        {members.name(id), members.addr(id), row.port, members.meta(id), Incarnation{row.incarnation},
+         members.is_unreachable(id) ? wire::NodeState::unreachable : kStates[static_cast<std::size_t>(row.verdict)],
+         row.versions});
   }
   return table;
 }
@@ -312,6 +314,10 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
     default:  // a state that memberlist does not have yet
       context.counters.add(Count::dropped_merge_entry);
       return false;
+    case wire::NodeState::unreachable:
+      if (!context.members.zones().is_on()) return false;
+      known = true;  // as a rumor, it would reach the others after all
+      [[fallthrough]];
     case wire::NodeState::alive:
       if (known) claim.kind = table::Claim::Kind::known;
       claim.body = alive;

@@ -47,7 +47,7 @@ void Relay::on_message(Context& context, const Origin& origin, const wire::Indir
                     asked.seq, asked.nack};
   const Duration patience = context.config.swim.probe_timeout;
   due_.set(seq_, context.after(asked.nack ? nack_after(patience) : patience));
-  component::Peer peer = component::peer_of(context.members, target);
+  component::Peer peer = component::direct_peer(context.members, target);
   peer.to = address;
   peer.crc = false;
   context.out.send(peer, component::ping(context, seq_, context.members.name(target)));

@@ -48,7 +48,7 @@ void Suspicion::on_outcome(component::Context& context, const Outcome& outcome) 
   if (!outcome.accepted()) return;
   if (outcome.verdict == Verdict::suspect && !started_.contains(outcome.member)) {
     context.counters.add(Count::suspicions);
-    const auto bounds = suspicion_bounds(context.config.swim, context.members.up());
+    const auto bounds = suspicion_bounds(context.config.swim, context.members.near_up());
     started_.emplace(outcome.member, Started{context.now.steady, bounds});
     expiry_.set(outcome.member, context.after(suspicion_timeout(bounds, 0)));
   } else if (outcome.verdict != Verdict::suspect) {

@@ -103,6 +103,7 @@ struct Outcome {
     stale,       // the table has newer facts, or the same
     conflict,    // another address claims the name; join/moves finds out whether two nodes have it
     unverified,  // a stranger announces an unknown member: check whether it exists
+    foreign,     // an accusation that only the member's own zone can judge (component/zone_rules.h)
     refused,     // invalid, unknown, or above a limit
   };
   Kind kind = Kind::refused;

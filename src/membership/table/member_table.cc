@@ -18,7 +18,7 @@ using Kind = Outcome::Kind;
 using What = MemberChange::What;
 
 MemberTable::MemberTable(base::Interner& interner, const Config& config, const Versions& ours)
-    : interner_(&interner), self_name_(config.name), family_(config.family), ours_(ours) {
+    : interner_(&interner), self_name_(config.name), family_(config.family), ours_(ours), zones_(config.zone) {
   configure(config);
 }
 
@@ -121,7 +121,7 @@ Outcome MemberTable::appear(Now now, const Claim& claim, const AliveClaim& alive
   if (is_missed) row.verdict = Verdict::dead;
   row.verdict_since = row.status_since = now.steady;
   ++counts_[static_cast<std::size_t>(status_of(row))];
-  count_up(row, true);
+  count_up(id, true);
   view_hash_ += view_share(row);
   if (latest_life_ != 1) begin_life(id);  // a member of this name may have been forgotten before
   Outcome result = outcome(Kind::accepted, claim, id);
@@ -347,7 +347,8 @@ Outcome MemberTable::apply(Now /*now*/, const Claim& claim, const ForgetClaim& f
   Row& row = rows_[id.index];
   --counts_[static_cast<std::size_t>(status_of(row))];
   view_hash_ -= view_share(row);
-  count_up(row, false);
+  count_up(id, false);
+  zones_.remove(id);
   order_.erase(place_of(forget.name));
   by_name_[row.name] = 0;
   count_address(row, false);
@@ -404,10 +405,10 @@ void MemberTable::set_standing(Now now, MemberId id, Verdict verdict, Intent int
   Row& row = rows_[id.index];
   const Status before = status_of(row);
   view_hash_ -= view_share(row);
-  count_up(row, false);
+  count_up(id, false);
   if (row.verdict != verdict) row.verdict_since = now.steady;
   row.verdict = verdict;
-  count_up(row, true);
+  count_up(id, true);
   row.intent = intent;
   view_hash_ += view_share(row);
   const Status after = status_of(row);
@@ -425,18 +426,33 @@ void MemberTable::drop_accusers(MemberId id) {
   accusers_.erase(found);
 }
 
-void MemberTable::count_up(const Row& row, bool present) {
+void MemberTable::count_up(MemberId id, bool present) {
+  const Row& row = rows_[id.index];
   if (!is_up(row.verdict)) return;
   const auto count = [present](std::uint32_t& number) { present ? ++number : --number; };
   count(up_);
+  if (is_far(id)) return;
+  count(near_up_);
   if (row.last_contact != Time{}) count(heard_);
+}
+
+void MemberTable::set_zone(MemberId id, const std::string& zone, bool gateway,
+                           const std::optional<Address>& outside) {
+  count_up(id, false);
+  zones_.place(id, zone, gateway, outside);
+  count_up(id, true);
+}
+
+void MemberTable::set_cut_off(std::string_view zone, std::optional<Time> since) {
+  if (ZoneTable::Zone* found = zones_.find(zone)) found->cut_off_since = since;
+  ++version_;
 }
 
 void MemberTable::heard_from(MemberId id, Time at) {
   if (!contains(id)) return;
-  count_up(rows_[id.index], false);
+  count_up(id, false);
   rows_[id.index].last_contact = at;
-  count_up(rows_[id.index], true);
+  count_up(id, true);
   rows_[id.index].failed_probes = 0;
   rows_[id.index].refuses = false;
 }
@@ -516,6 +532,7 @@ Member MemberTable::describe(MemberId id) const {
   if (const Time until = excused_until(id); until != Time{})
     member.excuse = Excuse{excuses_.find(id.index)->second.restarts, until};
   member.life = life_of(id);
+  if (is_unreachable(id)) member.unreachable_since = zones_.of(id)->cut_off_since;
   member.is_self = id == self_;
   return member;
 }

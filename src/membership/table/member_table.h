@@ -22,6 +22,7 @@
 #include "membership/table/claim.h"
 #include "membership/table/precedence.h"
 #include "membership/table/row.h"
+#include "membership/table/zone_table.h"
 
 namespace hearsay::table {
 
@@ -121,8 +122,23 @@ class MemberTable {
   std::uint32_t count(Status status) const { return counts_[static_cast<std::size_t>(status)]; }
   // Members whose verdict is alive or suspect, this node included.
   std::uint32_t up() const { return up_; }
-  // Those of them that this node has heard directly. The others may have been invented.
+  // Those of them that are near (zone_table.h).
+  std::uint32_t near_up() const { return near_up_; }
+  // Those of these that this node has heard directly. The others may have been invented.
   std::uint32_t heard() const { return heard_ + (self_row().last_contact == Time{} ? 1u : 0u); }
+
+  const ZoneTable& zones() const { return zones_; }
+  ZoneTable& zones() { return zones_; }
+  // The members that this node probes and gossips with, and itself: all of them, unless it has a zone.
+  std::span<const MemberId> nearby() const { return zones_.is_on() ? zones_.nearby() : order(); }
+  bool is_far(MemberId id) const { return zones_.is_far(id); }
+  // It is up as last known, and its zone is cut off.
+  bool is_unreachable(MemberId id) const {
+    return is_far(id) && zones_.of(id)->cut_off_since && is_up(row(id).verdict);
+  }
+  // The caller reads these from the member's tags, because it knows how meta is encoded.
+  void set_zone(MemberId id, const std::string& zone, bool gateway, const std::optional<Address>& outside);
+  void set_cut_off(std::string_view zone, std::optional<Time> since);
 
   // How apply() would judge another address for this member.
   AddressRuling ruling(Time now, MemberId id, ByteView addr, std::uint16_t port) const;
@@ -182,7 +198,7 @@ class MemberTable {
   void begin_life(MemberId id) { lives_[id.index] = ++latest_life_; }
   std::optional<std::uint32_t> life_of(MemberId id) const;
   // Counts a row that is up or heard. Take it out before the row changes, and put it back afterwards.
-  void count_up(const Row& row, bool present);
+  void count_up(MemberId id, bool present);
   // The row's part of the view hash. Subtract it before the row changes, and add it afterwards.
   std::uint64_t view_share(const Row& row) const;
   void count_address(const Row& row, bool present);
@@ -197,6 +213,7 @@ class MemberTable {
   Duration pause_max_{};
   bool hears_of_lives_ = true;
 
+  ZoneTable zones_;
   std::vector<Row> rows_;
   std::vector<std::uint32_t> free_;
   std::vector<MemberId> order_;
@@ -224,6 +241,7 @@ class MemberTable {
   MemberId self_;
   std::array<std::uint32_t, 5> counts_{};
   std::uint32_t up_ = 0;
+  std::uint32_t near_up_ = 0;
   std::uint32_t heard_ = 0;
   std::uint64_t version_ = 1;
   std::uint64_t view_hash_ = 0;

@@ -125,7 +125,12 @@ void GossipAggregation::end(Context& context, const Running& running) {
 
 void GossipAggregation::tell(Context& context, RunningAggregation& tally) {
   if (!table::is_up(context.members.self_row().verdict)) return;  // this node has left
-  pick_hearsay_peers(context, rng_, kAggregationPeers, picked_);
+  // In all zones, because the shares must mix evenly.
+  const auto takes_part = [&](MemberId id, const table::Row& row) {
+    return table::is_up(row.verdict) && component::speaks_hearsay(context, id) &&
+           !context.members.is_unreachable(id);
+  };
+  broadcast::pick_among(context.members.order(), context.members, rng_, kAggregationPeers, takes_part, picked_);
   if (picked_.empty()) return;
   const wire::AggregationShare share = tally.cut(context, picked_.size(), rng_);
   for (const MemberId peer : picked_) context.out.send_bare(component::peer_of(context.members, peer), share);

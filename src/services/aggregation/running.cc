@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/math.h"
 #include "services/state/published_values.h"
+#include "wire/zones.h"
 
 namespace hearsay::services {
 
@@ -70,6 +71,8 @@ wire::AggregationShare RunningAggregation::cut(const component::Context& context
   for (const auto& [key, pattern] : of_.where) share.where.emplace_back(key, pattern);
   share.push_sum = push_sum_.cut(static_cast<unsigned>(peers) + 1);
   std::size_t room = context.rumors.message_bytes_max() - wire::encoded_bytes(share);
+  if (context.members.zones().is_on())
+    room -= std::min(room, wire::relay_bytes(context.config.name, {}) + kNameBytesMax);
   const auto tell = [&](const Entry& entry) {
     const wire::AggregationShare::Entry told{entry.member, entry.said};
     if (wire::encoded_bytes(told) > room) return false;

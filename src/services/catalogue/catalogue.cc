@@ -136,7 +136,7 @@ catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, 
   const auto published = published_.find(member);
   Health health = published == published_.end() ? Health::passing : published->second;
   const bool doubted = doubts_.contains(member);
-  if (!table::is_up(row.verdict) || doubted) health = Health::critical;
+  if (!table::is_up(row.verdict) || doubted || context.members.is_unreachable(id)) health = Health::critical;
   return {context.members.address(id), status != Status::left, health};
 }
 
@@ -169,6 +169,15 @@ void Catalogue::on_outcome(Context& context, const Outcome& outcome) {
   review(context, outcome.member);
 }
 
+void Catalogue::on_zone_changed(Context& context) {
+  for (const MemberId id : context.members.order()) {
+    if (!context.members.is_far(id) || !context.members.is_serving(id)) continue;
+    const std::string member(context.members.name(id));
+    index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+  }
+  spread(context);
+}
+
 void Catalogue::review(Context& context, MemberId id) {
   const std::string member(context.members.name(id));
   index_.set_standing(context.now.wall, member, standing_of(context, id, member));
@@ -182,8 +191,8 @@ void Catalogue::on_time(Context& context) {
       continue;
     }
     const MemberId id = context.members.find(doubt->first);
-    // A paused member stays out until it is heard again, or has failed.
-    if (id.valid() && context.members.row(id).verdict == table::Verdict::suspect &&
+    // A paused member stays out until it is heard again, or has failed. Only its own zone suspects it.
+    if (id.valid() && (context.members.is_far(id) || context.members.row(id).verdict == table::Verdict::suspect) &&
         context.members.is_excused(context.now.steady, id)) {
       doubt->second = context.after(kDoubted);
       ++doubt;

@@ -46,6 +46,7 @@ class Catalogue final : public Service {
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
                                       std::string_view name, ByteView payload) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
+  void on_zone_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;

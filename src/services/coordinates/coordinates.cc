@@ -36,9 +36,12 @@ void Coordinates::on_probe(Context& context, const component::ProbeReport& repor
 }
 
 void Coordinates::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (context.members.zones().is_on()) zoned_ = &context.members;
   if (!outcome.accepted() || peers_.empty()) return;
   if (const auto* forgotten = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
     peers_.erase(forgotten->name);
+  } else if (context.members.contains(outcome.member) && context.members.is_far(outcome.member)) {
+    peers_.erase(std::string(context.members.name(outcome.member)));  // it may have been near before
   } else if (outcome.before != outcome.after && context.members.contains(outcome.member)) {
     const auto peer = peers_.find(context.members.name(outcome.member));
     if (peer != peers_.end()) peer->second.up = table::is_up(outcome.verdict);
@@ -61,7 +64,26 @@ std::optional<Coordinate> Coordinates::read(const ReadCoordinate& question, Time
 std::optional<Duration> Coordinates::read(const ReadRoundTrip& question, Time /*now*/) const {
   const Coordinate* from = find(question.from);
   const Coordinate* to = find(question.to);
-  return from == nullptr || to == nullptr ? std::nullopt : std::optional(round_trip(*from, *to));
+  if (from != nullptr && to != nullptr) return round_trip(*from, *to);
+  if (zoned_ == nullptr || (from == nullptr && to == nullptr)) return std::nullopt;
+  const auto* zone = zoned_->zones().of(zoned_->find(from == nullptr ? question.from : question.to));
+  return zone == nullptr ? std::nullopt : zone->round_trip;
+}
+
+// Far members are never probed, and are as far as their zone. Members of our zone that were not probed yet must
+// come before them: they count as far as the farthest one that was.
+void Coordinates::add_by_zones(std::vector<Distance>& all) const {
+  Duration at_home{};
+  for (const Distance& one : all) {
+    if (zoned_->zones().is_own(zoned_->find(one.member))) at_home = std::max(at_home, one.round_trip);
+  }
+  for (const MemberId id : zoned_->order()) {
+    const auto* zone = zoned_->zones().of(id);
+    const std::string name(zoned_->name(id));
+    if (zone == nullptr || zone->cut_off_since || !table::is_up(zoned_->row(id).verdict) || find(name) != nullptr)
+      continue;
+    if (const auto distance = zoned_->is_far(id) ? zone->round_trip : at_home) all.push_back({name, *distance});
+  }
 }
 
 std::vector<Distance> Coordinates::read(const ReadNearest& question, Time /*now*/) const {
@@ -72,7 +94,12 @@ std::vector<Distance> Coordinates::read(const ReadNearest& question, Time /*now*
   for (const auto& [name, peer] : peers_) {
     if (peer.up && from != &peer.at) all.push_back({name, round_trip(*from, peer.at)});
   }
+  if (zoned_ != nullptr) add_by_zones(all);
   std::ranges::stable_sort(all, {}, &Distance::round_trip);
+  // Young coordinates can be wrong by more than the distance between two zones.
+  if (zoned_ != nullptr)
+    std::ranges::stable_partition(
+        all, [&](const Distance& one) { return zoned_->zones().is_own(zoned_->find(one.member)); });
   return all;
 }
 

@@ -41,7 +41,9 @@ class Coordinates final : public Service {
   // Null: unknown. An empty name stands for this node.
   const Coordinate* find(const std::string& member) const;
   void write_own();
+  void add_by_zones(std::vector<Distance>& all) const;
 
+  const table::MemberTable* zoned_ = nullptr;  // the members, if this node has a zone
   std::string self_;
   Vivaldi vivaldi_;
   Bytes told_;                                      // our own coordinate, encoded; always at the same address

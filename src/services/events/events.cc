@@ -131,7 +131,7 @@ ServiceRegistry::Reply Events::on_own_query(Context& context, std::string_view a
   asked_for_.push_back({time, hash, ticket});
   // The event is still on its way, or this node has missed it.
   if (const MemberId holder = context.members.find(asker);
-      holder.valid() && component::speaks_hearsay(context, holder)) {
+      holder.valid() && !context.members.is_far(holder) && component::speaks_hearsay(context, holder)) {
     asked_for_.back().asker = context.members.address(holder);
     asked_for_.back().due = context.after(rng_.within(context.members.up() * kAskerPause));
     fetch_due_ = std::min(fetch_due_, asked_for_.back().due);
@@ -262,17 +262,26 @@ bool Events::on_wanted(Context& context, const Origin& origin, const wire::Event
 void Events::merge(Context& context, const Origin& origin, LamportTime time,
                    const std::vector<wire::SerfEvents>& events) {
   learn(context, origin, time);
+  const auto& members = context.members;
+  const bool from_afar = members.zones().is_on() && std::ranges::none_of(members.nearby(), [&](MemberId id) {
+                           return same_ip(members.address(id), origin.from);
+                         });
   for (const auto& slot : events) {
     for (const auto& event : slot.events) {
       const wire::UserEvent one{slot.time, event.name, event.payload, false};
-      if (clock_.witness(context.now.steady, one.time) && take(context, one)) hear(context, one);
+      if (clock_.witness(context.now.steady, one.time) && take(context, one)) hear(context, one, from_afar);
     }
   }
 }
 
-void Events::hear(Context& context, const wire::UserEvent& event) {
+void Events::hear(Context& context, const wire::UserEvent& event, bool from_afar) {
   context.counters.add(Count::user_events);
-  if (packet_of(context, event).empty() && tells_on(context)) offer(context, event);
+  const Bytes packet = packet_of(context, event);
+  if (packet.empty()) {
+    if (tells_on(context)) offer(context, event);
+  } else if (from_afar && event.time >= since_ && tells_on(context)) {
+    component::gossip(context, broadcast::RumorClass::user_event, packet);  // our whole zone has missed it
+  }
   tell(context, event);
 }
 
@@ -335,8 +344,11 @@ wire::EventView Events::view(const Context& context, bool asks) const {
 
 void Events::compare(Context& context) {
   pick_hearsay_peers(context, rng_, 1, picked_);
-  if (picked_.empty()) return;
-  context.out.send_bare(component::peer_of(context.members, picked_[0]), view(context, !knows_clock_));
+  if (!picked_.empty()) compare_with(context, picked_[0]);
+}
+
+void Events::compare_with(Context& context, MemberId peer) {
+  context.out.send_bare(component::peer_of(context.members, peer), view(context, !knows_clock_));
 }
 
 void Events::on_view(Context& context, MemberId sender, const wire::EventView& theirs) {

@@ -77,6 +77,7 @@ class Events final : public Service {
                                       std::string_view name, ByteView payload) override;
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void compare_with(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override { return first_of(tick_, clock_due_, fetch_due_, delivery_.next_deadline()); }
@@ -106,7 +107,7 @@ class Events final : public Service {
   bool take(Context& context, const wire::UserEvent& event);
   void tell(Context& context, const wire::UserEvent& event);
   // Handles an event from a list.
-  void hear(Context& context, const wire::UserEvent& event);
+  void hear(Context& context, const wire::UserEvent& event, bool from_afar);
   // A peer offers an event, or requests one.
   void on_offer(Context& context, const Origin& origin, const wire::EventName& event);
   bool on_wanted(Context& context, const Origin& origin, const wire::EventName& event);

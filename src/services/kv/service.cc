@@ -205,7 +205,12 @@ void Kv::on_outcome(Context& context, const component::Outcome& outcome) {
   // A member that has restarted may have no entries.
   const bool may_lack_all =
       outcome.what == What::joined || outcome.what == What::refuted || outcome.what == What::restarted;
-  if (may_lack_all && !replica_.is_empty()) spreading_.greet(context, outcome.member);
+  if (may_lack_all && !replica_.is_empty() && !context.members.is_far(outcome.member))
+    spreading_.greet(context, outcome.member);
+}
+
+void Kv::compare_with(Context& context, MemberId peer) {
+  if (!replica_.is_empty()) replica_.tell_view(context, peer, false, replica_.newcomer.is_behind());
 }
 
 // ---- time ----

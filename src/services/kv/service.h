@@ -65,6 +65,7 @@ class Kv final : public Service {
                                       std::string_view name, ByteView payload) override;
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void compare_with(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;

@@ -95,7 +95,7 @@ void Spreading::on_changed(const Context& context) {
 
 void Spreading::greet(Context& context, MemberId member) {
   wake(context);
-  const std::uint32_t up = context.members.up();
+  const std::uint32_t up = context.members.near_up();
   if ((up <= kViewsForNewcomer || replica_->rng.bounded(up) < kViewsForNewcomer) &&
       component::speaks_hearsay(context, member))
     replica_->tell_view(context, member, true);

@@ -33,7 +33,7 @@ std::uint64_t hash_of(ByteView message) {
 
 // A leaving member no longer counts as present.
 bool is_present(const component::Context& context, MemberId member) {
-  if (!member.valid() || !context.members.contains(member)) return false;
+  if (!member.valid() || !context.members.contains(member) || context.members.is_unreachable(member)) return false;
   const Status status = table::status_of(context.members.row(member));
   return status == Status::alive || status == Status::suspect;
 }
@@ -243,17 +243,30 @@ void Leaders::on_outcome(Context& context, const component::Outcome& outcome) {
   const std::string_view member = context.members.name(outcome.member);
   const bool present = is_present(context, outcome.member);
   for (Line& line : known_) {
-    if (line.second.member != member || line.second.present == present) continue;
-    line.second.present = present;
-    uphold(context, line.first);
-    tell_application(context, line);
+    if (line.second.member == member) set_present(context, line, present);
   }
   if (outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::refuted ||
       outcome.what == MemberChange::What::restarted)
     greetings_.welcome(context, rng_, outcome.member);
 }
 
+void Leaders::on_zone_changed(Context& context) {
+  for (Line& line : known_)
+    set_present(context, line, is_present(context, context.members.find(line.second.member)));
+}
+
+void Leaders::set_present(Context& context, Line& line, bool present) {
+  if (line.second.present == present) return;
+  line.second.present = present;
+  uphold(context, line.first);
+  tell_application(context, line);
+}
+
 // ---- entries that rumors missed ----
+
+void Leaders::compare_with(Context& context, MemberId peer) {
+  if (!known_.empty()) tell_hash(context, peer);
+}
 
 void Leaders::on_time(Context& context) {
   lapse(context);

@@ -47,6 +47,8 @@ class Leaders final : public Service {
 
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void compare_with(Context& context, MemberId peer) override;
+  void on_zone_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
@@ -96,6 +98,7 @@ class Leaders final : public Service {
   Leader leader_of(const Line& line, Time now) const;
   std::optional<Leader> find(std::string_view name, Time now) const;
 
+  void set_present(Context& context, Line& line, bool present);
   void tell_hash(Context& context, MemberId peer);
   void compare(Context& context);
   void exchange(Context& context, MemberId peer);

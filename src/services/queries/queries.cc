@@ -36,7 +36,9 @@ bool Queries::on_message(Context& context, const Origin& origin, HearsayType typ
   const auto* response = std::get_if<wire::QueryResponse>(&*decoded);
   const auto* relayed = std::get_if<wire::RelayedMessage>(&*decoded);
   const bool on_stream = origin.is_stream() && component::vouches(context, origin);
-  if (type == HearsayType::query_ask && query != nullptr && on_stream && !origin.answers_us())
+  // Members of other zones ask by datagram, through gateways.
+  const bool relayed_ask = context.members.zones().is_on() && component::vouches(context, origin);
+  if (type == HearsayType::query_ask && query != nullptr && (on_stream || relayed_ask) && !origin.answers_us())
     return on_ask(context, origin, *query);
   if (type == HearsayType::query_answer && response != nullptr && on_stream) {
     rounds_.on_response(context, origin, *response);
@@ -96,7 +98,11 @@ bool Queries::on_ask(Context& context, const Origin& origin, const wire::Query& 
   if (!asker || is_serfs_own(query.name)) return false;
   const Heard* known = find(*asker);
   if (known == nullptr) context.counters.add(Count::queries);
-  const Heard heard = known != nullptr ? *known : take(context, *asker, query, true);
+  const Heard heard = known != nullptr ? *known : take(context, *asker, query, origin.is_stream());
+  if (!origin.is_stream()) {
+    send(context, heard);
+    return false;
+  }
   context.out.answer(origin.stream, wire::OnStream{wire::inside(HearsayType::query_answer, said(context, heard))});
   return true;
 }

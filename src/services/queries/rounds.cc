@@ -147,7 +147,7 @@ void Rounds::ask_straight(Context& context, Round& round) {
   for (const auto& [name, said] : round.members) {
     const MemberId id = context.members.find(name);
     if ((said == Said::nothing || said == Said::heard) && id.valid() && !context.members.is_self(id) &&
-        component::speaks_hearsay(context, id))
+        !context.members.is_unreachable(id) && component::speaks_hearsay(context, id))
       silent.push_back(id);
   }
   rng_.shuffle(std::span<MemberId>(silent));
@@ -158,8 +158,14 @@ void Rounds::ask_straight(Context& context, Round& round) {
     component::name_asker(context, message);
     const Bytes payload = wire::inside(wire::HearsayType::query_ask, message);
     const Time deadline = std::min(round.deadline, context.after(context.config.swim.stream_timeout));
-    for (const MemberId id : silent)
-      context.out.request(context.members.address(id), deadline, wire::OnStream{payload});
+    for (const MemberId id : silent) {
+      // Gateways pass on datagrams, but no streams.
+      if (context.members.is_far(id) && payload.size() < context.rumors.message_bytes_max()) {
+        context.out.send_bare(component::peer_of(context.members, id), wire::User{payload});
+      } else {
+        context.out.request(context.members.address(id), deadline, wire::OnStream{payload});
+      }
+    }
   }
   round.again = context.after(round.pause);
   round.pause *= 2;

@@ -25,6 +25,7 @@ class StateService final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& /*why*/) override {
     sync_.on_stream_end(context, stream);
   }
+  void compare_with(Context& context, MemberId peer) override { sync_.compare_with(context, peer); }
   void on_outcome(Context& context, const component::Outcome& outcome) override {
     sync_.on_outcome(context, outcome);
   }

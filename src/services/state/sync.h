@@ -73,6 +73,7 @@ class StateSync {
   // A node that is far behind asks for all values. False: it gets no answer.
   bool on_request(component::Context& context, const component::Origin& origin, const wire::StateDigests& theirs);
   void on_stream_end(component::Context& context, StreamId stream);
+  void compare_with(component::Context& context, MemberId peer) { tell_hash(context, peer); }
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_time(component::Context& context);
   Time next_deadline() const;

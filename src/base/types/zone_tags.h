@@ -1,0 +1,30 @@
+// How a member publishes its zone: by two tags.
+//
+// The tag "zone" alone says nothing, because Serf agents and older members may have it for the ring. A member takes
+// part in zones if it also has the gateway tag: "yes", "no", or its address for other zones. Member::tags leaves
+// that one out.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "hearsay/config.h"
+
+namespace hearsay {
+
+inline constexpr const char* kZoneTag = "zone";
+inline constexpr const char* kGatewayTag = "_gateway";
+
+struct ZoneTags {
+  std::string zone;  // empty: none
+  bool gateway = false;
+  std::optional<Address> outside{};
+};
+
+bool is_zone_name(std::string_view name);
+ZoneTags read_zone_tags(const Tags& tags);
+// These tags, and those for the zone if there is one.
+Tags with_zone_tags(Tags tags, const std::string& zone, const ZonesConfig& zones);
+
+}  // namespace hearsay

@@ -1,0 +1,22 @@
+// What zones change about claims. Context::submit applies these rules on a node that has a zone.
+#pragma once
+
+#include "base/types/zone_tags.h"
+#include "membership/table/member_table.h"
+
+namespace hearsay::component {
+
+ZoneTags zone_tags_in(ByteView meta);
+// The meta of this node, if it has these tags.
+Bytes own_meta(const Config& config, const Tags& tags);
+
+// MemberTable::apply with two more rules. It also keeps the zones in the table up to date.
+//
+// Only its own zone judges a member. Its death counts everywhere if the accuser is in that zone, and a suspicion
+// only within it. Other accusations change nothing, and their outcome is `foreign`.
+//
+// A far member may move to another address without the check of join/moves. Its zone has done that, and we may
+// reach neither address.
+table::Outcome apply_in_zones(table::MemberTable& members, Now now, table::Claim& claim);
+
+}  // namespace hearsay::component

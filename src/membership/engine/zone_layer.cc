@@ -1,0 +1,50 @@
+#include "membership/engine/zone_layer.h"
+
+namespace hearsay::engine {
+
+void ZoneLayer::on_message(Context& context, const component::Origin& origin, const Address& source,
+                           ByteView message) {
+  context.counters.add(Count::messages_in);
+  const ByteView body = message.subspan(3);
+  const auto tell_topology = [&](const auto& decoded) {
+    if (component::readable(context, decoded) == nullptr) return;
+    MemberId sender = context.members.find(decoded->sender);
+    if (!nat.learn(sender, source)) sender = component::sender_of(context, origin, decoded->sender);
+    if (context.members.zones().of(sender) != nullptr) topology.on_message(context, sender, *decoded);
+  };
+  const auto type = static_cast<wire::HearsayType>(message[2]);
+  if (type == wire::HearsayType::zone_ping) return tell_topology(wire::decode_zone_ping(body));
+  if (type == wire::HearsayType::zone_ack) return tell_topology(wire::decode_zone_ack(body));
+  const auto relay = wire::decode_zone_relay(body);
+  if (component::readable(context, relay) == nullptr) return;
+  const MemberId sender = forwarding.on_message(context, origin, *relay);
+  if (!sender.valid()) return;
+  component::Origin first = origin;
+  first.from = context.members.address(sender);
+  protocol_->on_message(context, first, relay->message);
+}
+
+void ZoneLayer::on_outcome(Context& context, const component::Outcome& outcome) {
+  topology.on_outcome(context, outcome);
+  forwarding.on_outcome(context, outcome);
+}
+
+void ZoneLayer::on_time(Context& context) {
+  if (context.now.steady >= topology.next_deadline()) topology.on_time(context);
+  if (context.now.steady >= warnings.next_deadline()) warnings.on_time(context, topology.rosters());
+}
+
+ZoneFigures ZoneLayer::figures(const table::MemberTable& members) const {
+  ZoneFigures figures;
+  figures.is_gateway = topology.is_gateway();
+  for (const auto& [name, zone] : topology.rosters()) {
+    if (zone.up == 0) continue;
+    ++figures.known;
+    if (!members.contains(zone.gateways.front()) || !members.is_unreachable(zone.gateways.front())) continue;
+    ++figures.cut_off;
+    figures.unreachable_members += zone.up;
+  }
+  return figures;
+}
+
+}  // namespace hearsay::engine

@@ -1,0 +1,47 @@
+// The components of membership/zones, and which of them gets an input. Only a node with a zone has them.
+#pragma once
+
+#include "membership/engine/protocol.h"
+#include "membership/zones/forwarding.h"
+#include "membership/zones/nat.h"
+#include "membership/zones/topology.h"
+#include "membership/zones/warnings.h"
+
+namespace hearsay::engine {
+
+class ZoneLayer final : zones::Repairer {
+ public:
+  using Context = component::Context;
+
+  // All arguments outlive it.
+  ZoneLayer(base::Rng rng, const table::MemberTable& members, MembershipProtocol& protocol,
+            services::Services& services)
+      : topology(rng, *this), nat(members), protocol_(&protocol), services_(&services) {}
+
+  // `source`: the sender's address before it was translated. REQUIRES: wire::is_of_zones(message)
+  void on_message(Context& context, const component::Origin& origin, const Address& source, ByteView message);
+  void on_outcome(Context& context, const component::Outcome& outcome);
+  void on_time(Context& context);
+  Time next_deadline() const { return first_of(topology.next_deadline(), warnings.next_deadline()); }
+  ZoneFigures figures(const table::MemberTable& members) const;
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    archive(topology, forwarding, nat, warnings);
+  }
+
+  zones::Topology topology;
+  zones::Forwarding forwarding{topology};
+  zones::Nat nat;
+  zones::Warnings warnings;
+
+ private:
+  void exchange_tables(Context& context, MemberId peer) override { protocol_->exchange_tables(context, peer); }
+  void compare_services(Context& context, MemberId peer) override { services_->compare_with(context, peer); }
+  void on_zone_changed(Context& context) override { services_->on_zone_changed(context); }
+
+  MembershipProtocol* protocol_;
+  services::Services* services_;
+};
+
+}  // namespace hearsay::engine

@@ -1,0 +1,160 @@
+#include "membership/zones/forwarding.h"
+
+#include <algorithm>
+
+#include "wire/envelope.h"
+
+namespace hearsay::zones {
+
+using component::Context;
+using component::Outcome;
+
+namespace {
+
+constexpr std::size_t kLengthBytes = 2;  // of each message in a packet
+// A route may go through two gateways in each zone.
+constexpr std::uint8_t kRelaysMax = 2 * kHopsMax + 2;
+
+bool stays_at_home(const table::MemberTable& members, ByteView rumor) {
+  if (static_cast<wire::Type>(rumor[0]) != wire::Type::suspect) return false;
+  const auto decoded = wire::decode_datagram_message(rumor);
+  return !decoded || members.zones().of(members.find(std::get<wire::Suspect>(*decoded).node)) != nullptr;
+}
+
+bool fits_a_packet(const Context& context, const wire::ZoneRelay& relay) {
+  return wire::relay_bytes(relay.from, relay.to) + relay.message.size() <= context.rumors.message_bytes_max();
+}
+
+// Sends the messages in as few datagrams as possible.
+void send_packed(Context& context, const component::Peer& peer, std::span<const Bytes> messages) {
+  while (!messages.empty()) {
+    std::size_t count = 1;
+    for (std::size_t bytes = messages[0].size(); count < std::min(messages.size(), wire::kCompoundPartsMax - 1);
+         ++count) {
+      bytes += kLengthBytes + messages[count].size();
+      if (bytes > context.rumors.message_bytes_max()) break;
+    }
+    context.out.send_encoded(peer, messages.first(count));
+    messages = messages.subspan(count);
+  }
+}
+
+}  // namespace
+
+void Forwarding::on_input_end(Context& context, const Address& from) {
+  if (!rumors_.empty()) forward_rumors(context, from);
+  context.rumors.copy_to(topology_->is_gateway() ? &rumors_ : nullptr);
+  relay_datagrams(context);
+}
+
+// ---- rumors ----
+
+void Forwarding::forward_rumors(Context& context, const Address& from) {
+  std::vector<Bytes> rumors = std::exchange(rumors_, {});
+  std::erase_if(rumors, [&](const Bytes& rumor) { return stays_at_home(context.members, rumor); });
+  const auto neighbours = topology_->neighbours(context);
+  for (const MemberId peer : neighbours) {
+    if (context.members.address(peer) == from) continue;
+    send_packed(context, component::direct_peer(context.members, peer), rumors);
+    context.counters.add(Count::zone_rumors, rumors.size());
+  }
+  // A node that is alone in its zone has told everybody now. Its queue would never drain.
+  const bool is_alone = context.members.near_up() == (table::is_up(context.members.self_row().verdict) ? 1 : 0);
+  if (is_alone && !neighbours.empty()) context.rumors.clear();
+}
+
+// ---- messages for one member ----
+
+void Forwarding::relay_datagrams(Context& context) {
+  for (std::size_t i = 0, items = context.out.items().size(); i < items; ++i) {
+    const auto* datagram = std::get_if<component::Outbox::Datagram>(&context.out.items()[i]);
+    const MemberId to = datagram == nullptr ? MemberId{} : datagram->peer.far;
+    if (!context.members.contains(to)) continue;
+    const Time contact = context.members.row(to).last_contact;
+    if (contact != Time{} && context.now.steady - contact < ack_lifetime(context.config.zones)) continue;
+    for (const Bytes& message : context.out.take_back(i)) {
+      const wire::ZoneRelay relay{context.config.name, context.members.name(to), kRelaysMax, message};
+      if (fits_a_packet(context, relay)) {
+        pass_on(context, to, relay);
+      } else {
+        context.out.send_encoded(component::direct_peer(context.members, to), {&message, 1});
+      }
+    }
+  }
+}
+
+void Forwarding::pass_on(Context& context, MemberId to, const wire::ZoneRelay& relay) {
+  const MemberId next =
+      context.members.is_far(to) ? topology_->next_hop(context, context.members.zones().of(to)->name) : to;
+  if (!next.valid() || !fits_a_packet(context, relay)) return context.counters.add(Count::dropped_zone_relays);
+  context.counters.add(Count::zone_relays);
+  context.out.send_bare(component::direct_peer(context.members, next), relay);
+}
+
+MemberId Forwarding::on_message(Context& context, const component::Origin& origin, const wire::ZoneRelay& relay) {
+  const auto& members = context.members;
+  const MemberId from = members.find(relay.from);
+  const MemberId to = members.find(relay.to);
+  if (!component::vouches(context, origin) || !from.valid() || members.is_self(from) ||
+      members.zones().of(to) == nullptr || relay.hops_left == 0 || relay.hops_left > kRelaysMax) {
+    context.counters.add(Count::dropped_zone_relays);
+    return {};
+  }
+  if (members.is_self(to)) return from;
+  const table::Row& row = members.row(to);
+  // A node that was itself accused just now may have been isolated, and may hold all others for dead.
+  const bool is_sure = refuted_ == Time{} || context.now.steady - refuted_ > ack_lifetime(context.config.zones);
+  const bool is_accusation = static_cast<wire::Type>(relay.message[0]) == wire::Type::suspect;
+  if (is_accusation && members.zones().is_own(to) && !table::is_up(row.verdict) && is_sure) {
+    const std::string_view accuser =
+        row.verdict == table::Verdict::left ? relay.to : std::string_view(context.config.name);
+    context.out.send_bare(component::peer_of(members, from),
+                          wire::Dead{Incarnation{row.incarnation}, relay.to, accuser});
+  }
+  pass_on(context, to, {relay.from, relay.to, static_cast<std::uint8_t>(relay.hops_left - 1), relay.message});
+  return {};
+}
+
+// ---- claims ----
+
+void Forwarding::on_outcome(Context& context, const Outcome& outcome) {
+  if (!context.members.contains(outcome.member)) return;
+  if (outcome.kind == Outcome::Kind::about_self) refuted_ = context.now.steady;
+  if (outcome.kind == Outcome::Kind::foreign) refer_accusation(context, outcome);
+  if (outcome.kind == Outcome::Kind::conflict) report_old_address(context, outcome);
+}
+
+void Forwarding::refer_accusation(Context& context, const Outcome& outcome) {
+  const auto& members = context.members;
+  const table::Row& row = members.row(outcome.member);
+  const Incarnation accused = table::incarnation_in(*outcome.claim).value_or(Incarnation{});
+  if (!table::is_up(row.verdict) || accused.value < row.incarnation ||
+      outcome.claim->trust == table::Trust::stranger || !referrals_.spend(context.now.steady))
+    return;
+  // A suspicion of its own zone came with a request to ping it for them. If that zone has split, its gateways may
+  // not reach it.
+  const bool is_helping =
+      members.zones().of(members.find(outcome.claim->evidence.accuser)) == members.zones().of(outcome.member);
+  context.out.send_bare(
+      is_helping ? component::direct_peer(members, outcome.member) : component::peer_of(members, outcome.member),
+      wire::Suspect{accused, members.name(outcome.member), context.config.name});
+}
+
+// A table has a member of our zone at another address. If it restarted there without its disk during a cut, other
+// zones believe its move only at a higher incarnation. An accusation makes it take one.
+void Forwarding::report_old_address(Context& context, const Outcome& outcome) {
+  const auto& old = std::get<table::AliveClaim>(outcome.claim->body);
+  if (outcome.claim->evidence.source != Evidence::Source::push_pull ||
+      outcome.claim->trust == table::Trust::stranger || !context.members.zones().is_own(outcome.member) ||
+      old.incarnation < outcome.held || component::zone_tags_in(old.meta).zone != context.config.zone)
+    return;
+  if (context.members.is_self(outcome.member)) {
+    context.submit(
+        {table::SuspectClaim{context.config.name, old.incarnation, context.config.name}, outcome.claim->evidence});
+  } else if (referrals_.spend(context.now.steady)) {
+    context.out.send_bare(component::direct_peer(context.members, outcome.member),
+                          wire::Suspect{old.incarnation, old.name, context.config.name});
+  }
+}
+
+}  // namespace hearsay::zones

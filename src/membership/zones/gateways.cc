@@ -1,0 +1,55 @@
+#include "membership/zones/gateways.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/hash.h"
+
+namespace hearsay::zones {
+
+namespace {
+
+std::vector<MemberId> choose_gateways(const table::MemberTable& members, const std::vector<MemberId>& zone) {
+  using Candidate = std::pair<std::uint64_t, MemberId>;
+  std::vector<Candidate> candidates;
+  auto best = table::GatewayRank::unwilling;
+  for (const MemberId id : zone) {
+    const auto rank = members.zones().rank(id);
+    if (!table::is_up(members.row(id).verdict) || rank < best) continue;
+    if (rank > best) candidates.clear();
+    best = rank;
+    base::Hasher hash;
+    hash.add(std::string_view("gateway"));  // so that they are no neighbours in the ring of watchers
+    hash.add(members.name(id));
+    candidates.emplace_back(hash.value(), id);
+  }
+  std::ranges::stable_sort(candidates, std::greater{}, &Candidate::first);
+  std::vector<MemberId> chosen;
+  for (const bool apart : {true, false}) {
+    for (const Candidate& next : candidates) {
+      if (chosen.size() == kGateways) return chosen;
+      const auto excludes = [&](MemberId id) {
+        return apart ? same_ip(members.address(id), members.address(next.second)) : id == next.second;
+      };
+      if (std::ranges::none_of(chosen, excludes)) chosen.push_back(next.second);
+    }
+  }
+  return chosen;
+}
+
+}  // namespace
+
+Rosters make_rosters(const table::MemberTable& members) {
+  Rosters rosters;
+  for (const MemberId id : members.order()) {
+    const auto* zone = members.zones().of(id);
+    if (zone == nullptr) continue;
+    Roster& roster = rosters[zone->name];
+    if (table::status_of(members.row(id)) != Status::left) roster.members.push_back(id);
+    if (table::is_up(members.row(id).verdict)) ++roster.up;
+  }
+  for (auto& [name, roster] : rosters) roster.gateways = choose_gateways(members, roster.members);
+  return rosters;
+}
+
+}  // namespace hearsay::zones
