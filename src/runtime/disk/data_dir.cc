@@ -157,6 +157,7 @@ std::string encode_state(const SavedState& state) {
   boost::json::array peers;
   for (const auto& peer : state.peers) {
     peers.push_back({{"name", clean_text(peer.name)}, {"addr", clean_text(peer.address)}});
+    if (!peer.zone.empty()) peers.back().as_object()["zone"] = clean_text(peer.zone);
   }
   boost::json::object object;
   object["format"] = kFormat;
@@ -217,7 +218,7 @@ Result<SavedState> decode_state(std::string_view text) {
     const auto peer_name = entry.is_object() ? text_at(entry.get_object(), "name") : std::nullopt;
     const auto address = entry.is_object() ? text_at(entry.get_object(), "addr") : std::nullopt;
     if (!peer_name || !address) return fail(Errc::invalid_argument, "a peer is not of the form {name, addr}");
-    state.peers.push_back({*peer_name, *address});
+    state.peers.push_back({*peer_name, *address, text_at(entry.get_object(), "zone").value_or("")});
   }
   if (object.if_contains("tags") != nullptr) {
     auto tags = tags_at(object, "tags");

@@ -29,6 +29,7 @@ namespace hearsay::disk {
 struct SavedPeer {
   std::string name;
   std::string address;  // "10.0.0.1:7946"
+  std::string zone{};   // empty: none, or written by an earlier version
   bool operator==(const SavedPeer&) const = default;
 };
 

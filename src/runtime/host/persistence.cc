@@ -22,6 +22,10 @@ constexpr std::size_t kPeersMax = 16;
 constexpr std::chrono::seconds kSaveDelay{1};
 constexpr std::chrono::seconds kSaveInterval{10};
 
+bool is_far(const disk::SavedPeer& peer, const std::string& own_zone) {
+  return !own_zone.empty() && !peer.zone.empty() && peer.zone != own_zone;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<Persistence>> Persistence::open(HostOptions& options, std::string setting) {
@@ -89,7 +93,8 @@ std::optional<Error> Persistence::read(HostOptions& options) {
                 std::mt19937(std::random_device{}()));
     for (const auto& peer : saved_.peers) {
       const auto address = parse_address(peer.address);
-      if (is_ours && address) former_.push_back({peer.name, *address});
+      // A former member that does not return counts as failed. Only its own zone may say that.
+      if (is_ours && address && !is_far(peer, config.zone)) former_.push_back({peer.name, *address});
     }
   }
   saved_.name = config.name;
@@ -219,7 +224,8 @@ std::vector<disk::SavedPeer> Persistence::peers_to_keep(const NodeInfo& info) co
   std::vector<disk::SavedPeer> peers;
   for (const Member& member : node_->members()) {
     if (peers.size() == disk::kSavedPeersMax) break;
-    if (!member.is_self && member.status != Status::left) peers.push_back({member.name, to_string(member.address)});
+    if (!member.is_self && member.status != Status::left)
+      peers.push_back({member.name, to_string(member.address), member.zone});
   }
   for (const FormerMember& missed : info.missed) peers.push_back({missed.name, to_string(missed.address)});
   // The node is alone again, or has not joined yet. So it keeps the previous peers, except those that will not
@@ -228,6 +234,13 @@ std::vector<disk::SavedPeer> Persistence::peers_to_keep(const NodeInfo& info) co
     peers = saved_.peers;
     std::erase_if(peers, [&](const disk::SavedPeer& peer) { return gone_.contains(peer.name); });
   }
+  // The same for a zone that it has not met again, because it started during a cut.
+  std::set<std::string> zones;
+  for (const disk::SavedPeer& peer : peers) zones.insert(peer.zone);
+  std::ranges::copy_if(saved_.peers, std::back_inserter(peers), [&](const disk::SavedPeer& peer) {
+    return is_far(peer, info.self.zone) && !zones.contains(peer.zone) && !gone_.contains(peer.name) &&
+           !node_->member(peer.name);
+  });
   if (peers.size() > disk::kSavedPeersMax) peers.resize(disk::kSavedPeersMax);
   return peers;
 }
