@@ -202,6 +202,11 @@ void VirtualCluster::run_for(Duration duration) {
 void VirtualCluster::crash(std::string_view name) { impl_->at(name).crash(); }
 
 void VirtualCluster::start(const std::string& name) {
+  const VirtualMember* member = impl_->find(name);
+  start_in(member == nullptr ? impl_->config.zone : impl_->cluster.config(member->place()).zone, name);
+}
+
+void VirtualCluster::start_in(const std::string& zone, const std::string& name) {
   auto& [for_all, cluster, members] = *impl_;
   VirtualMember* member = impl_->find(name);
   const auto contact = std::ranges::find_if(members, [](const auto& other) { return other->is_up(); });
@@ -209,6 +214,7 @@ void VirtualCluster::start(const std::string& name) {
   if (member == nullptr) {
     Config config = for_all;
     config.name = name;
+    config.zone = zone;
     config.advertise = sim::address_of(members.size());
     // So that a failed join is tried again.
     if (seed.valid()) config.contact.seeds = {to_string(seed)};
@@ -216,6 +222,8 @@ void VirtualCluster::start(const std::string& name) {
       throw_no_value({Errc::invalid_config, faults[0].key + ": " + faults[0].cause, faults[0].cure});
     member = members.emplace_back(std::make_unique<VirtualMember>(cluster, members.size())).get();
     cluster.add(std::move(config));
+  } else if (cluster.config(member->place()).zone != zone) {
+    throw_no_value({Errc::wrong_state, "\"" + name + "\" was started in another zone", "choose another name"});
   } else if (!member->is_up()) {
     cluster.restart(member->place());
   } else {
@@ -225,12 +233,19 @@ void VirtualCluster::start(const std::string& name) {
 }
 
 void VirtualCluster::cut(const std::vector<std::string>& names) {
+  std::vector<std::string> all;
+  for (const auto& member : impl_->members) all.push_back(impl_->cluster.config(member->place()).name);
+  cut_between(names, all);
+}
+
+void VirtualCluster::cut_between(const std::vector<std::string>& names, const std::vector<std::string>& others) {
   for (const auto& name : names) {
     const sim::Place inside = impl_->at(name).place();
-    for (const auto& other : impl_->members) {
-      if (std::ranges::find(names, impl_->cluster.config(other->place()).name) != names.end()) continue;
-      impl_->cluster.network().block(inside, other->place());
-      impl_->cluster.network().block(other->place(), inside);
+    for (const auto& other : others) {
+      if (std::ranges::find(names, other) != names.end()) continue;
+      const sim::Place outside = impl_->at(other).place();
+      impl_->cluster.network().block(inside, outside);
+      impl_->cluster.network().block(outside, inside);
     }
   }
 }
