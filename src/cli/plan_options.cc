@@ -32,6 +32,13 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_key("--jitter", "network.jitter", "TIME", "added to the latency, uniform from 0 to this (default: 0s)");
   add_key("--link", "link", "FROM:TO PATH",
           "of one way between ranges of nodes: \"0-2:3-9 latency=80ms,loss=0.1\"");
+  add_key("--zone", "zone", "NAME:NODES", "the next nodes form a zone: \"eu:100\"; repeatable");
+  app.add_flag_callback(
+      "--zoned",
+      [&plan] {
+        plan.values.push_back({"cluster.zoned", "--zoned", "true"});
+      },
+      "the nodes know their zones, as agents with the setting zone do");
   const auto add_fault = [&](const char* flag, const char* what, const char* type, const char* help) {
     const auto take = [&plan, flag, what](const std::string& value) {
       plan.values.push_back({"fault", flag, what + (" " + value)});
@@ -47,7 +54,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--wipe", "wipe", "NODE@TIME+DOWN", "it crashes and comes back without its disk");
   add_fault("--pause", "pause", "NODE@TIME+DURATION", "SIGSTOP, SIGCONT");
   add_fault("--cut", "cut", "NODE[-LAST]@TIME+DURATION",
-            "a partition: this node, or these, on one side; 0-2 are the first three");
+            "a partition: this node, or these, on one side; 0-2 are the first three; 0-2:5-7 cuts only between "
+            "these groups");
   add_fault("--reject", "reject", "NODE[-LAST]@TIME+DURATION",
             "a firewall around this node, or these, refuses instead of being silent");
   add_fault("--one-way", "one-way", "FROM:TO@TIME+DURATION", "nothing arrives from one at the other");

@@ -30,9 +30,11 @@ struct SwarmOptions : OutputOptions {
   unsigned jobs = 0;   // 0: one per core
   bool shrink = false;
   bool kv = false;
+  bool zoned = false;
 
   sim::ClusterPlan plan(std::uint64_t seed) const {
-    return kv ? sim::kv_swarm_plan(seed, family) : sim::swarm_plan(seed, family);
+    const sim::ClusterPlan flat = kv ? sim::kv_swarm_plan(seed, family) : sim::swarm_plan(seed, family);
+    return zoned ? sim::with_zones(flat) : flat;
   }
 };
 
@@ -54,6 +56,7 @@ void declare_sim_swarm(CLI::App& app, SwarmOptions& options) {
   app.add_flag(
       "--kv", options.kv,
       "all write the shared configuration too, and some are away for longer than deletions are remembered");
+  app.add_flag("--zoned", options.zoned, "the nodes are in zones, which are cut off from each other now and then");
   app.add_flag("--shrink", options.shrink,
                "take faults and nodes away from the first three that fail, while they do");
 }
@@ -64,6 +67,10 @@ struct FailedSeed {
 };
 
 int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
+  if (options.zoned && options.family != Family::swim) {
+    terminal.err("hearsay sim swarm: the heartbeat family has no zones; leave out --zoned or --family\n");
+    return kUsage;
+  }
   std::optional<Duration> budget;
   if (!options.budget.empty()) {
     budget = agent::parse_duration(options.budget);
@@ -129,7 +136,8 @@ int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
     terminal.out("  repeat: " + repeat + "\n");
     const std::string seed = "--swarm-seed " + std::to_string(failure.seed) +
                              (options.family == Family::swim ? "" : " --family heartbeat");
-    terminal.out("  trace:  hearsay sim replay " + (shrunk || options.kv ? plan_text : seed) + "\n");
+    terminal.out("  trace:  hearsay sim replay " + (shrunk || options.kv || options.zoned ? plan_text : seed) +
+                 "\n");
   }
   const std::uint64_t passed = done - failures.size();
   if (options.json) {

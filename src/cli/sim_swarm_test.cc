@@ -29,6 +29,8 @@ TEST(PlanOptions, repeat_the_plans_of_the_swarm) {
     }
     expect_same_run(sim::kv_swarm_plan(1, family), std::string(name_of(family)) + " with shared configuration");
   }
+  for (std::uint64_t seed = 1; seed <= 4; ++seed)
+    expect_same_run(sim::with_zones(sim::swarm_plan(seed)), "with zones");
 }
 
 TEST(PlanOptions, know_who_has_joined_and_how_long_to_wait) {

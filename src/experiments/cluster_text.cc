@@ -54,6 +54,7 @@ class TextPage {
                 [](const sim::Dissemination& item) { return std::string(name_of(item.what)); });
     print_mistakes();
     print_quality();
+    print_zones();
     print_traffic();
     print_simulation();
   }
@@ -160,6 +161,18 @@ class TextPage {
     };
     add("  suspect or failed", report_.suspecting);
     add("  failed", report_.failing);
+    terminal_.out(table.render(terminal_));
+  }
+
+  void print_zones() {
+    if (run_.plan.zones.empty()) return;
+    title(run_.plan.zoned ? "zones" : "zones, which the nodes do not know of (--zoned tells them)");
+    Table table({});
+    table.add({{"  bytes per second between them"}, {fixed(report_.bytes_across_per_s(), 0)}});
+    table.add({{"  notices per node"},
+               {fixed(static_cast<double>(report_.zones.notices) / static_cast<double>(run_.plan.nodes), 1)}});
+    if (const auto& at = report_.zones.last_cut_off) table.add({{"  last \"cut off\" at"}, {time_text(at) + " s"}});
+    if (const auto& at = report_.zones.last_back) table.add({{"  last \"back\" at"}, {time_text(at) + " s"}});
     terminal_.out(table.render(terminal_));
   }
 

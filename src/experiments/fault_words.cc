@@ -29,8 +29,14 @@ bool read_subject(Subject subject, const std::string& text, sim::Fault& fault) {
   switch (subject) {
     case Subject::node:
       return read_place(text, fault.place);
-    case Subject::group:
-      return parse_range(text, fault.other, fault.place);
+    case Subject::group: {
+      const auto colon = text.find(':');
+      if (colon != std::string::npos) {
+        auto& side = fault.against.emplace();
+        if (!parse_range(text.substr(colon + 1), side.first, side.second)) return false;
+      }
+      return parse_range(text.substr(0, colon), fault.other, fault.place);
+    }
     case Subject::link:
       return read_pair(text, ':', fault.place, fault.other);
     case Subject::share:
@@ -99,6 +105,8 @@ std::string fault_text(const sim::Fault& fault) {
       break;
     case Subject::group:
       out = (fault.other < fault.place ? std::to_string(fault.other) + "-" : "") + std::to_string(fault.place);
+      if (fault.against)
+        out += ":" + std::to_string(fault.against->first) + "-" + std::to_string(fault.against->second);
       break;
     case Subject::link:
       out = std::to_string(fault.place) + ":" + std::to_string(fault.other);

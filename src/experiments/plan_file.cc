@@ -30,6 +30,8 @@ const std::vector<Key>& keys() {
        [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.nodes); }},
       {"cluster.joined", "true or false",
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.joined); }},
+      {"cluster.zoned", "true or false",
+       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.zoned); }},
       {"cluster.seed", "a whole number",
        [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.seed); }},
       {"cluster.for", kDurationKind,
@@ -85,8 +87,9 @@ const Key* find_key(std::string_view key) {
 
 // The keys of the agent's configuration that matter under virtual time.
 bool is_knob(std::string_view key) {
-  static constexpr std::string_view kSingles[] = {"family",  "profile", "compression",  "packet_bytes",
-                                                  "cluster", "label",   "name_conflict"};
+  static constexpr std::string_view kSingles[] = {"family",        "profile",        "compression",
+                                                  "packet_bytes",  "cluster",        "label",
+                                                  "name_conflict", "zones.interval", "zones.timeout"};
   static constexpr std::string_view kTables[] = {"swim.",  "heartbeat.", "serf.", "contact.",
                                                  "crash.", "state.",     "kv.",   "limits."};
   // What the agent itself publishes. Nodes do not read these.
@@ -173,6 +176,10 @@ class PlanMaker {
     draft_.plan.config = std::move(config.config.node);
     draft_.plan.config.crypto = {};  // the trace shows the messages, which encryption would hide
     draft_.plan.config.contact.seeds.clear();
+    // These describe one agent, not all.
+    draft_.plan.config.zone.clear();
+    draft_.plan.config.zones.gateway = true;
+    draft_.plan.config.zones.advertise.reset();
   }
 
   void check(std::optional<double> memory_bytes) {

@@ -26,8 +26,7 @@ using Lasts = sim::FaultKind::Lasts;
 using Extra = sim::FaultKind::Extra;
 
 // "eu", "3" or "2-4", or a number.
-Complaint read_group(const Given& given, const std::vector<PlanParts::Zone>& zones, sim::Place& first,
-                     sim::Place& last) {
+Complaint read_group(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first, sim::Place& last) {
   if (const auto* text = std::get_if<std::string>(&given.value)) {
     for (const auto& zone : zones) {
       if (zone.name != *text) continue;
@@ -49,7 +48,7 @@ Complaint read_group(const Given& given, const std::vector<PlanParts::Zone>& zon
 }
 
 // The nodes of a fault. A bare number is refused, because everywhere else `nodes = 3` is a number of nodes.
-Complaint read_struck(const Given& given, const std::vector<PlanParts::Zone>& zones, sim::Place& first,
+Complaint read_struck(const Given& given, const std::vector<sim::Zone>& zones, sim::Place& first,
                       sim::Place& last) {
   const auto* number = std::get_if<std::int64_t>(&given.value);
   if (number == nullptr || *number < 0) return read_group(given, zones, first, last);
@@ -94,7 +93,7 @@ Complaint read_extra(const Given& given, Extra extra, sim::Fault& fault) {
   return std::nullopt;
 }
 
-Complaint read_field(const std::string& field, const Given& given, const std::vector<PlanParts::Zone>& zones,
+Complaint read_field(const std::string& field, const Given& given, const std::vector<sim::Zone>& zones,
                      sim::Fault& fault) {
   const auto& kind = sim::kind_of(fault.what);
   if (field == "at") return read_duration(given, fault.at);
@@ -103,6 +102,10 @@ Complaint read_field(const std::string& field, const Given& given, const std::ve
   if (field == "nodes" && kind.subject == Subject::group) {
     return read_struck(given, zones, fault.other, fault.place);
   }
+  if (field == "against" && kind.subject == Subject::group) {
+    auto& side = fault.against.emplace();
+    return read_struck(given, zones, side.first, side.second);
+  }
   if (field == "from" && kind.subject == Subject::link) return read_count(given, fault.place);
   if (field == "to" && kind.subject == Subject::link) return read_count(given, fault.other);
   if (field == "share" && kind.subject == Subject::share) return read_share(given, fault.share);
@@ -110,7 +113,7 @@ Complaint read_field(const std::string& field, const Given& given, const std::ve
   if (kind.extra != Extra::none && field == name_of(kind.extra)) return read_extra(given, kind.extra, fault);
   std::string takes = "at";
   if (kind.subject == Subject::node) takes += ", node";
-  if (kind.subject == Subject::group) takes += ", nodes";
+  if (kind.subject == Subject::group) takes += ", nodes, against";
   if (kind.subject == Subject::link) takes += ", from, to";
   if (kind.subject == Subject::share) takes += ", share";
   if (kind.subject == Subject::count) takes += ", count";
@@ -134,6 +137,8 @@ std::string field_of(const Given& given) { return given.key.substr(given.key.fin
 bool PlanParts::read(const Given& given) {
   if (given.key == "fault") {
     read_words(given);
+  } else if (given.key == "zone") {
+    read_zone_words(given);
   } else if (given.key == "link") {
     read_link_words(given);
   } else if (given.key.starts_with("fault[") || given.key.starts_with("link[") || given.key.starts_with("zone[")) {
@@ -190,7 +195,7 @@ void PlanParts::end_part() {
 
 // Zones take the nodes in order.
 void PlanParts::end_zone(const std::vector<Given>& parts) {
-  Zone zone;
+  sim::Zone zone;
   std::size_t nodes = 0;
   for (const Given& part : parts) {
     const auto* text = std::get_if<std::string>(&part.value);
@@ -207,7 +212,7 @@ void PlanParts::end_zone(const std::vector<Given>& parts) {
     return draft_.fault(parts[0].where, head_, "a zone has a name and some nodes",
                         "add name = \"eu\" and nodes = 3");
   }
-  if (std::ranges::count(zones_, zone.name, &Zone::name) > 0) {
+  if (std::ranges::count(zones_, zone.name, &sim::Zone::name) > 0) {
     return draft_.fault(parts[0].where, head_, "there is a zone " + zone.name + " already", "give it another name");
   }
   if (sim::Place first = 0, last = 0; parse_range(zone.name, first, last)) {
@@ -218,6 +223,19 @@ void PlanParts::end_zone(const std::vector<Given>& parts) {
   zone.last = zone.first + nodes - 1;
   zones_.push_back(zone);
   zones_where_ = parts[0].where;
+}
+
+// Reads "eu:100".
+void PlanParts::read_zone_words(const Given& given) {
+  end_part();
+  const auto* text = std::get_if<std::string>(&given.value);
+  const auto colon = text == nullptr ? std::string::npos : text->rfind(':');
+  if (colon == std::string::npos)
+    return draft_.note(given,
+                       agent::Complaint{value_text(given) + " is no zone", "write its name and size: eu:100"});
+  head_ = "zone[" + std::to_string(zones_.size()) + "]";
+  end_zone({{head_ + ".name", given.where, text->substr(0, colon)},
+            {head_ + ".nodes", given.where, text->substr(colon + 1)}});
 }
 
 // Values that are not given are those of [network].
@@ -312,7 +330,7 @@ void PlanParts::end_fault(const std::vector<Given>& parts) {
     const auto field = field_of(part);
     if (field == "what") continue;
     if (field == "at") has_at = true;
-    if (field != "at" && field != "lasts") has_subject = true;
+    if (field != "at" && field != "lasts" && field != "against") has_subject = true;
     draft_.note(part, read_field(field, part, zones_, read));
     draft_.places[own + "." + field] = part.where;
   }

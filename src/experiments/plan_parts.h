@@ -25,13 +25,6 @@ struct PlanDraft {
 
 class PlanParts {
  public:
-  // A group of nodes with a name.
-  struct Zone {
-    std::string name;
-    sim::Place first = 0;
-    sim::Place last = 0;
-  };
-
   // REQUIRES: the draft outlives it.
   explicit PlanParts(PlanDraft& draft) : draft_(draft) {}
 
@@ -49,12 +42,13 @@ class PlanParts {
   void end_link(const std::vector<agent::Given>& parts);
   void end_fault(const std::vector<agent::Given>& parts);
   void add_link(const sim::Network::Special& special, bool one_way, const std::string& where);
+  void read_zone_words(const agent::Given& given);
   void read_link_words(const agent::Given& given);
 
   PlanDraft& draft_;
   std::string head_;  // the part that is being collected: "fault[2]"
   std::vector<agent::Given> parts_;
-  std::vector<Zone> zones_;
+  std::vector<sim::Zone>& zones_ = draft_.plan.zones;
   std::string zones_where_;
 };
 

@@ -31,6 +31,9 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   set("stall", number_text(network.stall), network.stall != calm.stall);
   const sim::ClusterPlan usual_plan;
   if (plan.joined) words += " --joined";
+  if (plan.zoned) words += " --zoned";
+  for (const sim::Zone& zone : plan.zones)
+    words += " --zone " + zone.name + ":" + std::to_string(zone.last - zone.first + 1);
   if (plan.settle_max != usual_plan.settle_max)
     words += " --set cluster.settle_max=" + agent::duration_text(plan.settle_max);
   if (plan.patience != usual_plan.patience)

@@ -10,6 +10,7 @@
 #include "sim/measure.h"
 #include "sim/recorder.h"
 #include "sim/traffic.h"
+#include "sim/zone_meter.h"
 
 namespace hearsay::sim {
 
@@ -26,6 +27,7 @@ class Run {
         measurements_(nodes_in_all(plan)),
         injector_(plan, measurements_),
         cluster_(injector_.cluster()) {
+    if (plan.zoned) checkers_.push_back(zones_judge_their_own(plan));
     if (plan.taped) cluster_.record(*plan.taped, &recorder_);
     injector_.on_start = [this](Place place) {
       for (const auto& checker : checkers_) checker->on_start(place);
@@ -110,6 +112,7 @@ class Run {
     joining_ = false;
     measurements_.begin(cluster_.elapsed());
     traffic_.begin(cluster_);
+    zones_.count_from(cluster_.network());
     Duration done{};
     while (done < plan_.duration && !report_.interrupted) {
       const Duration next = std::min(plan_.duration, (done / kSecond + 1) * kSecond);
@@ -118,15 +121,18 @@ class Run {
       traffic_.sample(cluster_, done);
       if (done == plan_.count_from) {
         traffic_.count_from(cluster_);
+        zones_.count_from(cluster_.network());
         measurements_.count_from(cluster_.elapsed());
       } else if (done == plan_.count_until) {
         traffic_.count_until(cluster_);
+        zones_.count_until(cluster_.network());
         measurements_.count_until(cluster_.elapsed());
       }
       if (done / kSecond % 10 == 0) look();
       const double share = static_cast<double>(done.count()) / static_cast<double>(plan_.duration.count());
       if (!go_on(share) && done < plan_.duration) report_.interrupted = true;
     }
+    zones_.count_until(cluster_.network());
     report_.measured = done;
     report_.counted_from = done >= plan_.count_from ? plan_.count_from : Duration{};
     report_.counted_until = std::min(plan_.count_until.value_or(done), done);
@@ -137,6 +143,7 @@ class Run {
     measurements_.end(cluster_.elapsed(), report_);
     report_.datagrams = cluster_.network().datagrams();
     report_.network = cluster_.network().counts();
+    report_.zones = zones_.results();
     report_.simulated = cluster_.elapsed();
     look();
     if (plan_.taped && cluster_.is_up(*plan_.taped)) play_recording(*plan_.taped);
@@ -270,6 +277,7 @@ class Run {
     trace_.add(describe(notice));
     if (watch_.notice) watch_.notice(injector_.clock(), joining_, observer, notice);
     injector_.heard(observer, notice);
+    if (!joining_) zones_.on_notice(injector_.clock(), notice);
     if (const auto* defunct = std::get_if<Defunct>(&notice.body)) {
       findings_.add(moment() + cluster_.config(observer).name + ": defunct: " + defunct->why);
     }
@@ -305,6 +313,7 @@ class Run {
   FaultInjector injector_;
   SimulatedCluster& cluster_;
   TrafficMeter traffic_;
+  ZoneMeter zones_;
   base::Hasher trace_;
   std::vector<std::unique_ptr<Checker>> checkers_ = all_checkers(plan_.config.family);
   Findings findings_;

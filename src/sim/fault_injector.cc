@@ -22,12 +22,17 @@ std::string group_text(Place first, Place last) {
   return "n" + std::to_string(first) + " to n" + std::to_string(last);
 }
 
-// Calls `handle` for each link between these nodes and all others.
+std::string other_side_text(const Fault& fault) {
+  return fault.against ? group_text(fault.against->first, fault.against->second) : "all others";
+}
+
+// Calls `handle` for each link between the fault's group and its other side.
 template <class Handle>
-void for_each_link(Place first, Place last, std::size_t nodes, Handle handle) {
-  for (Place inside = first; inside <= last; ++inside) {
-    for (Place outside = 0; outside < nodes; ++outside) {
-      if (outside < first || outside > last) handle(inside, outside);
+void for_each_link(const Fault& fault, std::size_t nodes, Handle handle) {
+  const auto [first, last] = fault.against.value_or(std::pair<Place, Place>(0, nodes - 1));
+  for (Place inside = fault.other; inside <= fault.place; ++inside) {
+    for (Place outside = first; outside <= last; ++outside) {
+      if (outside < fault.other || outside > fault.place) handle(inside, outside);
     }
   }
 }
@@ -35,6 +40,7 @@ void for_each_link(Place first, Place last, std::size_t nodes, Handle handle) {
 
 FaultInjector::FaultInjector(const ClusterPlan& plan, Measurements& measurements)
     : plan_(plan), measurements_(measurements), cluster_({plan.seed, plan.network}) {
+  for (const Zone& zone : plan.zones) cluster_.network().add_zone(zone.first, zone.last);
   base::Rng rng = base::Rng(plan.seed).fork("faults");
   for (const Fault& fault : plan.faults) {
     plan_fault(fault, rng);
@@ -69,11 +75,11 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
     case Fault::What::pause:
       return plan_while(fault, [this, place](bool on) { on ? pause(place) : go_on(place); });
     case Fault::What::cut:
-      return plan_while(fault, [this, fault](bool on) { cut(fault.other, fault.place, on); });
+      return plan_while(fault, [this, fault](bool on) { cut(fault, on); });
     case Fault::What::one_way:
       return plan_while(fault, [this, fault](bool on) { cut_one_way(fault.place, fault.other, on); });
     case Fault::What::reject:
-      return plan_while(fault, [this, fault](bool on) { reject(fault.other, fault.place, on); });
+      return plan_while(fault, [this, fault](bool on) { reject(fault, on); });
     case Fault::What::loss:
       return plan_while(fault, [this, fault](bool on) { cluster_.network().set_loss(on ? fault.share : 0); });
     case Fault::What::corrupt:
@@ -87,8 +93,8 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
       return plan_at(fault.at, [this, fault] { cluster_.jump_wall(fault.place, fault.amount); });
     case Fault::What::flap:
       for (Duration turn = fault.at; turn < end; turn += 2 * fault.amount) {
-        plan_at(turn, [this, fault] { cut(fault.other, fault.place, true); });
-        plan_at(std::min(turn + fault.amount, end), [this, fault] { cut(fault.other, fault.place, false); });
+        plan_at(turn, [this, fault] { cut(fault, true); });
+        plan_at(std::min(turn + fault.amount, end), [this, fault] { cut(fault, false); });
       }
       return;
     case Fault::What::swizzle:
@@ -121,15 +127,12 @@ void FaultInjector::plan_while(const Fault& fault, const std::function<void(bool
 
 void FaultInjector::plan_swizzle(const Fault& fault, base::Rng rng) {
   const Duration half = fault.lasts / 2;
-  for (Place inside = fault.other; inside <= fault.place; ++inside) {
-    for (Place outside = 0; outside < plan_.nodes; ++outside) {
-      if (outside >= fault.other && outside <= fault.place) continue;
-      const Duration cut = rng.within(half);
-      const Duration heal = rng.within(half);
-      plan_at(fault.at + cut, [this, inside, outside] { cut_link(inside, outside, true); });
-      plan_at(fault.at + half + heal, [this, inside, outside] { cut_link(inside, outside, false); });
-    }
-  }
+  for_each_link(fault, plan_.nodes, [&](Place inside, Place outside) {
+    const Duration cut = rng.within(half);
+    const Duration heal = rng.within(half);
+    plan_at(fault.at + cut, [this, inside, outside] { cut_link(inside, outside, true); });
+    plan_at(fault.at + half + heal, [this, inside, outside] { cut_link(inside, outside, false); });
+  });
 }
 
 void FaultInjector::plan_mass_restart(const Fault& fault, base::Rng rng) {
@@ -150,6 +153,8 @@ void FaultInjector::plan_mass_restart(const Fault& fault, base::Rng rng) {
 
 void FaultInjector::start_joined() {
   known_ = members_of(plan_.config, plan_.nodes);
+  for (Place place = 0; place < plan_.nodes; ++place)
+    std::ranges::lower_bound(known_, name_of(place), {}, &Member::name)->zone = zone_of(plan_, place);
   for (Place place = 0; place < plan_.nodes; ++place) add_node(known_);
   measurements_.on_joined(plan_.nodes);
 }
@@ -166,6 +171,7 @@ Place FaultInjector::add_node(std::span<const Member> known) {
   const Place place = actors_.size();
   Config config = plan_.config;
   config.name = name_of(place);
+  config.zone = zone_of(plan_, place);
   config.kv.keep = config.kv.keep || writes_kv(plan_);
   // Like an agent: the peer to join is also a seed, so that a refused join is tried again.
   if (place > 0) config.contact.seeds = {to_string(cluster_.config(0).advertise)};
@@ -308,7 +314,8 @@ void FaultInjector::leave(Place place) {
 
 void FaultInjector::change_tags(Place place) {
   if (!runs(place)) return;
-  const Tags tags{{"version", std::to_string(++commands_)}};
+  Tags tags{{"version", std::to_string(++commands_)}};
+  if (const std::string& zone = cluster_.config(place).zone; !zone.empty()) tags["zone"] = zone;
   measurements_.on_tags(place, cluster_.elapsed(), tags);
   cluster_.command(place, SetTags{CommandId{commands_}, tags});
 }
@@ -397,20 +404,21 @@ void FaultInjector::cut_one_way(Place from, Place to, bool blocked) {
   blocked ? cluster_.network().block(from, to) : cluster_.network().unblock(from, to);
 }
 
-void FaultInjector::cut(Place first, Place last, bool blocked) {
+void FaultInjector::cut(const Fault& fault, bool blocked) {
   if (on_fault) {
-    on_fault(group_text(first, last) + (blocked ? " are cut off from all others" : " reach all others again"));
+    on_fault(group_text(fault.other, fault.place) + (blocked ? " are cut off from " + other_side_text(fault)
+                                                             : " reach " + other_side_text(fault) + " again"));
   }
-  for_each_link(first, last, actors_.size(),
-                [&](Place inside, Place outside) { cut_link(inside, outside, blocked); });
+  for_each_link(fault, actors_.size(), [&](Place inside, Place outside) { cut_link(inside, outside, blocked); });
 }
 
-void FaultInjector::reject(Place first, Place last, bool rejected) {
+void FaultInjector::reject(const Fault& fault, bool rejected) {
   if (on_fault) {
-    on_fault("a firewall around " + group_text(first, last) + (rejected ? " refuses all others" : " is gone"));
+    on_fault("a firewall around " + group_text(fault.other, fault.place) +
+             (rejected ? " refuses " + other_side_text(fault) : " is gone"));
   }
   auto& network = cluster_.network();
-  for_each_link(first, last, actors_.size(), [&](Place inside, Place outside) {
+  for_each_link(fault, actors_.size(), [&](Place inside, Place outside) {
     for (const auto& [from, to] : {std::pair(inside, outside), std::pair(outside, inside)}) {
       rejected ? network.reject(from, to) : network.let_through(from, to);
     }

@@ -100,8 +100,8 @@ class FaultInjector {
   void join_anybody(Place place);
   void cut_one_way(Place from, Place to, bool blocked);
   void cut_link(Place left, Place right, bool blocked);
-  void cut(Place first, Place last, bool blocked);
-  void reject(Place first, Place last, bool rejected);
+  void cut(const Fault& fault, bool blocked);
+  void reject(const Fault& fault, bool rejected);
 
   const ClusterPlan& plan_;
   Measurements& measurements_;

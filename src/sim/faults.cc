@@ -87,6 +87,13 @@ std::vector<FaultComplaint> complaints_of(const Fault& fault, std::size_t nodes,
     case Subject::group:
       check_node("nodes", fault.place);
       if (fault.other > fault.place) complain("nodes", "the last node stands before the first", "swap them");
+      if (!fault.against) break;
+      check_node("against", fault.against->second);
+      if (fault.against->first > fault.against->second) {
+        complain("against", "the last node stands before the first", "swap them");
+      } else if (fault.against->first <= fault.place && fault.other <= fault.against->second) {
+        complain("against", "some nodes are on both sides", "name other nodes");
+      }
       break;
     case Subject::link:
       check_node("from", fault.place);

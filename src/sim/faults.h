@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "hearsay/time.h"
@@ -52,6 +53,8 @@ struct Fault {
   Duration amount{};
   std::int64_t ppm = 0;
   std::size_t count = 0;
+  // Of a group: the first and the last node on the other side of the fault. None: all others.
+  std::optional<std::pair<Place, Place>> against{};
 };
 inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::kv) + 1;
 

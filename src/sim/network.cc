@@ -68,7 +68,17 @@ std::optional<Duration> Network::depart(Place from, std::size_t bytes, Time now,
   return wait + sending;
 }
 
+void Network::add_zone(Place first, Place last) {
+  zones_.resize(std::max(zones_.size(), last + 1));
+  for (Place place = first; place <= last; ++place) zones_[place] = first;
+}
+
+void Network::count_across(Place from, Place to, std::size_t bytes) {
+  if (std::max(from, to) < zones_.size() && zones_[from] != zones_[to]) bytes_across_ += bytes;
+}
+
 Network::Fate Network::carry(Place from, Place to, std::size_t bytes, Time now) {
+  count_across(from, to, bytes);
   const bool chosen = counts_.datagrams++ == lose_number_;
   const Path& path = this->path(from, to);
   const double loss = loss_.value_or(path.loss);
@@ -119,6 +129,7 @@ std::optional<Duration> Network::carry_refusal(Place from, Place to) {
 }
 
 Duration Network::delay(Place from, Place to, std::size_t bytes, Time now) {
+  count_across(from, to, bytes);
   const Duration departs = *depart(from, bytes, now, false);
   return departs + latency(path(from, to));
 }

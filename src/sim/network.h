@@ -111,6 +111,9 @@ class Network {
   void lose_number(std::uint64_t number) { lose_number_ = number; }
   std::uint64_t datagrams() const { return counts_.datagrams; }
   const Counts& counts() const { return counts_; }
+  // These nodes form a zone. Bytes between two zones are counted.
+  void add_zone(Place first, Place last);
+  std::uint64_t bytes_across() const { return bytes_across_; }
   void count_overrun() { ++counts_.overrun; }
 
   // Sends a datagram now. REQUIRES: bytes > 0.
@@ -123,6 +126,7 @@ class Network {
 
  private:
   const Path& path(Place from, Place to) const;
+  void count_across(Place from, Place to, std::size_t bytes);
   Duration latency(const Path& path);
   // How long until these bytes have left the node; none: its queue is full.
   std::optional<Duration> depart(Place from, std::size_t bytes, Time now, bool may_drop);
@@ -138,6 +142,8 @@ class Network {
   std::set<std::pair<Place, Place>> blocked_datagrams_;
   std::set<std::pair<Place, Place>> rejected_;
   std::vector<Time> busy_until_;  // for each node's uplink
+  std::vector<Place> zones_;      // by place: the first node of its zone
+  std::uint64_t bytes_across_ = 0;
   Counts counts_;
   std::uint64_t lose_number_ = UINT64_MAX;
 };

@@ -17,6 +17,13 @@ std::string complaint_of(const Path& path) {
 
 }  // namespace
 
+std::string zone_of(const ClusterPlan& plan, Place place) {
+  for (const Zone& zone : plan.zones) {
+    if (plan.zoned && place >= zone.first && place <= zone.last) return zone.name;
+  }
+  return {};
+}
+
 bool writes_kv(const ClusterPlan& plan) {
   return std::ranges::any_of(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::kv; });
 }
@@ -104,6 +111,16 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
   config.name = "n0";
   config.advertise = Address::from_ip(std::array<std::uint8_t, 4>{10, 0, 0, 1}, 7946);
   for (auto& fault : validate(config)) faults.push_back(std::move(fault));
+  if (plan.zoned && (plan.zones.empty() || plan.zones.size() > kZonesMax)) {
+    complain("cluster.zoned", "the plan has " + std::to_string(plan.zones.size()) + " zones",
+             "give 1 to " + std::to_string(kZonesMax) + " with [[zone]] or --zone");
+  }
+  for (const Zone& zone : plan.zones) {
+    if (!plan.zoned || !faults.empty()) break;
+    config.zone = zone.name;
+    for (const auto& fault : validate(config))
+      complain(fault.key, "\"" + zone.name + "\": " + fault.cause, fault.cure);
+  }
   return faults;
 }
 

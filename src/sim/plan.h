@@ -12,6 +12,13 @@
 
 namespace hearsay::sim {
 
+// A group of nodes with a name. The range includes its ends.
+struct Zone {
+  std::string name;
+  Place first = 0;
+  Place last = 0;
+};
+
 struct ClusterPlan {
   std::size_t nodes = 10;                    // 2 .. kClusterNodesMax
   bool joined = false;                       // they know each other from the start; otherwise all join node 0
@@ -30,7 +37,11 @@ struct ClusterPlan {
   std::optional<Duration> count_until{};
   // The inputs of this node are recorded. A new node that gets them must do the same (sim/recorder).
   std::optional<Place> taped{};
+  std::vector<Zone> zones{};
+  bool zoned = false;  // the nodes know their zones (Config::zone); otherwise only the network has them
 };
+// Config::zone of this node.
+std::string zone_of(const ClusterPlan& plan, Place place);
 // Some fault writes the shared configuration, so all nodes keep it on disk.
 bool writes_kv(const ClusterPlan& plan);
 // The first nodes, and those that join later.

@@ -146,6 +146,11 @@ std::vector<Figure> figures_of(const ClusterReport& report) {
   for (std::size_t i = 0; i < kCounts; ++i) {
     figures.count(std::string("counters.") + name_of(static_cast<Count>(i)), report.counters.values[i]);
   }
+  const auto when = [](const auto& time) { return time ? std::optional(seconds_of(*time)) : std::nullopt; };
+  figures.add("zones.bytes_across_per_s", report.bytes_across_per_s());
+  figures.count("zones.notices", report.zones.notices);
+  figures.add("zones.last_cut_off_s", when(report.zones.last_cut_off));
+  figures.add("zones.last_back_s", when(report.zones.last_back));
   return figures.take();
 }
 

@@ -90,6 +90,14 @@ struct TrafficSample {
   void merge(const TrafficSample& next);
 };
 
+struct ZoneResults {
+  std::optional<std::uint64_t> bytes;  // between zones, while traffic was counted
+  std::uint64_t notices = 0;           // about members and zones, at all nodes
+  // On the plan's clock: when a node last said that a zone is cut off, and that one is back.
+  std::optional<Duration> last_cut_off;
+  std::optional<Duration> last_back;
+};
+
 struct ClusterReport {
   bool settled = false;
   Duration settle_time{};  // until all nodes knew each other
@@ -128,7 +136,12 @@ struct ClusterReport {
   std::vector<TrafficSample> traffic;  // over time
   Sent sent;                           // of all nodes, while counted as above
   std::uint64_t trace_hash = 0;        // over every datagram (when, from, to, bytes) and every notice
+  ZoneResults zones;
 
+  double bytes_across_per_s() const {
+    const double seconds = std::chrono::duration<double>(counted_until - counted_from).count();
+    return seconds > 0 ? static_cast<double>(zones.bytes.value_or(0)) / seconds : 0;
+  }
   double node_seconds() const { return static_cast<double>(node_milliseconds) / 1000; }
   // Per node and second.
   double rate(Count count) const {

@@ -249,6 +249,28 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
 ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
 ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }
 
+ClusterPlan with_zones(ClusterPlan plan) {
+  base::Rng rng = base::Rng(plan.seed).fork("zones");
+  plan.zoned = true;
+  const std::size_t nodes = rng.chance(0.3) ? 2 + rng.bounded(plan.nodes - 1) : nodes_in_all(plan);
+  const std::size_t zones = std::min<std::size_t>(nodes, 2 + rng.bounded(3));
+  for (std::size_t i = 0; i < zones; ++i)
+    plan.zones.push_back(
+        {std::string(1, static_cast<char>('a' + i)), i * nodes / zones, (i + 1) * nodes / zones - 1});
+  const Duration chaos = plan.duration - quiet_time(plan.config, nodes_in_all(plan));
+  for (auto left = rng.bounded(4); left > 0; --left) {
+    const Zone& one = plan.zones[rng.bounded(zones)];
+    const Zone& other = plan.zones[rng.bounded(zones)];
+    Fault cut{.what = Fault::What::cut, .place = one.last, .other = one.first};
+    cut.at = any_of(rng, Duration{}, chaos / 2);
+    cut.lasts = any_of(rng, seconds(1), chaos / 2);
+    if (&other != &one) cut.against.emplace(other.first, other.last);
+    if (std::max(one.last, other.last) < plan.nodes && one.last - one.first + 1 < plan.nodes)
+      plan.faults.push_back(cut);
+  }
+  return plan;
+}
+
 Duration quiet_time(const Config& config, std::size_t nodes) {
   // Every pair that lost contact must meet again. Reconnects and table exchanges choose one of N nodes at a time,
   // and a suspicion may take its full time before the last verdict.
@@ -283,13 +305,14 @@ ClusterPlan shrink(ClusterPlan plan, std::size_t tries) {
     for (std::size_t i = plan.faults.size(); i-- > 0;) {
       ClusterPlan candidate = plan;
       candidate.faults.erase(candidate.faults.begin() + static_cast<std::ptrdiff_t>(i));
+      if (!plan.zones.empty() && plan.zones.back().last >= nodes_in_all(candidate)) continue;
       if (!fails(candidate)) continue;
       plan = std::move(candidate);
       smaller = true;
     }
     ClusterPlan fewer = plan;
     --fewer.nodes;
-    if (fails(fewer)) {
+    if (plan.zones.empty() && fails(fewer)) {
       plan = std::move(fewer);
       smaller = true;
     }

@@ -12,6 +12,9 @@ ClusterPlan swarm_plan(std::uint64_t seed, Family family = Family::swim);
 // The same, and all nodes write the shared configuration. Some are away for longer than deletions are remembered,
 // clocks are wrong by hours, disks are kept or lost.
 ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family = Family::swim);
+// This plan of the swim protocol with two to four zones. Some nodes have none, and some zones do not reach each
+// other for a while.
+ClusterPlan with_zones(ClusterPlan plan);
 
 // The longest time that this cluster may need after the last fault until all nodes agree.
 Duration quiet_time(const Config& config, std::size_t nodes);

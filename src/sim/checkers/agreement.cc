@@ -21,12 +21,14 @@ std::string disagreement_of(const View& view, const std::vector<std::optional<Me
     const auto subject = place_of(member.name);
     if (!subject || !claims[*subject]) {
       if (member.status == Status::suspect && no_majority) continue;
+      if (member.unreachable_since) continue;  // nobody is left in its zone to declare it failed
       if (is_up(member))
         return shows() + (subject ? ", but it does not run" : ", but there is nobody of this name");
       continue;
     }
     const Member& claim = *claims[*subject];
     if (member.status != Status::alive) return shows() + ", but it runs";
+    if (member.unreachable_since) return shows() + " and unreachable, but it runs";
     if (member.incarnation != claim.incarnation) return shows() + " at another incarnation than its own";
     if (member.tags != claim.tags) return shows() + " with other tags than its own";
     ++alive;

@@ -10,6 +10,7 @@
 #include "hearsay/kv.h"
 #include "hearsay/notice.h"
 #include "hearsay/state.h"
+#include "sim/plan.h"
 #include "sim/simulated_cluster.h"
 
 namespace hearsay::sim {
@@ -59,6 +60,8 @@ std::unique_ptr<Checker> alive_needs_newer_news(Family family);
 std::unique_ptr<Checker> verdicts_have_evidence();
 // No node believes an accusation of itself.
 std::unique_ptr<Checker> nobody_accuses_itself();
+// A node with a zone suspects no member of another one, and believes its death only if its own zone says so.
+std::unique_ptr<Checker> zones_judge_their_own(const ClusterPlan& plan);
 // Queues, tables and streams stay within their limits.
 std::unique_ptr<Checker> bounds_hold();
 std::string broken_bound(const NodeInfo& info, const Limits& limits);
