@@ -568,6 +568,7 @@ std::string Agent::banner() const {
   if (config.consul) out += "  Consul API " + to_string(impl_->consul->bound()) + "\n";
   if (config.consul_https) out += "  Consul API " + to_string(impl_->consul->bound_tls()) + " (TLS)\n";
   out += "  encrypted  " + std::string(config.node.crypto.keys.empty() ? "no" : "yes") + "\n";
+  if (!config.node.zone.empty()) out += "  zone       " + config.node.zone + "\n";
   if (!config.node.label.empty()) out += "  label      " + config.node.label + "\n";
   out += "  data       " +
          (config.data_dir.empty() ? "nothing is kept across restarts (--data-dir DIR keeps it)" : config.data_dir) +

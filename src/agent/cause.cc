@@ -113,6 +113,11 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
                                        : "encrypted with an old key, " + old_key + ": it has missed a change") +
            " (the last of it " + duration_text(ago) + " ago). Give it the keys of this cluster, and restart it";
   }
+  if (row->unreachable_since) {
+    return name + " is unreachable: its zone " + row->zone + " is cut off since " +
+           time_text(now.wall - (now.steady - *row->unreachable_since)) + ". It was " + name_of(row->status) +
+           " then, and only its own zone can find it failed";
+  }
   switch (row->status) {
     case Status::failed:
       return because(" has failed", {What::failed});

@@ -12,6 +12,7 @@
 #include "agent/handlers/notices.h"
 #include "agent/text.h"
 #include "hearsay/leader.h"
+#include "hearsay/zones.h"
 #include "http/json.h"
 
 namespace hearsay::agent {
@@ -111,6 +112,7 @@ LogLevel level_of(const Notice& notice) {
   if (const auto* ended = notice.as<HandlerEnded>())
     return ended->ended.well() ? LogLevel::info : LogLevel::warning;
   if (notice.as<HandlerWarning>() != nullptr) return LogLevel::warning;
+  if (const auto* zone = notice.as<ZoneChanged>()) return zone->cut_off ? LogLevel::warning : LogLevel::info;
   if (const auto* leader = notice.as<LeaderChanged>())
     return leader->leader.leads() && leader->leader.rival.empty() ? LogLevel::info : LogLevel::warning;
   if (std::holds_alternative<Told>(notice.body) || std::holds_alternative<PartOfAnswer>(notice.body))

@@ -180,6 +180,9 @@ json::object member_view(const Member& member, Now now) {
     out["excuse"] = json::object{{"reason", member.excuse->restarts ? "restarts" : "stands_still"},
                                  {"until", time_view(member.excuse->until, now)}};
   }
+  out["zone"] = member.zone;
+  out["unreachable_since"] = time_view(member.unreachable_since.value_or(Time{}), now);
+  out["unreachable_age_ms"] = age_view(member.unreachable_since.value_or(Time{}), now);
   out["self"] = member.is_self;
   const auto& v = member.versions;
   out["protocol"] = json::object{{"min", v[0]}, {"max", v[1]}, {"version", v[2]}};

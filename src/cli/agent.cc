@@ -66,6 +66,7 @@ void declare_agent(CLI::App& app, AgentOptions& options) {
               "a JSON list of keys; the first one encrypts; \"\": none");
   add_setting(app, options, "--cluster", "cluster", "NAME",
               "the cluster's name: nodes that say another one do not get in; \"\": none");
+  add_setting(app, options, "--zone", "zone", "NAME", "the data centre or network of this machine; \"\": none");
   add_setting(app, options, "--label", "label", "TEXT",
               "separates clusters on one network; not with Serf agents; \"\": none");
   add_list_setting(app, options, "--tag", "tags", "KEY=VALUE", "published with this member; repeatable");

@@ -91,6 +91,7 @@ std::string members_target(const MemberFilter& who) {
   };
   for (const auto& status : who.status) add("status", status);
   if (!who.name.empty()) add("name", who.name);
+  if (!who.zone.empty()) add("zone", who.zone);
   for (const auto& tag : who.tags) add("tag", tag);
   return target;
 }

@@ -46,6 +46,7 @@ struct MemberFilter {
   std::vector<std::string> status;
   std::string name;
   std::vector<std::string> tags;  // KEY=PATTERN
+  std::string zone{};
 };
 // The target /v1/members with this filter.
 std::string members_target(const MemberFilter& who);

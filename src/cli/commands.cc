@@ -39,6 +39,7 @@ namespace hearsay::cli {
   X(aggregate)              \
   X(event)                  \
   X(query)                  \
+  X(zones)                  \
   X(rtt)                    \
   X(ring_owners)            \
   X(ring_status)            \

@@ -28,12 +28,14 @@ void declare_force_leave(CLI::App& app, ForceLeaveOptions& options) {
   repeatable(
       app.add_option("--tag", options.who.tags, "all failed ones with this tag; * and ? as above; repeatable"),
       "KEY=PATTERN");
+  app.add_option("--zone", options.who.zone, "all failed ones of this zone; all of its members if it is cut off")
+      ->type_name("NAME");
   app.add_flag("--prune", options.prune, "forget them at once, everywhere");
   app.add_flag("--dry-run", options.dry_run, "only list who it would be");
 }
 
 int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
-  if (options.who.name.empty() && options.who.tags.empty()) {
+  if (options.who.name.empty() && options.who.tags.empty() && options.who.zone.empty()) {
     report(terminal, "force-leave", {Errc::invalid_argument, "which member?", "write: hearsay force-leave NAME"});
     return kUsage;
   }
@@ -41,14 +43,22 @@ int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
   if (!client) return report(terminal, "force-leave", client.error());
   std::vector<std::string> names{options.who.name};
   // A single name is passed on unchanged, so that the agent can say why it refuses.
-  if (options.dry_run || !options.who.tags.empty() || options.who.name.find_first_of("*?") != std::string::npos) {
+  if (options.dry_run || !options.who.tags.empty() || !options.who.zone.empty() ||
+      options.who.name.find_first_of("*?") != std::string::npos) {
     MemberFilter failed = options.who;
     failed.status = {"failed"};
+    if (!options.who.zone.empty()) failed.status.emplace_back("unreachable");
     const auto answer = client->call("GET", members_target(failed));
     if (!answer) return report(terminal, "force-leave", answer.error());
     names.clear();
     if (const auto& members = at(*answer, "members"); members.is_array()) {
       for (const auto& member : members.get_array()) names.push_back(text_at(member, "name"));
+    }
+    if (names.empty() && !options.who.zone.empty()) {
+      return report(terminal, "force-leave",
+                    {Errc::not_found,
+                     "no member of zone " + options.who.zone + " has failed or is unreachable; nothing was done",
+                     "`hearsay zones` shows the zones, and which are cut off"});
     }
     if (names.empty()) {
       return report(terminal, "force-leave",

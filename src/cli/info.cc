@@ -225,6 +225,11 @@ void show_state(const json::value& info, Terminal& terminal) {
   }
   if (const auto& cut_off = at(node, "cut_off"); cut_off.is_object())
     state.add({{"  cut off", Style::bad}, {printable(text_at(cut_off, "line"))}});
+  if (const auto& zones = at(node, "zones"); number_at(zones, "known") != 0) {
+    state.add({{"  zones", number_at(zones, "cut_off") != 0 ? Style::bad : Style::plain},
+               {std::to_string(number_at(zones, "known")) + ", " + std::to_string(number_at(zones, "cut_off")) +
+                " cut off" + (number_at(zones, "gateway") != 0 ? "; this node is a gateway" : "")}});
+  }
   if (const auto& address = at(node, "address"); number_at(address, "unseen") != 0)
     state.add({{"  not seen", Style::bad}, {printable(text_at(address, "line"))}});
   if (const auto& keys = at(node, "keys"); number_at(keys, "differ") != 0)

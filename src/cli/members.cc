@@ -25,12 +25,13 @@ struct MembersOptions : ClientOptions {
 
 void declare_members(CLI::App& app, MembersOptions& options) {
   add_client_options(app, options);
-  app.add_option("--status", options.who.status, "only these: alive, suspect, leaving, left, failed")
+  app.add_option("--status", options.who.status, "only these: alive, suspect, leaving, left, failed, unreachable")
       ->type_name("STATUS")
       ->delimiter(',')
       ->allow_extra_args(false);
   app.add_option("--name", options.who.name, "only names like this; * and ? stand for any text")
       ->type_name("PATTERN");
+  app.add_option("--zone", options.who.zone, "only members of this zone")->type_name("PATTERN");
   repeatable(
       app.add_option(
           "--tag", options.who.tags,
@@ -133,6 +134,10 @@ int run_members(const MembersOptions& options, Terminal& terminal) {
                           {printable(text_at(member, "addr"))},
                           {status + note, style_of(status)},
                           {age_text(at(member, "status_age_ms"))}};
+    if (const auto& age = at(member, "unreachable_age_ms"); !age.is_null()) {
+      row[2] = {status + " (unreachable)", Style::warn};
+      row[3] = {age_text(age)};
+    }
     if (options.detailed) {
       row.push_back({std::to_string(number_at(member, "incarnation"))});
       row.push_back({self ? "self" : age_text(at(member, "last_contact_age_ms"))});

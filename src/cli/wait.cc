@@ -43,8 +43,10 @@ std::string look(const ApiClient& client, std::uint64_t wanted, Duration patienc
   if (ready->status != 200) return http::error_of(*ready).cause;
   const auto members = client.call("GET", "/v1/members?status=alive");
   if (!members) return members.error().cause;
-  const auto& list = at(*members, "members");
-  alive = list.is_array() ? list.get_array().size() : 0;
+  alive =
+      static_cast<std::uint64_t>(std::ranges::count_if(list_at(*members, "members"), [](const json::value& member) {
+        return at(member, "unreachable_since").is_null();
+      }));
   if (alive >= wanted) return {};
   return std::to_string(alive) + " of " + std::to_string(wanted) + " members are alive";
 }

@@ -3,6 +3,7 @@
 namespace hearsay::agent {
 
 std::unique_ptr<ServiceApi> make_members_api(Cluster& cluster);
+std::unique_ptr<ServiceApi> make_zones_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_keys_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_state_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_events_api(Cluster& cluster);
@@ -17,6 +18,7 @@ std::unique_ptr<ServiceApi> make_kv_history_api(Cluster& cluster);
 std::vector<std::unique_ptr<ServiceApi>> all_apis(Cluster& cluster) {
   std::vector<std::unique_ptr<ServiceApi>> all;
   all.push_back(make_members_api(cluster));
+  all.push_back(make_zones_api(cluster));
   all.push_back(make_keys_api(cluster));
   all.push_back(make_state_api(cluster));
   all.push_back(make_events_api(cluster));

@@ -22,14 +22,15 @@ constexpr std::size_t kPeerBytesMax = 300;
 struct Filter {
   std::vector<std::string> statuses;
   std::string name = "*";
+  std::string zone = "*";
   std::vector<std::pair<std::string, TagPattern>> tags;
 
   bool takes(const Member& member) const {
-    if (!statuses.empty() &&
-        std::find(statuses.begin(), statuses.end(), name_of(member.status)) == statuses.end()) {
-      return false;
-    }
-    if (!matches(name, member.name)) return false;
+    const auto has = [&](const std::string& status) {
+      return status == name_of(member.status) || (status == "unreachable" && member.unreachable_since);
+    };
+    if (!statuses.empty() && std::ranges::none_of(statuses, has)) return false;
+    if (!matches(name, member.name) || !matches(zone, member.zone)) return false;
     return std::all_of(tags.begin(), tags.end(), [&](const auto& wanted) {
       const auto tag = member.tags.find(wanted.first);
       return tag != member.tags.end() && wanted.second.takes(tag->second);
@@ -38,12 +39,14 @@ struct Filter {
 };
 
 Result<Filter> read_filter(const http::Request& request) {
-  static constexpr std::string_view kStatuses[] = {"alive", "suspect", "leaving", "left", "failed"};
-  static constexpr std::string_view kParameters[] = {"status", "name", "tag"};
+  static constexpr std::string_view kStatuses[] = {"alive", "suspect", "leaving", "left", "failed", "unreachable"};
+  static constexpr std::string_view kParameters[] = {"status", "name", "tag", "zone"};
   Filter filter;
   for (const auto& [key, value] : request.query) {
     if (key == "name") {
       filter.name = value;
+    } else if (key == "zone") {
+      filter.zone = value;
     } else if (key == "tag") {
       const std::size_t equals = value.find('=');
       if (equals == std::string::npos) {
@@ -63,7 +66,7 @@ Result<Filter> read_filter(const http::Request& request) {
         if (status.empty()) {
           const auto near = closest(one, kStatuses);
           return fail(Errc::invalid_argument, in_quotes(one) + " is not a status",
-                      near.empty() ? "use alive, suspect, leaving, left or failed"
+                      near.empty() ? "use alive, suspect, leaving, left, failed or unreachable"
                                    : "did you mean " + std::string(near) + "?");
         }
         filter.statuses.emplace_back(status);
@@ -71,7 +74,7 @@ Result<Filter> read_filter(const http::Request& request) {
     } else {
       const auto near = closest(key, kParameters);
       return fail(Errc::invalid_argument, "there is no parameter " + in_quotes(key),
-                  near.empty() ? "use status, name or tag" : "did you mean " + std::string(near) + "?");
+                  near.empty() ? "use status, name, tag or zone" : "did you mean " + std::string(near) + "?");
     }
   }
   return filter;

@@ -36,7 +36,8 @@ class RttApi final : public ServiceApi {
                     "they need coordinates = true and family = \"swim\" in its configuration");
     }
     for (const std::string& name : {from, to}) {
-      if (cluster_.read(ReadCoordinate{name})) continue;
+      // A member of another zone has no coordinate, and is as far as its zone.
+      if (cluster_.read(ReadCoordinate{name}) || (!to.empty() && cluster_.read(ReadRoundTrip{from, to}))) continue;
       return refuse(
           reply, Errc::not_found, "this agent does not know how far \"" + name + "\" is",
           "`hearsay members` lists the members; each is known once it has answered a probe of this agent");

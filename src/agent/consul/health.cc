@@ -54,7 +54,7 @@ NodeHealth health_of_node(const Cluster& cluster, const Member& member) {
   NodeHealth node{member.name, Health::passing, cluster.read(ReadInstances{member.name})};
   if (!node.instances.empty()) {
     node.health = node.instances.front().member_health;
-  } else if (member.status == Status::failed) {
+  } else if (member.status == Status::failed || member.unreachable_since) {
     node.health = Health::critical;
   } else if (const auto state = cluster.read(ReadState{member.name})) {
     const auto said = std::ranges::find(state->items, state_keys::kHealth, &StateItem::key);

@@ -10,6 +10,7 @@
 #include "dns/name.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
+#include "hearsay/zones.h"
 #include "http/client.h"
 #include "http/json.h"
 
@@ -298,6 +299,8 @@ void Server::on_notice(const Notice& notice) {
   } else if (const auto* member = notice.as<MemberChange>()) {
     waiting.on_change(Topic::node, member->member.name);
     for (const Topic topic : {Topic::services, Topic::nodes, Topic::checks}) waiting.on_change(topic);
+  } else if (notice.as<ZoneChanged>() != nullptr) {
+    for (const Topic topic : {Topic::node, Topic::checks}) waiting.on_change(topic);
   } else if (const auto* state = notice.as<StateChanged>()) {
     if (!state->more && std::ranges::find(state->keys, state_keys::kHealth) == state->keys.end()) return;
     waiting.on_change(Topic::node, state->member);

@@ -11,10 +11,10 @@
 namespace hearsay::agent {
 
 struct Handler {
-  enum class Of : std::uint8_t { event, query, member, leader, kv };
+  enum class Of : std::uint8_t { event, query, member, leader, kv, zone };
   Of of = Of::event;
   std::vector<std::string>
-      names;  // patterns of events, queries, keys or leaderships; for members, changes in Serf's words
+      names;  // patterns of events, queries, keys, zones or leaderships; for members, changes in Serf's words
   std::vector<std::string> from;  // patterns of members; empty: all
   std::vector<std::string> run;   // the program and its arguments
   Duration timeout = std::chrono::seconds(30);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/glob.h"
+#include "base/types/zone_tags.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
@@ -57,7 +58,9 @@ class Handlers::Ticket {
 };
 
 void Handlers::configure(const AgentConfig& config, const std::vector<Leader>& leaders) {
-  self_ = self_environment(config.node.name, config.node.tags);
+  Tags tags = config.node.tags;
+  if (!config.node.zone.empty()) tags[kZoneTag] = config.node.zone;
+  self_ = self_environment(config.node.name, tags);
   running_max_ = config.handlers_max;
   waiting_max_ = config.handlers_waiting_max;
   std::vector<std::shared_ptr<Lane>> before = std::exchange(lanes_, {});
@@ -117,6 +120,11 @@ void Handlers::on_notice(const Notice& notice) {
     }
   } else if (const auto* changed = notice.as<LeaderChanged>()) {
     for (const auto& lane : lanes_) push(*lane, changed->leader);
+  } else if (const auto* zone = notice.as<ZoneChanged>()) {
+    for (const auto& lane : lanes_) {
+      if (wants(lane->handler, Handler::Of::zone, zone->zone, {}))
+        push(*lane, News{"zone " + zone->zone, environment_of(*zone), input_of(zone->line()), {}, true, {}});
+    }
   } else if (const auto* keys = notice.as<KvChanged>()) {
     for (const auto& lane : lanes_) push(*lane, *keys);
   } else if (const auto* change = notice.as<MemberChange>()) {

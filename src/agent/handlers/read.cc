@@ -73,8 +73,8 @@ Read read_timeout(const std::vector<std::string>& texts, Duration& timeout) {
 }
 
 Read read_handler(const Entry& entry, Handler& handler) {
-  static constexpr std::array<std::string_view, 8> kKeys{"event", "query", "member", "leader",
-                                                         "kv",    "from",  "run",    "timeout"};
+  static constexpr std::array<std::string_view, 9> kKeys{"event", "query", "member", "leader", "kv",
+                                                         "zone",  "from",  "run",    "timeout"};
   std::vector<std::string> kinds;
   for (const auto& [key, texts] : entry) {
     const auto known = std::ranges::find(kKeys, key);
@@ -100,14 +100,16 @@ Read read_handler(const Entry& entry, Handler& handler) {
     }
   }
   if (kinds.empty())
-    return Complaint{
-        "it does not say on what",
-        "add event = \"NAME\", query = \"NAME\", member = [\"failed\"], leader = \"NAME\" or kv = \"app/\""};
+    return Complaint{"it does not say on what",
+                     "add event = \"NAME\", query = \"NAME\", member = [\"failed\"], zone = \"*\", leader = "
+                     "\"NAME\" or kv = \"app/\""};
   if (kinds.size() > 1) return Complaint{"it has " + base::in_words(kinds), "write an [[on]] for each"};
   if (handler.of == Handler::Of::event && !handler.from.empty())
     return Complaint{"\"from\" does not go with \"event\": events do not say who fired them", "remove it"};
   if (handler.of == Handler::Of::kv && !handler.from.empty())
     return Complaint{"\"from\" does not go with \"kv\": several may have written", "remove it"};
+  if (handler.of == Handler::Of::zone && !handler.from.empty())
+    return Complaint{"\"from\" does not go with \"zone\": it is about all members of a zone", "remove it"};
   if (auto complaint = check_names(handler)) return complaint;
   return check_program(handler.run);
 }
@@ -121,7 +123,7 @@ std::string list_text(const std::vector<std::string>& texts) {
 }  // namespace
 
 const char* name_of(Handler::Of of) {
-  constexpr std::array kNames{"event", "query", "member", "leader", "kv"};
+  constexpr std::array kNames{"event", "query", "member", "leader", "kv", "zone"};
   return kNames[static_cast<std::size_t>(of)];
 }
 

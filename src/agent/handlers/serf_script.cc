@@ -71,6 +71,15 @@ Environment environment_of_members(std::string_view word) {
   return {{"SERF_EVENT", "member-" + std::string(word)}};
 }
 
+Environment environment_of(const ZoneChanged& changed) {
+  return {{"SERF_EVENT", "zone"},
+          {"HEARSAY_ZONE_NAME", changed.zone},
+          {"HEARSAY_ZONE_STATE", changed.cut_off       ? "cut_off"
+                                 : changed.members > 0 ? "back"
+                                                       : "empty"},
+          {"HEARSAY_ZONE_MEMBERS", std::to_string(changed.members)}};
+}
+
 Environment environment_of(const Leader& leader) {
   return {{"SERF_EVENT", "leader"},
           {"HEARSAY_LEADER", leader.name},
