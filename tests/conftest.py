@@ -5,6 +5,7 @@ import pytest
 from support.cluster import Cluster
 from support.disks import small_disk_for
 from support.namespaces import NetworkCluster
+from support.sites import SitesCluster
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -39,3 +40,9 @@ def small_disk(cluster):
 def network_cluster(tmp_path, request):
     """Gives each agent its own machine. A file whose tests all need that calls it `cluster`."""
     yield from torn_down(NetworkCluster(tmp_path), request, lines=400)
+
+
+@pytest.fixture
+def sites(tmp_path, request):
+    """Three data centres."""
+    yield from torn_down(SitesCluster(tmp_path), request)

@@ -15,7 +15,7 @@ from support.cluster import Cluster
 NETWORK = "10.77.0"
 
 
-def _end_with_me(*command):
+def end_with_me(*command):
     return ["setpriv", "--pdeathsig", "KILL", *command]
 
 
@@ -24,7 +24,7 @@ class Namespace:
 
     def __init__(self):
         self.holder = subprocess.Popen(
-            _end_with_me("unshare", "--net", "sh", "-c", "ip link set lo up && echo up && exec sleep infinity"),
+            end_with_me("unshare", "--net", "sh", "-c", "ip link set lo up && echo up && exec sleep infinity"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         if self.holder.stdout.readline() != "up\n":
             why = self.holder.communicate()[1].strip()
@@ -46,15 +46,15 @@ class Namespace:
 class Machine(Namespace):
     """A namespace with one address. Its faults affect everything that it receives, on any port."""
 
-    def __init__(self, switch, number):
+    def __init__(self, switch, number, network=NETWORK):
         super().__init__()
-        self.ip = f"{NETWORK}.{number}"
+        self.ip = f"{network}.{number}"
         switch.run("ip", "link", "add", f"port{number}", "type", "veth", "peer", "name", "eth0", "netns",
                    str(self.holder.pid))
         switch.run("ip", "link", "set", f"port{number}", "master", "switch", "up")
         self.run("ip", "address", "add", f"{self.ip}/24", "dev", "eth0")
         self.run("ip", "link", "set", "eth0", "up")
-        self.prefix = _end_with_me(*self.enter)
+        self.prefix = end_with_me(*self.enter)
 
     def receive(self, udp_loss=0, tcp_loss=0, nothing_from=(), no_datagrams_from=()):
         """Replaces all faults by these. Losses are in percent. Without arguments: no faults."""

@@ -9,6 +9,7 @@ import signal
 import pytest
 
 from support.cluster import HEARSAY, ROOT, wait_until
+from support.sites import see, start_all
 
 RELEASED = ROOT / "build/released/hearsay"
 PROGRAMS = {"old": RELEASED, "new": HEARSAY}
@@ -134,3 +135,18 @@ def test_an_agent_keeps_its_identity_on_the_data_directory_of_the_other(cluster,
     assert NEXT_KEY in agent.ask("keys", "list").stdout
     assert agent.ask("kv", "get", "app/limit").stdout == "250"
     wait_until("its peer believes it", lambda: peer.members()["a"]["tags"] == {"role": "web"})
+
+
+@pytest.mark.long
+def test_a_released_cluster_gets_zones_one_agent_at_a_time(sites, tmp_path):
+    agents = [sites.hearsay(name, "--data-dir", tmp_path / name, program=RELEASED, profile="lan", tags={"zone": name[0]})
+              for name in ("a1", "b1", "c1", "a2", "b2", "c2")]
+    start_all(sites, agents[0])
+    for agent in agents:
+        agent.end(signal.SIGTERM)
+        agent.program = HEARSAY
+        agent.flags += ["--zone", agent.name[0]]
+        agent.start()
+        sites.agree({other.name: "alive" for other in agents})
+        agent.ask("event", agent.name, "--wait", "all")
+    see(agents[::3], "b", "direct")
