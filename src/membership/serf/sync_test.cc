@@ -175,11 +175,11 @@ TEST_F(SyncTest, events_are_told_to_those_that_missed_them) {
 
 TEST_F(SyncTest, what_is_no_push_pull_of_serf_is_counted) {
   auto now_context = context();
-  tested.merge(now_context, on_stream(tests::ip(9), 1), as_bytes("nonsense"), true);
+  tested.merge(now_context, on_stream(tests::ip(9), 1), as_bytes("nonsense"), true, {});
   Bytes join;
   base::ByteWriter writer(join);
   wire::encode(writer, wire::JoinIntent{{5}, "n2"});
-  tested.merge(now_context, on_stream(tests::ip(9), 1), join, true);
+  tested.merge(now_context, on_stream(tests::ip(9), 1), join, true, {});
   EXPECT_EQ(counters[Count::dropped_malformed], 2u);
   EXPECT_EQ(clock.reading(), LamportTime{1});
 }
