@@ -11,15 +11,18 @@ namespace {
 TEST_F(ApiTest, round_trips_are_told_between_two_and_to_all) {
   cluster_.reads = [](const std::any& question) -> std::any {
     if (const auto* one = std::any_cast<ReadCoordinate>(&question))
-      return one->member == "n9" ? std::optional<Coordinate>() : std::optional(Coordinate{});
+      return one->member == "n9" || one->member == "far" ? std::optional<Coordinate>()
+                                                         : std::optional(Coordinate{});
     if (const auto* two = std::any_cast<ReadRoundTrip>(&question))
-      return std::optional<Duration>(std::chrono::microseconds(two->from == "n2" ? 1500 : 310));
+      return two->to == "n9" ? std::nullopt
+                             : std::optional<Duration>(std::chrono::microseconds(two->from == "n2" ? 1500 : 310));
     return std::vector<Distance>{{"n2", std::chrono::microseconds(310)}, {"n3", std::chrono::seconds(1)}};
   };
   EXPECT_EQ(json::serialize(ask("GET", "/v1/rtt").body),
             R"({"members":[{"name":"n2","rtt_us":310},{"name":"n3","rtt_us":1000000}]})");
   EXPECT_EQ(ask("GET", "/v1/rtt?to=n2").body.at("rtt_us").as_int64(), 310);
   EXPECT_EQ(ask("GET", "/v1/rtt?from=n2&to=n3").body.at("rtt_us").as_int64(), 1500);
+  EXPECT_EQ(ask("GET", "/v1/rtt?to=far").body.at("rtt_us").as_int64(), 310) << "in another zone";
   const auto unknown = ask("GET", "/v1/rtt?to=n9");
   EXPECT_EQ(unknown.status, 404);
   EXPECT_EQ(unknown.error("cause"), "this agent does not know how far \"n9\" is");
