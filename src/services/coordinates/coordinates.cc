@@ -98,8 +98,8 @@ std::vector<Distance> Coordinates::read(const ReadNearest& question, Time /*now*
   std::ranges::stable_sort(all, {}, &Distance::round_trip);
   // Young coordinates can be wrong by more than the distance between two zones.
   if (zoned_ != nullptr)
-    std::ranges::stable_partition(
-        all, [&](const Distance& one) { return zoned_->zones().is_own(zoned_->find(one.member)); });
+    std::stable_partition(all.begin(), all.end(),
+                          [&](const Distance& one) { return zoned_->zones().is_own(zoned_->find(one.member)); });
   return all;
 }
 
