@@ -33,7 +33,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   std::optional<std::string> on_answer(Context& context, const Origin& origin,
                                        const wire::StreamMessage& message) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why, component::StreamEnd how) override {
-    moves_.on_stream_end(context, stream, how == component::StreamEnd::hangs);
+    moves_.on_stream_end(context, stream, how);
     join_.on_stream_end(context, stream, why);
     catch_up_.on_stream_end(stream);
   }

@@ -192,7 +192,7 @@ void SwimProtocol::on_stream_end(Context& context, StreamId stream, const std::s
                                  component::StreamEnd how) {
   probe_.on_stream_end(context, stream);
   newcomer_check_.on_stream_end(context, stream);
-  moves_.on_stream_end(context, stream, how == component::StreamEnd::hangs);
+  moves_.on_stream_end(context, stream, how);
   push_pull_.on_stream_end(context, stream);
   join_.on_stream_end(context, stream, why);
 }

@@ -18,6 +18,12 @@ AddressRuling ruling(const Context& context, MemberId holder, const table::Alive
   return context.members.ruling(context.now.steady, holder, claim.addr, claim.port);
 }
 
+// The holder is up in another zone, which the newcomer is not in.
+bool is_held_afar(const Context& context, MemberId holder, const table::AliveClaim& newcomer) {
+  return context.members.is_far(holder) && table::is_up(context.members.row(holder).verdict) &&
+         component::zone_tags_in(newcomer.meta).zone != context.members.zones().of(holder)->name;
+}
+
 // Declares that the run of the member that we know has ended. Claimed as a leave, because every peer accepts that.
 void end_life(Context& context, MemberId member, const Address& heard_from) {
   const std::string_view name = context.members.name(member);
@@ -69,6 +75,7 @@ bool Moves::on_join(Context& context, const Origin& origin, const table::AliveCl
     move.joins.erase(move.joins.begin());
   }
   move.joins.push_back(origin.stream);
+  move.old_place.may_be_silent = is_held_afar(context, holder, newcomer);
   move.proven = move.proven || origin.sealed;
   // A stranger could claim an address that is not its own.
   if (origin.sealed || same_ip(origin.from, there)) {
@@ -100,6 +107,9 @@ void Moves::on_outcome(Context& context, const Outcome& outcome) {
   if (moves_.size() >= kMovesMax || find(alive.name) != moves_.end() || was_told(context, alive.name)) return;
   Move& move = begin(context, alive, outcome.member, outcome.claim->evidence.heard_from);
   move.proven = context.config.crypto.verify_incoming && !context.config.crypto.keys.empty();
+  // Once the cut is over, such news may be of a member that has changed its zone meanwhile.
+  move.old_place.may_be_silent =
+      context.members.is_unreachable(outcome.member) && is_held_afar(context, outcome.member, alive);
   // The peer that accepted it again has asked there already. An old rumor has no higher incarnation.
   const bool returns = !table::is_up(outcome.verdict) && alive.incarnation > outcome.held;
   if (returns && outcome.claim->trust != table::Trust::stranger) {
@@ -177,12 +187,14 @@ void Moves::on_refusal(Context& context, StreamId stream, std::string_view why) 
   if (why.starts_with(kTaken)) on_answer(context, stream);
 }
 
-void Moves::on_stream_end(Context& context, StreamId stream, bool hangs) {
+void Moves::on_stream_end(Context& context, StreamId stream, component::StreamEnd how) {
   for (auto move = moves_.begin(); move != moves_.end(); ++move) {
     for (Place* place : {&move->old_place, &move->new_place}) {
       if (stream.value == 0 || place->stream != stream) continue;
       place->stream = {};
-      if (place->found == Found::unknown) place->found = hangs && !move->proven ? Found::there : Found::gone;
+      const bool is_there = place->may_be_silent ? how != component::StreamEnd::refused
+                                                 : how == component::StreamEnd::hangs && !move->proven;
+      if (place->found == Found::unknown) place->found = is_there ? Found::there : Found::gone;
       return maybe_finish(context, move);
     }
   }
@@ -236,8 +248,12 @@ void Moves::refuse(Context& context, StreamId join, const table::AliveClaim& new
   context.counters.add(Count::dropped_name_conflict);
   const MemberId holder = context.members.find(newcomer.name);
   const std::string where = holder.valid() ? to_string(context.members.address(holder)) : "another node";
-  context.out.answer(join, wire::ErrorReply{std::string(kTaken) + std::string(newcomer.name) + " is " + where +
-                                            ", which answers; give this node another name"});
+  const std::string name(newcomer.name);
+  const std::string why = is_held_afar(context, holder, newcomer)
+                              ? " in zone " + context.members.zones().of(holder)->name +
+                                    "; give this node another name, or wait until that one has failed or left"
+                              : ", which answers; give this node another name";
+  context.out.answer(join, wire::ErrorReply{std::string(kTaken) + name + " is " + where + why});
 }
 
 }  // namespace hearsay::join

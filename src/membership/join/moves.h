@@ -14,6 +14,9 @@
 // answers, the process may hang, and counts as there. It does not count against a newcomer that holds the
 // cluster's key, because anybody can accept connections. memberlist accepts another address only when it has
 // forgotten the old node (table::reclaim_time).
+//
+// The silence of a member of another zone may be that of the line. So it keeps its name against a node of a
+// different zone, unless its machine refuses the connection.
 #pragma once
 
 #include <deque>
@@ -22,6 +25,7 @@
 
 #include "base/rng.h"
 #include "membership/component/context.h"
+#include "membership/component/stream_end.h"
 
 namespace hearsay::join {
 
@@ -44,8 +48,7 @@ class Moves {
   bool on_answer(component::Context& context, const Address& from, SeqNo number, std::string_view node = {});
   // A node that refuses us because it has our name is there. The refusal may arrive before its datagram.
   void on_refusal(component::Context& context, StreamId stream, std::string_view why);
-  // `hangs`: the connection was accepted, but nobody answered in time.
-  void on_stream_end(component::Context& context, StreamId stream, bool hangs);
+  void on_stream_end(component::Context& context, StreamId stream, component::StreamEnd how);
   std::size_t running() const { return moves_.size(); }
 
   template <class Archive>
@@ -60,6 +63,7 @@ class Moves {
     Found found = Found::unknown;
     StreamId stream;
     SeqNo number;
+    bool may_be_silent = false;
     template <class Archive>
     void fields(Archive& archive) {
       archive(address, found, stream, number);

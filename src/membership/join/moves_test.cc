@@ -64,7 +64,8 @@ class MovesTest : public tests::ComponentFixture {
   }
   void ends(std::uint8_t last, bool hangs = false) {
     run([&](component::Context& s) {
-      moves.on_stream_end(s, family.asked.at(to_string(tests::ip(last))).first, hangs);
+      moves.on_stream_end(s, family.asked.at(to_string(tests::ip(last))).first,
+                          hangs ? component::StreamEnd::hangs : component::StreamEnd::refused);
     });
   }
   void answers(std::uint8_t last) {
