@@ -61,6 +61,9 @@ std::shared_ptr<engine::Scratch> make_scratch();
 struct FormerMember {
   std::string name;
   Address address;
+  // Only for a member of another zone: its Member::meta. If that zone is not heard, the member counts as
+  // unreachable instead of failed.
+  Bytes meta{};
 };
 
 // What a node borrows from its driver. Everything must outlive the node.

@@ -72,6 +72,7 @@ class SwimProtocol final : public MembershipProtocol {
     return refute_.set_meta(context, std::move(meta));
   }
   void manage_keys(Context& context, const hearsay::ManageKeys& command) override {
+    former_.list_far_members(context);  // a change without them would split the cluster
     key_rounds_.on_command(context, command);
   }
   void why(Context& context, const hearsay::Why& command) override;

@@ -5,6 +5,22 @@ namespace hearsay::join {
 using component::Context;
 using component::Outcome;
 
+namespace {
+
+bool is_far(const FormerMember& one) { return !one.meta.empty(); }
+
+void add_former(Context& context, const FormerMember& one, table::Claim::Kind kind) {
+  if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
+  table::Claim claim{table::AliveClaim{one.name, Incarnation{0}, one.address.ip_view(), one.address.port, one.meta,
+                                       context.members.our_versions()},
+                     {}};
+  claim.kind = kind;
+  claim.evidence.source = Evidence::Source::missed;
+  context.submit(std::move(claim));
+}
+
+}  // namespace
+
 void Former::start(const Context& context) {
   std::erase_if(missed_, [&](const FormerMember& one) { return one.name == context.config.name; });
   if (missed_.empty()) return;
@@ -21,24 +37,26 @@ void Former::on_time(Context& context) {
   if (context.now.steady >= alone_) {
     alone_ = kNever;
     is_back_ = true;
+    list_far_members(context);
   }
   if (context.now.steady < due_) return;
   due_ = kNever;
   fail(context, std::exchange(missed_, {}));
 }
 
+void Former::list_far_members(Context& context) {
+  for (const FormerMember& one : missed_) {
+    // If a peer has told us of the zone, it knows better who is in it.
+    if (is_far(one) && !context.members.zones().has(component::zone_tags_in(one.meta).zone)) far_.push_back(one);
+  }
+  if (std::erase_if(missed_, is_far) == 0) return;
+  for (const FormerMember& one : far_) add_former(context, one, table::Claim::Kind::remembered);
+}
+
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
   failed_ = std::move(gone);
-  if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
-  for (const FormerMember& one : failed_) {
-    table::Claim claim{
-        table::AliveClaim{
-            one.name, Incarnation{0}, one.address.ip_view(), one.address.port, {}, context.members.our_versions()},
-        {}};
-    claim.kind = table::Claim::Kind::missed;
-    claim.evidence.source = Evidence::Source::missed;
-    context.submit(std::move(claim));
-  }
+  std::erase_if(failed_, is_far);
+  for (const FormerMember& one : failed_) add_former(context, one, table::Claim::Kind::missed);
 }
 
 }  // namespace hearsay::join

@@ -7,6 +7,9 @@
 //
 // The verdict is this node's own opinion and is not gossiped. Any message of the member itself overrides it,
 // because the row has incarnation 0.
+//
+// Only its own zone may declare a member failed. So the members of a zone that this node does not meet again are
+// listed as unreachable, also with incarnation 0. zones/topology forgets those that their zone no longer has.
 #pragma once
 
 #include <algorithm>
@@ -48,6 +51,8 @@ class Former {
     std::erase_if(missed_, [&](const FormerMember& one) { return is_failed(std::string_view(one.name)); });
     fail(context, std::move(gone));
   }
+  // Stops waiting for the members of other zones.
+  void list_far_members(component::Context& context);
   // Members that may still return.
   const std::vector<FormerMember>& missed() const { return missed_; }
   // This node had peers before its restart, has looked for them, and goes on without them.
@@ -63,7 +68,8 @@ class Former {
   void fail(component::Context& context, std::vector<FormerMember> gone);
 
   std::vector<FormerMember> missed_;
-  std::vector<FormerMember> failed_;  // claims point into it
+  std::vector<FormerMember> failed_;  // claims point into these two
+  std::vector<FormerMember> far_;
   Time alone_ = kNever;
   Time due_ = kNever;
   bool is_back_ = false;

@@ -41,10 +41,12 @@ std::vector<std::string> with_reasons(const KeyAnswers& answers, Suits suits) {
 constexpr std::string_view kRestarts = "it restarts";
 
 // What is known of a member that does not answer; empty: nothing.
-std::string_view silence_of(const Context& context, std::string_view name) {
+std::string silence_of(const Context& context, std::string_view name) {
   const MemberId id = context.members.find(name);
-  const auto excuse = id.valid() ? context.members.describe(id).excuse : std::nullopt;
-  return !excuse ? "" : excuse->restarts ? kRestarts : "its process stands still";
+  if (!id.valid()) return {};
+  if (context.members.is_unreachable(id)) return "its zone " + context.members.zones().of(id)->name + " is cut off";
+  const auto excuse = context.members.describe(id).excuse;
+  return std::string(!excuse ? "" : excuse->restarts ? kRestarts : "its process stands still");
 }
 
 KeyAnswer read_answer(std::string_view member, ByteView payload) {

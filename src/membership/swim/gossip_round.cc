@@ -63,8 +63,7 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
       outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
-  const auto kind = outcome.claim->kind;
-  const bool is_untold = kind == table::Claim::Kind::known || kind == table::Claim::Kind::missed;
+  const bool is_untold = outcome.claim->kind == table::Claim::Kind::known || outcome.claim->is_from_last_run();
   if ((!outcome.accepted() && !confirms) || is_untold) return;
   const auto& claim = *outcome.claim;
   encoded_.clear();

@@ -59,9 +59,7 @@ ByteView ViewRepair::extension(const table::MemberTable& members) {
 }
 
 void ViewRepair::on_outcome(Context& context, const Outcome& outcome) {
-  if (!outcome.accepted() || outcome.claim->kind == table::Claim::Kind::missed ||
-      !context.members.contains(outcome.member))
-    return;
+  if (!outcome.accepted() || outcome.claim->is_from_last_run() || !context.members.contains(outcome.member)) return;
   if (std::holds_alternative<table::IntentClaim>(outcome.claim->body)) return;
   recent_.push_back({context.now.steady, outcome.member});
   doubted_at_ = {};

@@ -71,9 +71,10 @@ struct Claim {
     own,    // about this node, by itself
     known,  // known to all that we could tell, so it is not gossiped
     // The following are only for AliveClaim.
-    missed,     // a member of this node's last run that was not heard since: it is added as dead, and not gossiped
-    moved,      // both its old and its new address were asked, and the name moves to the new one
-    contested,  // the holder of its name answers at another address: a name conflict
+    missed,      // a member of this node's last run that was not heard since: it is added as dead, and not gossiped
+    remembered,  // the same, of another zone: it is added as unreachable
+    moved,       // both its old and its new address were asked, and the name moves to the new one
+    contested,   // the holder of its name answers at another address: a name conflict
     join_refused,  // the same, and the new member was refused when it tried to join
   };
   std::variant<AliveClaim, SuspectClaim, DeadClaim, IntentClaim, ExcuseClaim, DoubtClaim, NewLifeClaim, ForgetClaim>
@@ -83,7 +84,10 @@ struct Claim {
   ByteView verbatim{};                       // the original message, to be passed on unchanged; empty: made here
   Authority authority = Authority::anybody;  // how far it may raise an incarnation
   Trust trust = Trust::proven;
+  bool unheard = false;  // an AliveClaim from a peer for which the member's zone is cut off
 
+  // Only this node's last run knew the member. Its row has the incarnation 0, so any news of it counts for more.
+  bool is_from_last_run() const { return kind == Kind::missed || kind == Kind::remembered; }
   bool is_name_conflict() const { return kind == Kind::contested || kind == Kind::join_refused; }
 };
 

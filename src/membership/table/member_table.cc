@@ -52,7 +52,7 @@ Outcome MemberTable::apply(Now now, const Claim& claim) {
 }
 
 std::uint64_t MemberTable::view_share(const Row& row) const {
-  if (!row.used || !is_up(row.verdict)) return 0;
+  if (!row.used || !is_up(row.verdict) || row.incarnation == 0) return 0;
   base::Hasher hash;
   hash.add(interner_->text(row.name));
   hash.add(row.incarnation);
@@ -135,15 +135,15 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   const MemberId known = find(alive.name);
   const bool about_self = alive.name == self_name_;
   const bool is_own = claim.kind == Claim::Kind::own;
-  const bool is_missed = claim.kind == Claim::Kind::missed;
+  const bool is_former = claim.is_from_last_run();
   const Incarnation held_incarnation{known.valid() ? row(known).incarnation : 0};
-  const bool valid = (alive.incarnation.value > 0 || is_missed) && versions_fit(alive.vsn, ours_) &&
+  const bool valid = (alive.incarnation.value > 0 || is_former) && versions_fit(alive.vsn, ours_) &&
                      !alive.name.empty() && alive.name.size() <= kNameBytesMax &&
                      Address::from_ip(alive.addr, alive.port).valid() && alive.meta.size() <= kMetaBytesMax;
   if (!is_own && !believable(alive.incarnation, held_incarnation, claim.authority)) return absurd(claim, known);
   if (!valid) return outcome(Kind::refused, claim, known);
   CHECK(!about_self || is_own || known.valid());
-  if (is_missed && known.valid()) return outcome(Kind::stale, claim, known);
+  if (is_former && known.valid()) return outcome(Kind::stale, claim, known);
   if (!known.valid()) {
     return claim.trust != Trust::stranger ? appear(now, claim, alive) : outcome(Kind::unverified, claim, known);
   }
@@ -181,7 +181,7 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   view_hash_ += view_share(row);
   set_standing(now, known, Verdict::alive, is_up(before) ? row.intent : Intent::none);
   finish(result);
-  if (!is_up(before)) {
+  if (!is_up(before) || held_incarnation.value == 0) {
     begin_life(known);
     result.what = What::joined;
   } else if (before == Verdict::suspect) {
@@ -532,7 +532,7 @@ Member MemberTable::describe(MemberId id) const {
   if (const Time until = excused_until(id); until != Time{})
     member.excuse = Excuse{excuses_.find(id.index)->second.restarts, until};
   member.life = life_of(id);
-  if (is_unreachable(id)) member.unreachable_since = zones_.of(id)->cut_off_since;
+  if (is_unreachable(id)) member.unreachable_since = zones_.of(id)->cut_off_since.value_or(held.status_since);
   member.is_self = id == self_;
   return member;
 }

@@ -132,9 +132,9 @@ class MemberTable {
   // The members that this node probes and gossips with, and itself: all of them, unless it has a zone.
   std::span<const MemberId> nearby() const { return zones_.is_on() ? zones_.nearby() : order(); }
   bool is_far(MemberId id) const { return zones_.is_far(id); }
-  // It is up as last known, and its zone is cut off.
+  // It is up as last known, and its zone is cut off or only this node's last run knew it.
   bool is_unreachable(MemberId id) const {
-    return is_far(id) && zones_.of(id)->cut_off_since && is_up(row(id).verdict);
+    return is_far(id) && (zones_.of(id)->cut_off_since || row(id).incarnation == 0) && is_up(row(id).verdict);
   }
   // The caller reads these from the member's tags, because it knows how meta is encoded.
   void set_zone(MemberId id, const std::string& zone, bool gateway, const std::optional<Address>& outside);

@@ -46,6 +46,7 @@ class ZoneTable {
   // The addresses for other zones, of the members that have one.
   const std::map<MemberId, Address>& outside() const { return outside_; }
   bool is_full() const;
+  bool has(std::string_view name) const { return zones_.contains(name); }
   Zone* find(std::string_view name);
 
   // Adds the member, or changes it. An empty name means no zone.

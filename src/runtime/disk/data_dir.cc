@@ -16,6 +16,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/base64.h"
 #include "hearsay/keys.h"
 #include "hearsay/state.h"
 #include "runtime/disk/file.h"
@@ -158,6 +159,7 @@ std::string encode_state(const SavedState& state) {
   for (const auto& peer : state.peers) {
     peers.push_back({{"name", clean_text(peer.name)}, {"addr", clean_text(peer.address)}});
     if (!peer.zone.empty()) peers.back().as_object()["zone"] = clean_text(peer.zone);
+    if (!peer.meta.empty()) peers.back().as_object()["meta"] = base::to_base64(peer.meta);
   }
   boost::json::object object;
   object["format"] = kFormat;
@@ -213,12 +215,16 @@ Result<SavedState> decode_state(std::string_view text) {
     if (!generation) return fail(Errc::invalid_argument, "the generation is not a number, or too high");
     state.generation = static_cast<std::uint32_t>(*generation);
   }
+  std::size_t near = 0;
+  std::size_t far = 0;
   for (const auto& entry : peers->get_array()) {
-    if (state.peers.size() == kSavedPeersMax) break;
     const auto peer_name = entry.is_object() ? text_at(entry.get_object(), "name") : std::nullopt;
     const auto address = entry.is_object() ? text_at(entry.get_object(), "addr") : std::nullopt;
     if (!peer_name || !address) return fail(Errc::invalid_argument, "a peer is not of the form {name, addr}");
-    state.peers.push_back({*peer_name, *address, text_at(entry.get_object(), "zone").value_or("")});
+    auto meta = base::from_base64(text_at(entry.get_object(), "meta").value_or("")).value_or(Bytes());
+    if (meta.empty() ? ++near > kSavedPeersMax : ++far > kSavedFarPeersMax) continue;
+    state.peers.push_back(
+        {*peer_name, *address, text_at(entry.get_object(), "zone").value_or(""), std::move(meta)});
   }
   if (object.if_contains("tags") != nullptr) {
     auto tags = tags_at(object, "tags");

@@ -30,6 +30,7 @@ struct SavedPeer {
   std::string name;
   std::string address;  // "10.0.0.1:7946"
   std::string zone{};   // empty: none, or written by an earlier version
+  Bytes meta{};         // only of members of other zones
   bool operator==(const SavedPeer&) const = default;
 };
 
@@ -66,6 +67,8 @@ inline constexpr std::size_t kRemovedKeysMax = 64;
 SavedKeys with_keys(SavedKeys before, const std::vector<Bytes>& keys);
 
 inline constexpr std::size_t kSavedPeersMax = 256;
+// Members of other zones come on top, because nobody else may know them after a restart during a cut.
+inline constexpr std::size_t kSavedFarPeersMax = 2048;
 
 std::string encode_state(const SavedState& state);
 // Errors: invalid_argument, saying what is wrong with the text.

@@ -32,6 +32,13 @@ TEST(SavedState, clocks_and_tags_that_were_changed_at_run_time_are_kept) {
   EXPECT_FALSE(decode_state(text));
 }
 
+TEST(SavedState, members_of_other_zones_are_kept_with_their_meta_beside_all_other_peers) {
+  SavedState state = kState;
+  state.peers.assign(kSavedPeersMax, {"n2", "10.0.0.2:7946", "eu"});
+  state.peers.push_back({"n3", "10.1.0.3:7946", "us", Bytes{0xff, 0x80, 0}});
+  EXPECT_EQ(decode_state(encode_state(state)).value(), state);
+}
+
 class DataDirTest : public testing::Test {
  protected:
   void SetUp() override {

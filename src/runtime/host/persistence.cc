@@ -19,11 +19,27 @@ constexpr std::uint32_t kReserveLow = 4;
 // How many peers of the previous run to look for. With this many, a cluster that was down as a whole becomes one
 // again.
 constexpr std::size_t kPeersMax = 16;
+// Of other zones, at least this many are added.
+constexpr std::size_t kFarPeersMin = 2;
 constexpr std::chrono::seconds kSaveDelay{1};
 constexpr std::chrono::seconds kSaveInterval{10};
 
 bool is_far(const disk::SavedPeer& peer, const std::string& own_zone) {
   return !own_zone.empty() && !peer.zone.empty() && peer.zone != own_zone;
+}
+
+// Random peers as "NODE/ADDRESS", so that another node at such an address is not joined. Those of our own zone come
+// first, because the others may be cut off.
+std::vector<std::string> pick_contacts(const std::vector<disk::SavedPeer>& peers, const std::string& own_zone) {
+  std::vector<std::string> near;
+  std::vector<std::string> far;
+  for (const auto& peer : peers) (is_far(peer, own_zone) ? far : near).push_back(peer.name + "/" + peer.address);
+  std::vector<std::string> picked;
+  std::mt19937 random(std::random_device{}());
+  std::sample(near.begin(), near.end(), std::back_inserter(picked), kPeersMax, random);
+  std::sample(far.begin(), far.end(), std::back_inserter(picked), std::max(kFarPeersMin, kPeersMax - picked.size()),
+              random);
+  return picked;
 }
 
 }  // namespace
@@ -86,15 +102,13 @@ std::optional<Error> Persistence::read(HostOptions& options) {
     log_(LogLevel::info,
          "this node left its cluster the last time: it does not rejoin its previous peers by itself");
   } else if (options.rejoin) {
-    // Joins only that node, not another one that has its address now.
-    std::vector<std::string> peers;
-    for (const auto& peer : saved_.peers) peers.push_back(peer.name + "/" + peer.address);
-    std::sample(peers.begin(), peers.end(), std::back_inserter(peers_), kPeersMax,
-                std::mt19937(std::random_device{}()));
+    peers_ = pick_contacts(saved_.peers, config.zone);
     for (const auto& peer : saved_.peers) {
       const auto address = parse_address(peer.address);
-      // A former member that does not return counts as failed. Only its own zone may say that.
-      if (is_ours && address && !is_far(peer, config.zone)) former_.push_back({peer.name, *address});
+      const bool far = is_far(peer, config.zone);
+      // Without its meta, a member of another zone would be declared failed.
+      if (is_ours && address && !(far && peer.meta.empty()))
+        former_.push_back({peer.name, *address, far ? peer.meta : Bytes()});
     }
   }
   saved_.name = config.name;
@@ -222,26 +236,37 @@ void Persistence::keep_tags(std::optional<disk::SavedTags> tags) {
 
 std::vector<disk::SavedPeer> Persistence::peers_to_keep(const NodeInfo& info) const {
   std::vector<disk::SavedPeer> peers;
+  std::vector<disk::SavedPeer> far;
   for (const Member& member : node_->members()) {
-    if (peers.size() == disk::kSavedPeersMax) break;
-    if (!member.is_self && member.status != Status::left)
-      peers.push_back({member.name, to_string(member.address), member.zone});
+    if (member.is_self || member.status == Status::left) continue;
+    disk::SavedPeer peer{member.name, to_string(member.address), member.zone};
+    if (!is_far(peer, info.self.zone)) {
+      peers.push_back(std::move(peer));
+    } else if (member.status != Status::failed) {
+      peer.meta = member.meta;
+      far.push_back(std::move(peer));
+    }
   }
-  for (const FormerMember& missed : info.missed) peers.push_back({missed.name, to_string(missed.address)});
+  std::set<std::string_view> missed_far;
+  for (const FormerMember& missed : info.missed) {
+    if (missed.meta.empty()) {
+      peers.push_back({missed.name, to_string(missed.address)});
+    } else {
+      missed_far.insert(missed.name);
+    }
+  }
+  std::ranges::copy_if(saved_.peers, std::back_inserter(far),
+                       [&](const disk::SavedPeer& peer) { return missed_far.contains(peer.name); });
   // The node is alone again, or has not joined yet. So it keeps the previous peers, except those that will not
   // return.
-  if (peers.empty()) {
+  if (peers.empty() && far.empty()) {
     peers = saved_.peers;
     std::erase_if(peers, [&](const disk::SavedPeer& peer) { return gone_.contains(peer.name); });
+    return peers;
   }
-  // The same for a zone that it has not met again, because it started during a cut.
-  std::set<std::string> zones;
-  for (const disk::SavedPeer& peer : peers) zones.insert(peer.zone);
-  std::ranges::copy_if(saved_.peers, std::back_inserter(peers), [&](const disk::SavedPeer& peer) {
-    return is_far(peer, info.self.zone) && !zones.contains(peer.zone) && !gone_.contains(peer.name) &&
-           !node_->member(peer.name);
-  });
-  if (peers.size() > disk::kSavedPeersMax) peers.resize(disk::kSavedPeersMax);
+  peers.resize(std::min(peers.size(), disk::kSavedPeersMax));
+  far.resize(std::min(far.size(), disk::kSavedFarPeersMax));
+  peers.insert(peers.end(), far.begin(), far.end());
   return peers;
 }
 
