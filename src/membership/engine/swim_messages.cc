@@ -44,6 +44,7 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
       if (sender.valid() && ack.extension.empty()) context.members.heard_no_extension(sender);
       if (protocol.probe_.on_message(context, origin, ack) || protocol.relay_.on_message(context, origin, ack) ||
           protocol.newcomer_check_.on_message(context, origin, ack) ||
+          protocol.roll_call_.on_message(context, origin, ack) ||
           protocol.moves_.on_answer(context, origin.from, ack.seq) ||
           protocol.reachability_.on_message(context, origin, ack)) {
         return;

@@ -17,6 +17,7 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
       probe_(base::Rng(resources.seed).fork("probe"), health_),
       relay_(base::Rng(resources.seed).fork("relay")),
       newcomer_check_(base::Rng(resources.seed).fork("vet")),
+      roll_call_(base::Rng(resources.seed).fork("roll_call")),
       suspicion_(health_),
       gossip_round_(base::Rng(resources.seed).fork("gossip")),
       push_pull_(base::Rng(resources.seed).fork("push_pull"), sync_, shared.memo),
@@ -46,6 +47,7 @@ void SwimProtocol::on_outcome(Context& context, const component::Outcome& outcom
   refute_.on_outcome(context, outcome);
   probe_.on_outcome(context, outcome);
   newcomer_check_.on_outcome(context, outcome);
+  roll_call_.on_outcome(context, outcome);
   suspicion_.on_outcome(context, outcome);
   gossip_round_.on_outcome(context, outcome);
   moves_.on_outcome(context, outcome);
@@ -124,6 +126,7 @@ void SwimProtocol::hash(component::HashArchive& archive) {
   archive(health_, clock_, intents_, leave_, keys_, own_queries_, key_rounds_, refute_, probe_, relay_,
           newcomer_check_, suspicion_, gossip_round_, push_pull_, join_, moves_, correct_, reap_, repair_, former_,
           reconnect_, reachability_, name_vote_);
+  if (shared_.members.zones().is_on()) archive(roll_call_);
 }
 
 }  // namespace hearsay::engine

@@ -29,6 +29,7 @@
 #include "membership/swim/push_pull.h"
 #include "membership/swim/refute.h"
 #include "membership/swim/relay.h"
+#include "membership/swim/roll_call.h"
 #include "membership/swim/suspicion.h"
 #include "membership/swim/view_repair.h"
 
@@ -97,6 +98,7 @@ class SwimProtocol final : public MembershipProtocol {
     f(self.probe_);
     f(self.relay_);
     f(self.newcomer_check_);
+    f(self.roll_call_);
     f(self.suspicion_);
     f(self.gossip_round_);
     f(self.push_pull_);
@@ -123,6 +125,7 @@ class SwimProtocol final : public MembershipProtocol {
   swim::Probe probe_;
   swim::Relay relay_;
   swim::NewcomerCheck newcomer_check_;
+  swim::RollCall roll_call_;
   swim::Suspicion suspicion_;
   swim::GossipRound gossip_round_;
   swim::PushPull push_pull_;

@@ -317,6 +317,7 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
     case wire::NodeState::unreachable:
       if (!context.members.zones().is_on()) return false;
       known = true;  // as a rumor, it would reach the others after all
+      claim.unheard = true;
       [[fallthrough]];
     case wire::NodeState::alive:
       if (known) claim.kind = table::Claim::Kind::known;

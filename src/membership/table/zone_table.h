@@ -55,6 +55,10 @@ class ZoneTable {
 
   // Gateways of the nearest other zone. They check silent members for us, in case that our zone has split.
   std::vector<MemberId> helpers;
+  // This node still checks which members of its zone are there (swim/roll_call).
+  bool calls_roll = false;
+  // What this node publishes to tell its runs apart; empty: nothing.
+  std::string own_run;
 
  private:
   struct Placed {
