@@ -290,7 +290,8 @@ std::vector<ConfigFault> validate(const Config& config) {
   } else if (config.advertise.port == 0) {
     faults.add("advertise", "the advertised port is 0", "advertise the port that this node is reached at");
   }
-  if (auto complaint = tags_complaint(with_zone_tags(config.tags, config.zone, config.zones)); !complaint.empty()) {
+  const Tags published = with_zone_tags(config.tags, config.zone, config.zones, std::string(kRunBytes, '-'));
+  if (auto complaint = tags_complaint(published); !complaint.empty()) {
     faults.add("tags", std::move(complaint),
                "they are sent with every update: use at most " + std::to_string(kMetaBytesMax) + " bytes");
   }

@@ -16,10 +16,11 @@ ZoneTags read_zone_tags(const Tags& tags) {
   return outside && outside->is_unicast() ? ZoneTags{zone->second, true, *outside} : ZoneTags{};
 }
 
-Tags with_zone_tags(Tags tags, const std::string& zone, const ZonesConfig& zones) {
+Tags with_zone_tags(Tags tags, const std::string& zone, const ZonesConfig& zones, const std::string& run) {
   if (zone.empty()) return tags;
   tags[kZoneTag] = zone;
   tags[kGatewayTag] = zones.advertise ? to_string(*zones.advertise) : zones.gateway ? "yes" : "no";
+  if (!run.empty()) tags[kRunTag] = run;
   return tags;
 }
 

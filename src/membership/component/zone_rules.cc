@@ -1,13 +1,28 @@
 #include "membership/component/zone_rules.h"
 
+#include "base/base64.h"
+#include "base/hash.h"
 #include "wire/serf.h"
 
 namespace hearsay::component {
 
 ZoneTags zone_tags_in(ByteView meta) { return read_zone_tags(wire::decode_tags(meta)); }
 
-Bytes own_meta(const Config& config, const Tags& tags) {
-  return wire::encode_tags(with_zone_tags(tags, config.zone, config.zones));
+Tags own_tags(const Config& config, const table::MemberTable& members, const Tags& tags) {
+  return with_zone_tags(tags, config.zone, config.zones, members.zones().own_run);
+}
+
+Bytes own_meta(const Config& config, const table::MemberTable& members, const Tags& tags) {
+  return wire::encode_tags(own_tags(config, members, tags));
+}
+
+std::string make_run(std::uint64_t seed, WallTime start) {
+  base::Hasher hash;
+  hash.add(seed);
+  hash.add(static_cast<std::uint64_t>(start.time_since_epoch() / std::chrono::microseconds(1)));
+  Bytes bytes;
+  base::ByteWriter(bytes).u64(hash.value());
+  return base::to_base64(bytes).substr(0, kRunBytes);
 }
 
 namespace {
@@ -46,6 +61,31 @@ void update_zone(table::MemberTable& members, MemberId id) {
   if (!tags.zone.empty() && !members.is_self(id)) members.heard_extension(id, true, true);
 }
 
+// Removes the run tag, and returns its value.
+std::string take_run(Tags& tags) {
+  const auto run = tags.extract(kRunTag);
+  return run.empty() ? std::string() : run.mapped();
+}
+
+table::Outcome apply_alive(table::MemberTable& members, Now now, const table::Claim& claim) {
+  const auto& alive = std::get<table::AliveClaim>(claim.body);
+  const MemberId known = members.find(alive.name);
+  const bool other_meta = known.valid() && !same_bytes(members.meta(known), alive.meta);
+  Tags before = other_meta ? wire::decode_tags(members.meta(known)) : Tags();
+  const Address was_at = other_meta ? members.address(known) : Address();
+  table::Outcome outcome = members.apply(now, claim);
+  if (!outcome.accepted()) return outcome;
+  update_zone(members, outcome.member);
+  if (!other_meta || outcome.what == MemberChange::What::joined) return outcome;
+  Tags after = wire::decode_tags(members.meta(known));
+  const std::string last_run = take_run(before);
+  if (take_run(after) == last_run) return outcome;
+  outcome.new_run = members.is_far(known);
+  if (outcome.what == MemberChange::What::updated && before == after && was_at == members.address(known))
+    outcome.what.reset();
+  return outcome;
+}
+
 }  // namespace
 
 table::Outcome apply_in_zones(table::MemberTable& members, Now now, table::Claim& claim) {
@@ -56,10 +96,8 @@ table::Outcome apply_in_zones(table::MemberTable& members, Now now, table::Claim
     return outcome;
   }
   if (is_far_move(members, claim)) claim.kind = table::Claim::Kind::moved;
-  outcome = members.apply(now, claim);
-  if (outcome.accepted() && std::holds_alternative<table::AliveClaim>(claim.body))
-    update_zone(members, outcome.member);
-  return outcome;
+  return std::holds_alternative<table::AliveClaim>(claim.body) ? apply_alive(members, now, claim)
+                                                               : members.apply(now, claim);
 }
 
 }  // namespace hearsay::component

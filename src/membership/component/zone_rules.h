@@ -7,8 +7,11 @@
 namespace hearsay::component {
 
 ZoneTags zone_tags_in(ByteView meta);
-// The meta of this node, if it has these tags.
-Bytes own_meta(const Config& config, const Tags& tags);
+// What this node publishes if it has these tags.
+Tags own_tags(const Config& config, const table::MemberTable& members, const Tags& tags);
+Bytes own_meta(const Config& config, const table::MemberTable& members, const Tags& tags);
+// A value for the run tag. Clocks may start at the same time on every boot, and programs may give the same seed.
+std::string make_run(std::uint64_t seed, WallTime start);
 
 // MemberTable::apply with two more rules. It also keeps the zones in the table up to date.
 //
@@ -17,6 +20,8 @@ Bytes own_meta(const Config& config, const Tags& tags);
 //
 // A far member may move to another address without the check of join/moves. Its zone has done that, and we may
 // reach neither address.
+//
+// Another run tag is no update for users. For a far member it sets Outcome::new_run.
 table::Outcome apply_in_zones(table::MemberTable& members, Now now, table::Claim& claim);
 
 }  // namespace hearsay::component

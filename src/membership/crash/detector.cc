@@ -305,6 +305,7 @@ void Detector::tell_on(Context& context, const Outcome& outcome) {
     return tell_at_once(context);
   }
   if (const auto* life = std::get_if<table::NewLifeClaim>(&claim.body)) {
+    if (context.members.is_far(outcome.member)) return;  // all see its run tag
     const auto& prober = claim.evidence.accuser.empty() ? context.config.name : claim.evidence.accuser;
     wire::encode(writer, wire::NewLife{prober, life->name, life->began});
     context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay,

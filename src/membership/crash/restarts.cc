@@ -30,7 +30,7 @@ void Restarts::on_message(Context& context, const Origin& origin, const wire::Ha
 void Restarts::on_message(Context& context, const Origin& origin, const wire::NewLife& told) {
   if (!component::vouches(context, origin)) return context.counters.add(Count::dropped_unexpected);
   const MemberId member = context.members.find(told.subject);
-  if (!member.valid() || context.members.is_self(member)) return;
+  if (!member.valid() || context.members.is_self(member) || context.members.is_far(member)) return;
   if (!table::is_up(context.members.row(member).verdict)) return;
   std::uint64_t& known = began_[member.index];
   if (told.began <= known) return;
@@ -42,10 +42,11 @@ void Restarts::on_message(Context& context, const Origin& origin, const wire::Ne
   submit(context, member, told.began, std::move(evidence));
 }
 
-void Restarts::on_outcome(const Context& context, const component::Outcome& outcome) {
+void Restarts::on_outcome(Context& context, const component::Outcome& outcome) {
   const bool is_up =
       context.members.contains(outcome.member) && table::is_up(context.members.row(outcome.member).verdict);
   if (!is_up) began_.erase(outcome.member.index);
+  if (is_up && outcome.new_run) submit(context, outcome.member, 0, outcome.claim->evidence);
 }
 
 }  // namespace hearsay::crash

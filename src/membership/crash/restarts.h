@@ -1,6 +1,8 @@
 // Reports restarts. If a process crashes and is started again within a moment, nobody finds it failed, and its
 // next incarnation looks like a refutation. So each node tells its watchers when it started, whenever they open a
 // lifeline. A watcher that hears of a later start than before tells all others.
+//
+// Other zones would miss that during a cut, or if the watchers restart, too. They go by the member's run tag.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +18,7 @@ class Restarts {
   // The member itself says so, on a lifeline that we opened.
   void on_message(component::Context& context, const component::Origin& origin, const wire::HailAnswer& answer);
   void on_message(component::Context& context, const component::Origin& origin, const wire::NewLife& told);
-  void on_outcome(const component::Context& context, const component::Outcome& outcome);
+  void on_outcome(component::Context& context, const component::Outcome& outcome);
 
   template <class Archive>
   void fields(Archive& archive) {

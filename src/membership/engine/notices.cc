@@ -22,7 +22,10 @@ Member describe(const table::MemberTable& members, MemberId id) {
   Member member = members.describe(id);
   member.tags = wire::decode_tags(member.meta);
   member.zone = read_zone_tags(member.tags).zone;
-  if (!member.zone.empty()) member.tags.erase(kGatewayTag);
+  if (!member.zone.empty()) {
+    member.tags.erase(kGatewayTag);
+    member.tags.erase(kRunTag);
+  }
   return member;
 }
 

@@ -74,6 +74,8 @@ Router::Router(const Config& config, const Resources& resources, Now now)
           resources)) {
   if (!config.zone.empty())
     zones_ = std::make_unique<ZoneLayer>(base::Rng(resources.seed).fork("zones"), members_, *protocol_, services_);
+  // Members that know each other from the start do not know each other's run.
+  if (zones_ && resources.known.empty()) members_.zones().own_run = component::make_run(resources.seed, now.wall);
   input(now, [&](Context& context) {
     if (zones_) zones_->warnings.start(context);
     protocol_->start(context);
@@ -157,7 +159,7 @@ void Router::recall(Context& context, std::span<const Member> known) {
   members_.reserve(known.size());
   for (const Member& member : known) {
     if (member.name == config_.name) continue;
-    const Bytes meta = wire::encode_tags(with_zone_tags(member.tags, member.zone, {}));
+    const Bytes meta = wire::encode_tags(with_zone_tags(member.tags, member.zone, {}, {}));
     table::Claim claim{table::AliveClaim{member.name, member.incarnation, member.address.ip_view(),
                                          member.address.port, meta, members_.our_versions()},
                        {}};

@@ -58,7 +58,7 @@ void Router::command(Context& context, const hearsay::SetTags& set_tags) {
         {Errc::invalid_argument, "the tag zone names this node's zone, \"" + config_.zone + "\"",
          "to move the node, start it again with another Config::zone"});
   }
-  const Tags tags = with_zone_tags(set_tags.tags, config_.zone, config_.zones);
+  const Tags tags = component::own_tags(config_, members_, set_tags.tags);
   Bytes meta = wire::encode_tags(tags);
   if (meta.size() > kMetaBytesMax) {
     out_.notify({context.now, CommandDone{set_tags.id, 0,
@@ -158,7 +158,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
   Config next = config_;
   take(next);
   if (auto faults = faults_of(next)) return faults;
-  Bytes meta = component::own_meta(config_, wanted.tags);
+  Bytes meta = component::own_meta(config_, members_, wanted.tags);
   const bool other_tags = !same_bytes(meta, members_.meta(members_.self()));
   if (other_tags && is_gone()) {
     return Error{Errc::wrong_state, "this node is leaving or has left: its tags cannot change", "join again first"};

@@ -32,7 +32,7 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
       own_queries_(shared.services.queries(), keys_, key_rounds_, name_vote_) {}
 
 void SwimProtocol::start(Context& context) {
-  refute_.start(context, component::own_meta(context.config, context.config.tags));
+  refute_.start(context, component::own_meta(context.config, context.members, context.config.tags));
   probe_.start(context);
   gossip_round_.start(context);
   push_pull_.start(context);
