@@ -124,7 +124,7 @@ struct CrashConfig {
 };
 
 inline constexpr std::size_t kZoneBytesMax = 32;
-// Members of further zones are treated like members without a zone.
+// Members of further zones are refused.
 inline constexpr std::size_t kZonesMax = 32;
 
 // How a node with Config::zone speaks with other zones (zones.h).

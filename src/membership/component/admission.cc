@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
+#include "membership/component/zone_rules.h"
 #include "wire/serf.h"
 
 namespace hearsay::component {
@@ -17,6 +18,12 @@ std::optional<std::string> Admission::refuses(const AdmissionConfig& policy, con
   }
   const Address address = Address::from_ip(alive.addr, alive.port);
   if (address.valid() && !address.is_unicast()) return "no machine has that address";
+  if (table.zones().is_full()) {
+    if (const std::string zone = zone_tags_in(alive.meta).zone; !zone.empty() && !table.zones().has(zone)) {
+      return "its zone " + zone + " would be one more than the limit of " + std::to_string(kZonesMax) +
+             "; a zone counts until its members that have left are forgotten or pruned";
+    }
+  }
   if (policy.admits_all()) return std::nullopt;
   if (known.valid()) {
     const bool same = table.row(known).port == alive.port && same_bytes(table.addr(known), alive.addr) &&

@@ -268,7 +268,7 @@ void PushPull::finish(Context& context, Role role, bool news) {
 // of them. It is told why, and gets no table.
 std::string PushPull::refusal_of_sender(Context& context, const Origin& origin, const wire::PushPull& table) {
   const auto& policy = context.config.admission;
-  if (context.admission == nullptr || policy.admits_all()) return {};
+  if (context.admission == nullptr || (policy.admits_all() && !context.members.zones().is_full())) return {};
   std::string why;
   for (const auto& node : table.nodes) {
     const Address address = Address::from_ip(node.addr, component::port_or_own(context, node.port));

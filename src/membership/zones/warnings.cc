@@ -30,7 +30,7 @@ void check_names(const table::MemberTable& members, const Rosters& rosters, std:
   }
   if (members.zones().is_full()) {
     found.insert("there are " + std::to_string(kZonesMax) +
-                 " zones, which is the limit: members of further zones count as members without a zone");
+                 " zones, which is the limit: members of further zones are refused");
   }
 }
 
