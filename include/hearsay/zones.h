@@ -29,6 +29,13 @@ struct ZoneInfo {
     cut_off,  // not heard for ZonesConfig::timeout
     empty,    // all its members have left or failed
   };
+  // What is wrong with a line that carries some packets and not others.
+  enum class Fault : std::uint8_t {
+    none,
+    no_udp,   // its gateways answer on TCP, but not to pings
+    no_tcp,   // they answer pings, but not on TCP
+    one_way,  // their pings arrive, and ours are not answered
+  };
   std::string name;
   State state = State::silent;
   std::string through{};                 // relayed: the next zone on the way
@@ -38,8 +45,12 @@ struct ZoneInfo {
   std::vector<std::string> gateways{};   // the members that speak with other zones
   std::optional<Duration> round_trip{};  // between our gateways and its gateways
   std::uint64_t bytes_per_second = 0;    // from our gateways to its gateways, lately
+  Fault fault = Fault::none;
 };
 const char* name_of(ZoneInfo::State state);
+const char* name_of(ZoneInfo::Fault fault);
+// Cause and cure of the zone's fault; empty if it has none.
+std::string explain_fault(const ZoneInfo& zone);
 
 // All zones, by name. Empty if this node has no zone.
 struct ReadZones {

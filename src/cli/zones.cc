@@ -57,6 +57,10 @@ int run_zones(const ZonesOptions& options, Terminal& terminal) {
   Table table({"Zone", "State", "Since", "Members", "Failed", "Round trip", "Bytes/s", "Gateways"});
   for (const auto& zone : list_at(*answer, "zones")) table.add(zone_row(zone));
   terminal.out(table.render(terminal));
+  for (const auto& zone : list_at(*answer, "zones")) {
+    if (const std::string line = text_at(zone, "fault_line"); !line.empty())
+      terminal.out(terminal.paint(Style::bad, printable(line)) + "\n");
+  }
   if (const std::int64_t rest = number_at(*answer, "without_zone"); rest > 0)
     terminal.out(std::to_string(rest) + (rest == 1 ? " member has" : " members have") +
                  " no zone, and must be reachable from all zones\n");

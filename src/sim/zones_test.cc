@@ -87,6 +87,16 @@ TEST(Zones, a_zone_that_splits_loses_nobody_while_other_zones_reach_both_halves)
   run_unharmed(three_zones({{.what = Fault::What::cut, .at = 20s, .lasts = 60s, .place = 4, .against = {{5, 9}}}}));
 }
 
+TEST(Zones, news_crosses_while_all_gateways_of_a_zone_stand_still) {
+  ClusterPlan plan = three_zones({{.what = Fault::What::crash, .at = 32s, .place = 15}});
+  for (const Place gateway : {6u, 7u, 9u})
+    plan.faults.push_back({.what = Fault::What::pause, .at = 20s, .lasts = 25s, .place = gateway});
+  plan.duration = 60s;
+  const auto report = run_unharmed(plan);
+  EXPECT_FALSE(report.zones.last_cut_off);
+  EXPECT_LE(report.detections.at(0).times.at(25), 1s) << "all but the three";
+}
+
 TEST(Zones, an_update_crosses_at_most_once_for_each_gateway_and_zone) {
   ClusterPlan plan = three_zones({{.what = Fault::What::tags, .at = 5s, .place = 5}});
   plan.duration = 7s;

@@ -9,6 +9,8 @@ namespace hearsay::wire {
 namespace {
 constexpr std::uint8_t kZoneCutOff = 1;
 constexpr std::uint8_t kZoneBySibling = 2;
+constexpr unsigned kZoneFaultShift = 2;
+constexpr unsigned kZoneFaultMask = 3;
 constexpr std::size_t kZoneReportBytes = 22;
 }  // namespace
 
@@ -41,8 +43,8 @@ void encode(ByteWriter& out, const ZoneAck& message) {
   for (const ZoneReport& report : message.reports) {
     out.u32(report.zone);
     out.u32(report.silent_ms);
-    out.u8(
-        static_cast<std::uint8_t>((report.cut_off ? kZoneCutOff : 0) | (report.by_sibling ? kZoneBySibling : 0)));
+    out.u8(static_cast<std::uint8_t>((report.cut_off ? kZoneCutOff : 0) | (report.by_sibling ? kZoneBySibling : 0) |
+                                     report.fault << kZoneFaultShift));
     out.u8(report.hops);
     out.u32(report.through);
     out.u32(report.round_trip_us);
@@ -79,6 +81,7 @@ Decoded<ZoneAck> decode_zone_ack(ByteView body) {
     const std::uint8_t flags = in.u8();
     report.cut_off = (flags & kZoneCutOff) != 0;
     report.by_sibling = (flags & kZoneBySibling) != 0;
+    report.fault = static_cast<std::uint8_t>(flags >> kZoneFaultShift & kZoneFaultMask);
     report.hops = in.u8();
     report.through = in.u32();
     report.round_trip_us = in.u32();

@@ -20,6 +20,10 @@ TEST(ZoneMessages, have_the_documented_bytes) {
   const ZoneAck ack{"a", 5, 6, {{1, 2, true, true, 3, 4, 5, 6}}};
   EXPECT_EQ(tests::to_hex(zone_bytes(ack)),
             "08e0390161010000000500000000000000060100000001000000020303000000040000000500000006");
+  const Bytes faulty = zone_bytes(ZoneAck{"a", 5, 6, {{1, 2, true, true, 3, 4, 5, 6, 2}}});
+  EXPECT_EQ(tests::to_hex(faulty),
+            "08e0390161010000000500000000000000060100000001000000020b03000000040000000500000006");
+  EXPECT_EQ(decode_zone_ack(ByteView(faulty).subspan(3))->reports.at(0).fault, 2);
   const Bytes inner{8, 1};
   const Bytes relay = zone_bytes(ZoneRelay{"a", "b", 9, inner});
   EXPECT_EQ(tests::to_hex(relay), "08e03a01610162090801");

@@ -25,7 +25,9 @@ json::object zone_view(const ZoneInfo& zone, Now now) {
       {"failed", zone.failed},
       {"gateways", list_view(zone.gateways)},
       {"rtt_us", zone.round_trip ? json::value(*zone.round_trip / std::chrono::microseconds(1)) : json::value()},
-      {"bytes_per_second", zone.bytes_per_second}};
+      {"bytes_per_second", zone.bytes_per_second},
+      {"fault", name_of(zone.fault)},
+      {"fault_line", explain_fault(zone)}};
 }
 
 class ZonesApi final : public ServiceApi {

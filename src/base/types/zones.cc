@@ -25,6 +25,29 @@ const char* name_of(ZoneInfo::State state) {
   return kNames[static_cast<std::size_t>(state)];
 }
 
+const char* name_of(ZoneInfo::Fault fault) {
+  constexpr const char* kNames[] = {"none", "no_udp", "no_tcp", "one_way"};
+  return kNames[static_cast<std::size_t>(fault)];
+}
+
+std::string explain_fault(const ZoneInfo& zone) {
+  switch (zone.fault) {
+    case ZoneInfo::Fault::none:
+      break;
+    case ZoneInfo::Fault::no_udp:
+      return "zone " + zone.name + " answers on TCP, but not on UDP; open the gossip port of the gateways for both";
+    case ZoneInfo::Fault::no_tcp:
+      return "zone " + zone.name +
+             " answers on UDP, but not on TCP, so large values and missed news may not arrive; open the gossip "
+             "port "
+             "of the gateways for both";
+    case ZoneInfo::Fault::one_way:
+      return "packets of zone " + zone.name +
+             " arrive here, but ours get no answer; check the firewalls, and zones.advertise of its gateways";
+  }
+  return {};
+}
+
 void ZoneChanged::fields(Fields& to) const {
   to.text("zone", zone);
   to.flag("cut_off", cut_off);

@@ -101,7 +101,7 @@ void Router::input(Now now, Handle handle) {
     handle(context);
     drain(context);
     if (out_.wants_joins()) reconnect(context);
-    if (zones_) zones_->forwarding.on_input_end(context, sender_);
+    if (zones_) zones_->on_input_end(context, sender_);
     pack();
     sender_ = {};
     protocol_->on_input_end(context);
@@ -288,6 +288,7 @@ void Router::route_stream(Context& context, const Streams::Event& event) {
   Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
   if (zones_ && !ours) origin.from = zones_->nat.stream_inward(event.peer);
   if (zones_) sender_ = origin.from;
+  if (zones_ && ours) zones_->topology.on_stream(context, event.peer, true);
   if (event.remembered && event.owner == component::kNode &&
       protocol_->on_remembered(context, origin, event.message)) {
     counters_.add(Count::messages_in);
@@ -370,6 +371,8 @@ void Router::route_crash(Context& context, const Streams::Event& event, const Or
 
 void Router::end_stream(Context& context, const Streams::Event& event, const std::string& why,
                         component::StreamEnd how) {
+  const bool got_no_answer = event.stream.value % 2 == 0 && event.ended && how != component::StreamEnd::own;
+  if (zones_ && got_no_answer) zones_->topology.on_stream(context, event.peer, false);
   if (event.owner != component::kNode) return services_.on_stream_end(context, event.owner, event.stream, why);
   crash_->on_stream_end(context, event.stream, how);
   protocol_->on_stream_end(context, event.stream, why, how);

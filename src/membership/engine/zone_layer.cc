@@ -6,13 +6,18 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
                            ByteView message) {
   context.counters.add(Count::messages_in);
   const ByteView body = message.subspan(3);
+  const auto type = static_cast<wire::HearsayType>(message[2]);
   const auto tell_topology = [&](const auto& decoded) {
     if (component::readable(context, decoded) == nullptr) return;
-    MemberId sender = context.members.find(decoded->sender);
-    if (!nat.learn(sender, source)) sender = component::sender_of(context, origin, decoded->sender);
-    if (context.members.zones().of(sender) != nullptr) topology.on_message(context, sender, *decoded);
+    const MemberId named = context.members.find(decoded->sender);
+    const MemberId sender =
+        nat.learn(named, source) ? named : component::sender_of(context, origin, decoded->sender);
+    if (context.members.zones().of(sender) != nullptr) {
+      topology.on_message(context, sender, *decoded);
+    } else if (type == wire::HearsayType::zone_ping) {
+      topology.on_stray_ping(context, named);
+    }
   };
-  const auto type = static_cast<wire::HearsayType>(message[2]);
   if (type == wire::HearsayType::zone_ping) return tell_topology(wire::decode_zone_ping(body));
   if (type == wire::HearsayType::zone_ack) return tell_topology(wire::decode_zone_ack(body));
   const auto relay = wire::decode_zone_relay(body);
@@ -31,7 +36,12 @@ void ZoneLayer::on_outcome(Context& context, const component::Outcome& outcome) 
 
 void ZoneLayer::on_time(Context& context) {
   if (context.now.steady >= topology.next_deadline()) topology.on_time(context);
-  if (context.now.steady >= warnings.next_deadline()) warnings.on_time(context, topology.rosters());
+  if (context.now.steady >= warnings.next_deadline()) warnings.on_time(context, topology);
+}
+
+void ZoneLayer::on_input_end(Context& context, const Address& from) {
+  topology.maybe_review(context);
+  forwarding.on_input_end(context, from);
 }
 
 ZoneFigures ZoneLayer::figures(const table::MemberTable& members) const {

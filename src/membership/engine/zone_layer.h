@@ -22,6 +22,8 @@ class ZoneLayer final : zones::Repairer {
   void on_message(Context& context, const component::Origin& origin, const Address& source, ByteView message);
   void on_outcome(Context& context, const component::Outcome& outcome);
   void on_time(Context& context);
+  // `from`: the sender of the input, if it has one.
+  void on_input_end(Context& context, const Address& from);
   Time next_deadline() const { return first_of(topology.next_deadline(), warnings.next_deadline()); }
   ZoneFigures figures(const table::MemberTable& members) const;
 

@@ -42,8 +42,9 @@ void send_packed(Context& context, const component::Peer& peer, std::span<const 
 }  // namespace
 
 void Forwarding::on_input_end(Context& context, const Address& from) {
-  if (!rumors_.empty()) forward_rumors(context, from);
-  context.rumors.copy_to(topology_->is_gateway() ? &rumors_ : nullptr);
+  if (topology_->is_gateway() && !rumors_.empty()) forward_rumors(context, from);
+  rumors_.clear();
+  context.rumors.copy_to(&rumors_);  // the next input may make this node a gateway
   relay_datagrams(context);
 }
 

@@ -18,10 +18,11 @@ constexpr unsigned kExchangeDoublings = 4;
 // push/pull.
 constexpr int kTablesEvery = 8;
 
-// A gateway and any member, by turns.
+// By turns: a gateway, a member that could stand in for one, a gateway, any member.
 MemberId in_turn(const Roster& zone, std::size_t turn) {
-  const auto& among = turn % 2 == 0 && !zone.gateways.empty() ? zone.gateways : zone.members;
-  return among[turn / 2 % among.size()];
+  const auto& wanted = turn % 2 == 0 ? zone.gateways : turn % 4 == 1 ? zone.reserves : zone.members;
+  const auto& among = wanted.empty() ? zone.members : wanted;
+  return among[turn / (turn % 2 == 0 ? 2 : 4) % among.size()];
 }
 
 }  // namespace
@@ -31,7 +32,7 @@ std::vector<MemberId> GatewayLink::begin_interval(const Roster& zone, std::size_
   partner_ = in_turn(zone, 2 * position);
   std::vector<MemberId> targets{partner_};
   if (partner_missed_ > 0) {
-    const MemberId other = missed_ == 0 ? peer_ : in_turn(zone, 2 * (position + 1) + turn_++);
+    const MemberId other = missed_ == 0 ? peer_ : in_turn(zone, 4 * (position + 1) + turn_++);
     if (other != partner_) targets.push_back(other);
   }
   ++partner_missed_;

@@ -12,9 +12,9 @@ namespace {
 std::vector<MemberId> choose_gateways(const table::MemberTable& members, const std::vector<MemberId>& zone) {
   using Candidate = std::pair<std::uint64_t, MemberId>;
   std::vector<Candidate> candidates;
-  auto best = table::GatewayRank::unwilling;
+  std::pair best{false, table::GatewayRank::unwilling};
   for (const MemberId id : zone) {
-    const auto rank = members.zones().rank(id);
+    const std::pair rank{members.excused_until(id) == Time{}, members.zones().rank(id)};
     if (!table::is_up(members.row(id).verdict) || rank < best) continue;
     if (rank > best) candidates.clear();
     best = rank;
@@ -46,9 +46,15 @@ Rosters make_rosters(const table::MemberTable& members) {
     if (zone == nullptr) continue;
     Roster& roster = rosters[zone->name];
     if (table::status_of(members.row(id)) != Status::left) roster.members.push_back(id);
-    if (table::is_up(members.row(id).verdict)) ++roster.up;
+    if (!table::is_up(members.row(id).verdict)) continue;
+    ++roster.up;
+    roster.reserves.push_back(id);
+    if (members.row(id).incarnation == 0) roster.remembered.push_back(id);
   }
-  for (auto& [name, roster] : rosters) roster.gateways = choose_gateways(members, roster.members);
+  for (auto& [name, roster] : rosters) {
+    roster.gateways = choose_gateways(members, roster.members);
+    for (const MemberId gateway : roster.gateways) std::erase(roster.reserves, gateway);
+  }
   return rosters;
 }
 

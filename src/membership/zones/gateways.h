@@ -1,7 +1,8 @@
 // Which members speak with other zones. Every node computes it from its table, without any messages.
 //
 // The gateways of a zone are up to three of its members that are up: of those with the highest rank, the ones whose
-// names have the highest hashes, on different machines first. So a gateway that fails is replaced at once.
+// names have the highest hashes, on different machines first. So a gateway that fails is replaced at once. Its own
+// zone also replaces it while it stands still or restarts.
 #pragma once
 
 #include <map>
@@ -17,6 +18,8 @@ inline constexpr std::size_t kGateways = 3;
 struct Roster {
   std::vector<MemberId> members;  // that have not left
   std::vector<MemberId> gateways;
+  std::vector<MemberId> reserves;    // up, and no gateways
+  std::vector<MemberId> remembered;  // up, and only known from this node's last run
   std::uint32_t up = 0;
 };
 // By the name of the zone.

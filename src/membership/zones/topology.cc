@@ -13,6 +13,8 @@ constexpr int kAskEvery = 10;
 constexpr std::size_t kFarHelpers = 2;
 // Members often come in groups, and each review reads the whole table.
 constexpr Duration kRosterPause = std::chrono::milliseconds(100);
+// In timeouts after a zone is back. By then its table has reached all members.
+constexpr int kRememberFor = 4;
 
 std::uint32_t low_microseconds(Time time) {
   return static_cast<std::uint32_t>(time.time_since_epoch() / std::chrono::microseconds(1));
@@ -35,6 +37,12 @@ const Roster& Topology::roster(std::string_view zone) const {
   return found == rosters_.end() ? none_ : found->second;
 }
 
+Topology::Other* Topology::other_of(const Context& context, MemberId member) {
+  const auto* zone = context.members.zones().of(member);
+  const auto found = zone == nullptr ? others_.end() : others_.find(zone->name);
+  return found == others_.end() ? nullptr : &found->second;
+}
+
 // ---- zones and their gateways ----
 
 void Topology::on_outcome(const Context& context, const component::Outcome& outcome) {
@@ -43,7 +51,16 @@ void Topology::on_outcome(const Context& context, const component::Outcome& outc
   // A new node, and one that hears of a new zone, would otherwise know no way for its first messages.
   const auto* zone = context.members.zones().of(outcome.member);
   const bool is_new = zone != nullptr && !rosters_.contains(zone->name);
-  review_ = std::min(review_, context.after(is_new ? Duration{} : kRosterPause));
+  // The successor of one of our gateways must pass on the news of its end.
+  const bool loses_gateway = !table::is_up(outcome.verdict) &&
+                             std::ranges::count(roster(context.config.zone).gateways, outcome.member) > 0;
+  review_ = std::min(review_, context.after(is_new || loses_gateway ? Duration{} : kRosterPause));
+}
+
+void Topology::maybe_review(Context& context) {
+  if (context.now.steady < review_) return;
+  review(context);
+  publish(context);
 }
 
 void Topology::review(Context& context) {
@@ -59,7 +76,8 @@ void Topology::review(Context& context) {
   std::erase_if(others_, [&](const auto& other) { return roster(other.first).members.empty(); });
   for (const auto& [name, zone] : rosters_) {
     if (name == context.config.zone || zone.members.empty() || others_.contains(name)) continue;
-    others_.emplace(name, Other{wire::zone_key(name), Route(now)});
+    Other& other = others_.emplace(name, Other{wire::zone_key(name), Route(now)}).first->second;
+    if (zone.remembered.size() == zone.up) judge(context, name, other.route, true);
     tick_ = now;
   }
   review_role(context);
@@ -70,11 +88,16 @@ void Topology::review_role(const Context& context) {
   const auto self = std::ranges::find(gateways, context.members.self());
   const bool was_gateway = is_gateway();
   position_.reset();
-  if (self != gateways.end()) position_ = static_cast<std::size_t>(self - gateways.begin());
+  if (self != gateways.end()) {
+    position_ = static_cast<std::size_t>(self - gateways.begin());
+  } else if (pinged_.length(context.now.steady, context.config.zones) >= context.config.zones.interval * 4 / 5) {
+    position_ = kGateways;
+  }
   for (auto& [name, other] : others_) {
     std::erase_if(other.rates, [&](const auto& rate) { return std::ranges::count(gateways, rate.first) == 0; });
     if (is_gateway() == was_gateway) continue;
     other.link = {};
+    other.line = {};
     other.route.forget_way();
     other.route.watch_from(context.now.steady);
     tick_ = context.now.steady;
@@ -99,6 +122,8 @@ void Topology::on_time(Context& context) {
 
 void Topology::tick(Context& context) {
   const Duration interval = context.config.zones.interval;
+  if (stands_in()) review_role(context);
+  forget_remembered(context);
   // Not in step with the other members, which may have started at the same time.
   tick_ = others_.empty() ? kNever : context.after(interval * 9 / 10 + rng_.within(interval / 5));
   const auto& gateways = roster(context.config.zone).gateways;
@@ -129,6 +154,21 @@ void Topology::ping_zones(Context& context) {
   }
 }
 
+void Topology::forget_remembered(Context& context) {
+  for (const auto& [name, other] : others_) {
+    const Roster& zone = roster(name);
+    if (zone.remembered.size() == zone.up || other.route.is_cut_off() ||
+        context.now.steady - other.route.since() < kRememberFor * context.config.zones.timeout)
+      continue;
+    for (const MemberId id : zone.remembered) {
+      if (!context.members.contains(id) || context.members.row(id).incarnation != 0) continue;
+      table::Claim forget{table::ForgetClaim{std::string(context.members.name(id))}, {}};
+      forget.evidence.source = Evidence::Source::own_timer;
+      context.submit(std::move(forget));
+    }
+  }
+}
+
 // ---- answering ----
 
 wire::ZoneAck Topology::make_ack(const Context& context, MemberId receiver) const {
@@ -138,19 +178,45 @@ wire::ZoneAck Topology::make_ack(const Context& context, MemberId receiver) cons
     wire::ZoneReport& report = ack.reports.emplace_back(other.route.report(context.now.steady));
     report.zone = other.key;
     report.bytes_per_second = other.link.bytes_per_second(context.config.zones);
+    report.fault = static_cast<std::uint8_t>(other.line.fault(context.now.steady, context.config.zones));
   }
   return ack;
 }
 
 void Topology::on_message(Context& context, MemberId sender, const wire::ZonePing& ping) {
   if (!is_running(context.members, context.members.self())) return;
+  if (Other* other = other_of(context, sender)) {
+    // An ack would tell that zone that its line to ours works, and that our members are as it knows them.
+    const bool is_chosen = is_gateway() && !stands_in();
+    if (context.members.zones().calls_roll || (!is_chosen && !context.config.zones.gateway)) return;
+    if (!is_chosen) {
+      pinged_.on_ping(context.now.steady, context.config.zones);
+      review_role(context);
+    }
+    if (is_gateway()) other->line.on_ping(context.now.steady, context.config.zones);
+  }
   context.members.heard_from(sender, context.now.steady);
   wire::ZoneAck ack = make_ack(context, sender);
   ack.sent_us = ping.sent_us;
   context.out.send_bare(component::direct_peer(context.members, sender), ack);
 }
 
+void Topology::on_stray_ping(const Context& context, MemberId named) {
+  Other* other = is_gateway() ? other_of(context, named) : nullptr;
+  if (other != nullptr) other->line.on_ping(context.now.steady, context.config.zones);
+}
+
 // ---- reading answers ----
+
+void Topology::on_stream(const Context& context, const Address& peer, bool answered) {
+  if (!is_gateway()) return;
+  for (auto& [name, other] : others_) {
+    for (const MemberId id : roster(name).gateways) {
+      if (context.members.contains(id) && context.members.address(id) == peer)
+        other.line.on_stream(context.now.steady, id, answered, context.config.zones);
+    }
+  }
+}
 
 void Topology::on_message(Context& context, MemberId sender, const wire::ZoneAck& ack) {
   const Time now = context.now.steady;
@@ -165,13 +231,16 @@ void Topology::on_message(Context& context, MemberId sender, const wire::ZoneAck
     Other& other = from->second;
     const auto repairs =
         other.link.on_ack(now, context.config, sender, ack.view_hash == context.members.view_hash());
+    other.line.on_ack(now, sender, config);
     other.route.heard(now - took);
     other.route.offer(now, {sender, other.key, 1, false, took, context.after(ack_lifetime(config))});
     judge(context, from->first, other.route, false);
-    if (repairs.tables) repairer_->exchange_tables(context, sender);
+    if (other.line.take_retry(now) || repairs.tables) repairer_->exchange_tables(context, sender);
     if (repairs.services) repairer_->compare_services(context, sender);
   }
   for (const wire::ZoneReport& report : ack.reports) take_report(context, sender, now - took, report);
+  // The chosen gateways do not know that we stand in, so they do not ask.
+  if (from != others_.end() && stands_in()) tell_unasked(context, roster(context.config.zone).gateways);
   publish(context);
 }
 
@@ -200,6 +269,7 @@ void Topology::take_report(Context& context, MemberId sender, Time asked, const 
     way.round_trip += now - asked;
   } else if (std::ranges::count(roster(context.config.zone).gateways, sender) > 0) {
     found->second.rates[sender] = report.bytes_per_second;
+    found->second.reported = static_cast<ZoneInfo::Fault>(report.fault);
   }
   if (!is_gateway()) route.forget_way();  // the latest report counts
   if (report.hops > 0 && report.hops < kHopsMax && !leads_back && silence < config.timeout) {
@@ -242,9 +312,12 @@ void Topology::publish(Context& context) {
   }
   table.helpers = roster(helping_).gateways;
   table.helpers.resize(std::min(table.helpers.size(), kFarHelpers));
-  if (!std::exchange(has_news_, false)) return;
+  if (std::exchange(has_news_, false)) tell_unasked(context, roster(context.config.zone).members);
+}
+
+void Topology::tell_unasked(Context& context, std::span<const MemberId> receivers) const {
   const wire::ZoneAck ack = make_ack(context, context.members.self());
-  for (const MemberId id : roster(context.config.zone).members) {
+  for (const MemberId id : receivers) {
     if (is_running(context.members, id) && !context.members.is_self(id))
       context.out.send_bare(component::direct_peer(context.members, id), ack);
   }
@@ -304,6 +377,7 @@ std::vector<ZoneInfo> Topology::read(const Config& config, const table::MemberTa
     if (found == others_.end() || zone.up == 0) continue;
     const Other& other = found->second;
     info.since = other.route.since();
+    info.fault = is_gateway() ? other.line.fault(now, config.zones) : other.reported;
     info.bytes_per_second = other.link.bytes_per_second(config.zones);
     for (const auto& rate : other.rates) info.bytes_per_second += rate.second;
     if (other.route.is_cut_off()) {

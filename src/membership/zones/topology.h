@@ -3,6 +3,9 @@
 // Gateways ping every other zone in each interval, and their siblings (the other gateways of their own zone) when
 // they miss one. They tell their zone when another one is cut off or back. The other members ask a gateway now and
 // then, and never decide by themselves.
+//
+// If a gateway loses only its line, its zone does not see it fail. But the other zone then pings further members.
+// One that is pinged repeatedly stands in: it acts as a further gateway for as long as the pings come.
 #pragma once
 
 #include <map>
@@ -14,6 +17,8 @@
 #include "membership/component/context.h"
 #include "membership/zones/gateway_link.h"
 #include "membership/zones/gateways.h"
+#include "membership/zones/line_check.h"
+#include "membership/zones/ping_series.h"
 #include "membership/zones/route.h"
 
 namespace hearsay::zones {
@@ -37,6 +42,12 @@ class Topology {
   void on_message(Context& context, MemberId sender, const wire::ZonePing& ping);
   void on_message(Context& context, MemberId sender, const wire::ZoneAck& ack);
   void on_outcome(const Context& context, const component::Outcome& outcome);
+  // A ping names this member as its sender, but does not come from its address.
+  void on_stray_ping(const Context& context, MemberId named);
+  // A stream that we opened to that address was answered, or has ended without an answer.
+  void on_stream(const Context& context, const Address& peer, bool answered);
+  // Chooses the gateways anew if that is due now.
+  void maybe_review(Context& context);
   // This process was paused, and has heard no zone meanwhile.
   void on_pause(Time now, Duration length);
   void on_time(Context& context);
@@ -45,6 +56,7 @@ class Topology {
   void on_sent(const table::MemberTable& members, const Address& to, std::size_t bytes);
 
   bool is_gateway() const { return position_.has_value(); }
+  bool stands_in() const { return position_ == kGateways; }
   const Rosters& rosters() const { return rosters_; }
   // A member in each zone that this gateway reaches directly.
   std::vector<MemberId> neighbours(const Context& context) const;
@@ -54,7 +66,7 @@ class Topology {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, others_, position_, helping_, review_, tick_, cut_at_, ticks_, turn_);
+    archive(rng_, others_, position_, pinged_, helping_, review_, tick_, cut_at_, ticks_, turn_);
   }
 
  private:
@@ -62,10 +74,12 @@ class Topology {
     std::uint32_t key = 0;
     Route route;
     GatewayLink link{};
-    std::map<MemberId, std::uint32_t> rates{};  // bytes per second to it, as our gateways report them
+    LineCheck line{};
+    ZoneInfo::Fault reported = ZoneInfo::Fault::none;  // by the last of our gateways that we have asked
+    std::map<MemberId, std::uint32_t> rates{};         // bytes per second to it, as our gateways report them
     template <class Archive>
     void fields(Archive& archive) {
-      archive(route, link, rates);
+      archive(route, link, line, reported, rates);
     }
   };
 
@@ -73,11 +87,16 @@ class Topology {
   void review_role(const Context& context);
   void tick(Context& context);
   void ping_zones(Context& context);
+  // Forgets the members that only our last run knew, when their zone has had time to tell us of them.
+  void forget_remembered(Context& context);
+  // Null: the member is not in another zone that has members.
+  Other* other_of(const Context& context, MemberId member);
   void take_report(Context& context, MemberId sender, Time asked, const wire::ZoneReport& report);
   void judge(Context& context, const std::string& name, Route& route, bool silent);
   void tell_change(Context& context, const std::string& name, bool cut_off, Time since);
   // Plans the next cut, writes what other components need into the table, and tells our zone of changes.
   void publish(Context& context);
+  void tell_unasked(Context& context, std::span<const MemberId> receivers) const;
   wire::ZoneAck make_ack(const Context& context, MemberId receiver) const;
   const Roster& roster(std::string_view zone) const;
 
@@ -86,7 +105,8 @@ class Topology {
   Rosters rosters_;  // as of the last review; members may have been forgotten since
   Roster none_;
   std::map<std::string, Other, std::less<>> others_;
-  std::optional<std::size_t> position_;  // of this node among the gateways of its zone
+  std::optional<std::size_t> position_;  // of this node among the gateways of its zone; kGateways: it stands in
+  PingSeries pinged_;                    // by other zones, although this node is not chosen
   // The nearest other zone, as last known: after a split of our own, we may not reach its gateways to ask.
   std::string helping_;
   std::optional<Time> began_;

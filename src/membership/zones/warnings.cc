@@ -60,6 +60,18 @@ void check_addresses(const table::MemberTable& members, std::set<std::string>& f
   }
 }
 
+void check_lines(const Context& context, const Topology& topology, std::set<std::string>& found) {
+  if (!topology.is_gateway()) return;
+  for (const ZoneInfo& zone : topology.read(context.config, context.members, context.now.steady)) {
+    if (zone.fault != ZoneInfo::Fault::none) found.insert(explain_fault(zone));
+  }
+  if (topology.stands_in()) {
+    found.insert("another zone does not reach the gateways of zone " + context.config.zone +
+                 ", so this node stands in; `hearsay zones` names them: check their routes, firewalls and "
+                 "zones.advertise");
+  }
+}
+
 }  // namespace
 
 void Warnings::on_probe(const Context& context, const component::ProbeReport& report) {
@@ -81,12 +93,14 @@ void Warnings::check_distance(Context& context, const Rosters& rosters, std::set
   }
 }
 
-void Warnings::on_time(Context& context, const Rosters& rosters) {
+void Warnings::on_time(Context& context, const Topology& topology) {
   start(context);
+  const Rosters& rosters = topology.rosters();
   std::set<std::string> found;
   check_names(context.members, rosters, found);
   check_addresses(context.members, found);
   check_distance(context, rosters, found);
+  check_lines(context, topology, found);
   std::erase_if(told_, [&](const std::string& text) { return !found.contains(text); });
   for (const std::string& text : found) {
     if (found_.contains(text) && told_.insert(text).second) context.out.notify({context.now, Warning{text}});

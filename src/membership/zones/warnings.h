@@ -1,5 +1,5 @@
-// Warns of zones that look like mistakes in the configuration. A mistake is reported once, when two checks in a row
-// have found it: while a cluster starts, every zone has a single member for a moment.
+// Warns of mistakes in the configuration of zones and their lines. A mistake is reported once, when two checks in a
+// row have found it: while a cluster starts, every zone has a single member for a moment.
 #pragma once
 
 #include <set>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "membership/component/context.h"
-#include "membership/zones/gateways.h"
+#include "membership/zones/topology.h"
 
 namespace hearsay::zones {
 
@@ -16,7 +16,7 @@ inline constexpr Duration kCheckPause = std::chrono::seconds(10);
 class Warnings {
  public:
   void on_probe(const component::Context& context, const component::ProbeReport& report);
-  void on_time(component::Context& context, const Rosters& rosters);
+  void on_time(component::Context& context, const Topology& topology);
   Time next_deadline() const { return check_; }
   void start(const component::Context& context) { check_ = context.after(kCheckPause); }
 
