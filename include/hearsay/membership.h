@@ -47,8 +47,9 @@ class Membership : public Services {
 
   // Calls the listener with the present members, and then with every change: none is missed, and none comes twice.
   // `members` is at least as new as the change, and may already have later ones. If `change` is null, start again
-  // with these members. That is the first call, soon after this returns, and rarely a later one: when your event
-  // loop was too slow for 10,000 notices, some of them changes. The returned function ends it, as with on_notice.
+  // with these members. That is the first call, soon after this returns, and rarely a later one: when a zone is
+  // cut off or back (zones.h), or your event loop was too slow for 10,000 notices, some of them changes. The
+  // returned function ends it, as with on_notice.
   using OnMembers = std::function<void(const MemberList& members, const MemberChange* change)>;
   virtual std::function<void()> subscribe(OnMembers listener) = 0;
 

@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "hearsay/zones.h"
 #include "runtime/host/core.h"
 #include "runtime/host/on_loop.h"
 
@@ -356,6 +357,7 @@ std::function<void()> Host::subscribe(OnMembers listener) {
   };
   const auto hear = [tell](const Notice& notice) {
     if (const auto* change = notice.as<MemberChange>()) tell(change);
+    if (notice.as<ZoneChanged>() != nullptr) tell(nullptr);
   };
   const auto listening = std::make_shared<Core::Listener>(Core::Listener{hear, [tell] { tell(nullptr); }});
   // Posted even on the loop's thread, where only some notices of the current input may have been delivered.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "hearsay/testing.h"
+#include "hearsay/zones.h"
 #include "sim/simulated_cluster.h"
 
 namespace hearsay {
@@ -41,8 +42,9 @@ class VirtualMember final : public Membership {
     later([ended, listener, members = members()] {
       if (!*ended) listener(members, nullptr);
     });
-    const auto remove = on<MemberChange>([this, ended, listener = std::move(listener)](const MemberChange& change) {
-      if (!*ended) listener(members(), &change);
+    const auto remove = on_notice([this, ended, listener = std::move(listener)](const Notice& notice) {
+      const auto* change = notice.as<MemberChange>();
+      if (!*ended && (change != nullptr || notice.as<ZoneChanged>() != nullptr)) listener(members(), change);
     });
     return [ended, remove] {
       *ended = true;
