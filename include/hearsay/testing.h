@@ -40,7 +40,8 @@ class VirtualCluster {
   void crash(std::string_view name);
   // Starts a new member, or a crashed one with empty memory. It joins the others while time passes.
   void start(const std::string& name);
-  // Starts a new member in this zone (zones.h). It keeps the zone when it is started again.
+  // Starts a new member in this zone (zones.h). It keeps the zone when it is started again. If the whole zone is
+  // separated from some members, so is the new one.
   void start_in(const std::string& zone, const std::string& name);
   // Separates these members from all others.
   void cut(const std::vector<std::string>& names);

@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "hearsay/testing.h"
@@ -175,9 +176,49 @@ struct VirtualCluster::Impl {
                                [&](const auto& member) { return member->members().size() == members.size(); });
   }
 
+  // The first member that is up and suits; null: there is none.
+  template <class Suits>
+  const VirtualMember* first_up(Suits suits) const {
+    const auto found = std::ranges::find_if(
+        members, [&](const auto& member) { return member->is_up() && suits(member->place()); });
+    return found == members.end() ? nullptr : found->get();
+  }
+  // The first member that is up. With a zone, also the first one there, and the first one that is not separated.
+  std::vector<std::string> seeds_for(const std::string& zone) const {
+    std::vector<std::string> seeds;
+    const auto add = [&](const VirtualMember* seed) {
+      if (seed == nullptr) return;
+      const std::string address = to_string(cluster.config(seed->place()).advertise);
+      if (std::ranges::find(seeds, address) == seeds.end()) seeds.push_back(address);
+    };
+    add(first_up([](sim::Place) { return true; }));
+    if (zone.empty()) return seeds;
+    add(first_up([&](sim::Place place) { return cluster.config(place).zone == zone; }));
+    add(first_up([&](sim::Place place) { return !separated.contains(place); }));
+    return seeds;
+  }
+  void block(sim::Place one, sim::Place other) {
+    cluster.network().block(one, other);
+    cluster.network().block(other, one);
+  }
+  // A new member is behind the cuts that all members of its zone are behind. The first of a zone is outside of all.
+  void extend_cuts(sim::Place newcomer) {
+    std::vector<sim::Place> mates;
+    for (sim::Place place = 0; place < newcomer; ++place) {
+      if (cluster.config(place).zone == cluster.config(newcomer).zone) mates.push_back(place);
+    }
+    const auto is_separated = [&](sim::Place place) { return separated.contains(place); };
+    for (sim::Place other = 0; other < newcomer; ++other) {
+      const auto is_cut = [&](sim::Place mate) { return cluster.network().is_blocked(mate, other); };
+      if (mates.empty() ? is_separated(other) : std::ranges::all_of(mates, is_cut)) block(newcomer, other);
+    }
+    if (!mates.empty() && std::ranges::all_of(mates, is_separated)) separated.insert(newcomer);
+  }
+
   Config config;
   sim::SimulatedCluster cluster;
   std::vector<std::unique_ptr<VirtualMember>> members;  // by place
+  std::set<sim::Place> separated;                       // from all others, by cut()
 };
 
 VirtualCluster::VirtualCluster(const std::vector<std::string>& names, const Config& config, std::uint64_t seed)
@@ -209,21 +250,21 @@ void VirtualCluster::start(const std::string& name) {
 }
 
 void VirtualCluster::start_in(const std::string& zone, const std::string& name) {
-  auto& [for_all, cluster, members] = *impl_;
+  auto& [for_all, cluster, members, separated] = *impl_;
   VirtualMember* member = impl_->find(name);
-  const auto contact = std::ranges::find_if(members, [](const auto& other) { return other->is_up(); });
-  const Address seed = contact == members.end() ? Address() : cluster.config((*contact)->place()).advertise;
+  const std::vector<std::string> seeds = impl_->seeds_for(zone);
   if (member == nullptr) {
     Config config = for_all;
     config.name = name;
     config.zone = zone;
     config.advertise = sim::address_of(members.size());
     // So that a failed join is tried again.
-    if (seed.valid()) config.contact.seeds = {to_string(seed)};
+    if (!seeds.empty()) config.contact.seeds = seeds;
     if (const auto faults = validate(config); !faults.empty())
       throw_no_value({Errc::invalid_config, faults[0].key + ": " + faults[0].cause, faults[0].cure});
     member = members.emplace_back(std::make_unique<VirtualMember>(cluster, members.size())).get();
     cluster.add(std::move(config));
+    if (!zone.empty()) impl_->extend_cuts(member->place());
   } else if (cluster.config(member->place()).zone != zone) {
     throw_no_value({Errc::wrong_state, "\"" + name + "\" was started in another zone", "choose another name"});
   } else if (!member->is_up()) {
@@ -231,13 +272,14 @@ void VirtualCluster::start_in(const std::string& zone, const std::string& name) 
   } else {
     throw_no_value({Errc::wrong_state, "\"" + name + "\" runs already", "crash it first, or choose another name"});
   }
-  if (seed.valid()) cluster.command(member->place(), Join{{}, {to_string(seed)}});
+  if (!seeds.empty()) cluster.command(member->place(), Join{{}, seeds});
 }
 
 void VirtualCluster::cut(const std::vector<std::string>& names) {
   std::vector<std::string> all;
   for (const auto& member : impl_->members) all.push_back(impl_->cluster.config(member->place()).name);
   cut_between(names, all);
+  for (const auto& name : names) impl_->separated.insert(impl_->at(name).place());
 }
 
 void VirtualCluster::cut_between(const std::vector<std::string>& names, const std::vector<std::string>& others) {
@@ -245,13 +287,14 @@ void VirtualCluster::cut_between(const std::vector<std::string>& names, const st
     const sim::Place inside = impl_->at(name).place();
     for (const auto& other : others) {
       if (std::ranges::find(names, other) != names.end()) continue;
-      const sim::Place outside = impl_->at(other).place();
-      impl_->cluster.network().block(inside, outside);
-      impl_->cluster.network().block(outside, inside);
+      impl_->block(inside, impl_->at(other).place());
     }
   }
 }
 
-void VirtualCluster::heal() { impl_->cluster.network().heal(); }
+void VirtualCluster::heal() {
+  impl_->cluster.network().heal();
+  impl_->separated.clear();
+}
 
 }  // namespace hearsay

@@ -10,6 +10,7 @@
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
 #include "hearsay/queries.h"
+#include "hearsay/ring.h"
 #include "hearsay/testing.h"
 
 namespace hearsay {
@@ -146,6 +147,115 @@ TEST_F(HubAndSpokes, tags_do_not_change_the_zone) {
   cluster.run_for(2s);
   EXPECT_THAT(lines, ElementsAre(HasSubstr("this node's zone")));
   EXPECT_EQ(cluster["c1"].members().begin()->tags, (Tags{{"role", "web"}, {"zone", "a"}}));
+}
+
+TEST_F(HubAndSpokes, the_first_member_of_a_lost_zone_does_not_bring_the_others_back_to_life) {
+  for (const auto& name : in("b")) cluster[name].ask(RegisterService{{.service = "web", .port = 80}});
+  cluster["b3"].ask(TakeLead{"db", 1, "b3:1"});
+  cluster.run_for(3s);
+  for (const auto& name : in("b")) cluster.crash(name);
+  cluster.run_for(1min);
+  cluster.start("b1");
+  for (int step = 0; step < 120; ++step) {
+    cluster.run_for(50ms);
+    for (const char* observer : {"a4", "c2"}) {
+      ASSERT_THAT(web_near(observer), testing::AnyOf("", "b1")) << observer << " " << step;
+      ASSERT_FALSE(cluster[observer].read(ReadLeader{"db"}).value().leads()) << observer << " " << step;
+    }
+  }
+  EXPECT_EQ(zone_at("c2", "b").state, ZoneInfo::State::relayed);
+  EXPECT_EQ(zone_at("c2", "b").failed, 4u);
+}
+
+TEST_F(HubAndSpokes, members_of_a_zone_that_meet_through_another_one_do_not_call_each_other_failed) {
+  for (const auto& name : in("b")) cluster.crash(name);
+  cluster.run_for(1min);
+  cluster["a1"].on<MemberChange>([&](const MemberChange& change) {
+    if (change.what == MemberChange::What::failed) lines.push_back(change.member.name);
+  });
+  for (const auto& name : in("b")) {
+    cluster.start(name);
+    cluster.run_for(400ms);
+  }
+  cluster.run_for(10s);
+  EXPECT_THAT(lines, ElementsAre());
+  EXPECT_EQ(zone_at("c2", "b").members, 5u);
+}
+
+TEST_F(HubAndSpokes, a_member_stands_in_for_gateways_that_have_lost_their_line) {
+  for (const auto& name : in("b")) {
+    cluster[name].on<ZoneChanged>([&](const ZoneChanged& changed) { lines.push_back(changed.line()); });
+    cluster[name].on<Warning>([&](const Warning& warning) { lines.push_back(warning.text); });
+  }
+  const auto gateways = zone_at("b1", "b").gateways;
+  cluster.cut_between(gateways, in("a"));
+  cluster.run_for(1min);
+  EXPECT_THAT(lines, testing::AllOf(testing::Not(testing::IsEmpty()), testing::Each(HasSubstr("stands in"))));
+  for (const auto& name : in("b")) EXPECT_EQ(zone_at(name, "c").state, ZoneInfo::State::relayed) << name;
+  const auto fired = answer(gateways[0], FireEvent{"deploy", ""}, 10ms);
+  EXPECT_EQ(answer(gateways[0], WatchEvent{fired.time}).answered, 15u);
+  EXPECT_EQ(answer("c1", Query{"load"}).quiet, 15u);
+}
+
+TEST_F(HubAndSpokes, restarts_in_other_zones_are_noticed_once_also_during_a_cut) {
+  cluster["c2"].on<MemberChange>(
+      [&](const MemberChange& change) { lines.push_back(change.member.name + " " + name_of(change.what)); });
+  const auto restart = [&](const char* name) {
+    cluster.crash(name);
+    cluster.start(name);
+    cluster.run_for(20s);
+  };
+  const auto life = cluster["c2"].member("b2")->life;
+  restart("b1");
+  cluster.cut(in("b"));
+  restart("b2");
+  heal();
+  cluster.run_for(10s);
+  restart("c3");
+  EXPECT_THAT(lines, ElementsAre("b1 restarted", "b2 restarted", "c3 restarted"));
+  EXPECT_NE(cluster["c2"].member("b2")->life, life);
+}
+
+TEST_F(HubAndSpokes, subscribers_and_rings_follow_a_cut) {
+  std::ptrdiff_t told = 0;
+  cluster["c2"].subscribe([&](const MemberList& members, const MemberChange*) {
+    told = std::count_if(members.begin(), members.end(),
+                         [](const Member& one) { return one.unreachable_since.has_value(); });
+  });
+  const Ring ring(cluster["c2"], {});
+  cluster.cut(in("b"));
+  cluster.run_for(10s);
+  EXPECT_EQ(told, 5);
+  for (const RingShare& share : ring.map().shares())
+    EXPECT_EQ(share.member->unreachable_since.has_value(), share.member->zone == "b");
+  heal();
+  cluster.run_for(4s);
+  EXPECT_EQ(told, 0);
+}
+
+TEST_F(HubAndSpokes, a_member_that_starts_during_a_cut_is_on_the_side_of_its_zone) {
+  cluster.cut(in("b"));
+  cluster.start_in("b", "b6");
+  cluster.start_in("d", "d1");
+  cluster.run_for(30s);
+  EXPECT_EQ(zone_at("b1", "b").members, 6u);
+  EXPECT_EQ(zone_at("b6", "a").state, ZoneInfo::State::cut_off);
+  EXPECT_EQ(zone_at("d1", "a").state, ZoneInfo::State::direct);
+  EXPECT_FALSE(cluster["a1"].member("b6"));
+  EXPECT_FALSE(cluster["b1"].member("d1"));
+}
+
+TEST(ZoneLimit, a_member_of_one_zone_too_many_is_refused_with_the_reason) {
+  VirtualCluster cluster{std::vector<std::string>()};
+  for (std::size_t i = 0; i < kZonesMax; ++i) cluster.start_in("z" + std::to_string(i), "n" + std::to_string(i));
+  cluster.run_for(5s);
+  std::string warned;
+  cluster["n0"].on<Warning>([&](const Warning& warning) { warned += warning.text; });
+  cluster.start_in("more", "late");
+  cluster.run_for(3s);
+  EXPECT_THAT(warned, HasSubstr("its zone more would be one more than the limit of 32"));
+  EXPECT_EQ(cluster["n0"].members().size(), kZonesMax);
+  EXPECT_EQ(cluster["late"].members().size(), 1u);
 }
 
 TEST(ZoneTag, alone_makes_no_zone) {
