@@ -233,13 +233,14 @@ void Api::leave(const Request& request, const std::string&, Reply reply) {
 }
 
 void Api::tags(const Request&, const std::string&, Reply reply) {
-  reply->respond(http::ok_json(json::object{{"tags", tags_view(live_.tags())}}));
+  reply->respond(http::ok_json(json::object{{"tags", tags_view(live_.published_tags())}}));
 }
 
 void Api::apply_tags(const TagChange& change, Reply reply) {
   live_.change_tags(change, [this, reply](const Result<void>& done) {
     if (!done) return reply->respond(http::error_response(done.error()));
-    json::object answer{{"updated", true}, {"tags", tags_view(live_.tags())}, {"kept", false}, {"error", nullptr}};
+    json::object answer{
+        {"updated", true}, {"tags", tags_view(live_.published_tags())}, {"kept", false}, {"error", nullptr}};
     if (!keep_) return reply->respond(http::ok_json(std::move(answer)));
     keep_([reply, answer = std::move(answer)](const Result<void>& kept) mutable {
       answer["kept"] = kept.has_value();

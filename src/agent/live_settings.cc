@@ -6,6 +6,7 @@
 #include "agent/api_settings.h"
 #include "agent/settings.h"
 #include "agent/text.h"
+#include "base/types/zone_tags.h"
 #include "hearsay/keys.h"
 
 namespace hearsay::agent {
@@ -46,8 +47,21 @@ std::optional<disk::SavedTags> keep_changed_tags(const disk::SavedTags& changed,
 }
 
 void LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
-  if (saved) changed_tags_ = keep_changed_tags(*saved, config_.node.tags);
+  if (!saved) return;
+  disk::SavedTags last = *saved;
+  // The setting zone counts for more than a tag of the last run.
+  if (!config_.node.zone.empty()) {
+    last.tags.erase(kZoneTag);
+    last.configured.erase(kZoneTag);
+  }
+  changed_tags_ = keep_changed_tags(last, config_.node.tags);
   if (changed_tags_) config_.node.tags = changed_tags_->tags;
+}
+
+Tags LiveSettings::published_tags() const {
+  Tags tags = config_.node.tags;
+  if (!config_.node.zone.empty()) tags[kZoneTag] = config_.node.zone;
+  return tags;
 }
 
 std::vector<SettingInForce> LiveSettings::all() const {

@@ -63,6 +63,8 @@ class LiveSettings {
   const AgentConfig& config() const { return config_; }
   // The configured tags, or those that were changed at run time.
   const Tags& tags() const { return config_.node.tags; }
+  // The same with the tag of the zone.
+  Tags published_tags() const;
   // What to save if the tags were changed at run time.
   const std::optional<disk::SavedTags>& changed_tags() const { return changed_tags_; }
   std::vector<SettingInForce> all() const;
