@@ -136,7 +136,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
   }
   if (row->is_self) return name + " is this agent itself, and alive";
   if (!told.links.empty()) return name + " is alive, but " + describe(told.links.front());
-  return name + " is alive" + recent_trouble(story);
+  return name + " is alive" + (row->zone.empty() ? "" : " in zone " + row->zone) + recent_trouble(story);
 }
 
 }  // namespace hearsay::agent

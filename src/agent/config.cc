@@ -60,11 +60,21 @@ class Loader {
     read_keyring();
     config.places = places_;
     check_api_settings(loaded_, wall_now());
+    warn_of_zones_without_zone();
     check();
     return std::move(loaded_);
   }
 
  private:
+  void warn_of_zones_without_zone() {
+    if (!loaded_.config.node.zone.empty()) return;
+    for (const auto& [key, place] : places_) {
+      if (key.starts_with("zones."))
+        loaded_.warnings.push_back(place + ": " + key +
+                                   " has no effect, because this agent has no zone; set zone, too");
+    }
+  }
+
   void add_fault(std::string place, std::string key, std::string cause, std::string cure) {
     loaded_.faults.push_back({std::move(place), std::move(key), std::move(cause), std::move(cure)});
   }

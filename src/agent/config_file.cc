@@ -80,6 +80,9 @@ class TomlReader {
         read_texts(path, *inner);
       } else if (inner != nullptr && has_keys) {
         walk(*inner, path + ".");
+      } else if (path == "zone" && inner != nullptr) {
+        add_fault(node, path, "there is no table [zone]",
+                  "write zone = \"eu\" above the first table; the other settings of zones are in [zones]");
       } else if (own != nullptr || path == kRetired) {
         read_value(path, node);
       } else {

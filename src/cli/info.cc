@@ -152,6 +152,7 @@ void show_agent(const json::value& info, Terminal& terminal) {
   Table about({});
   about.add({{"  name"}, {printable(text_at(self, "name"))}});
   about.add({{"  status"}, {text_at(self, "status"), style_of(text_at(self, "status"))}});
+  if (const auto zone = text_at(self, "zone"); !zone.empty()) about.add({{"  zone"}, {printable(zone)}});
   about.add({{"  version"}, {text_at(agent, "version")}});
   about.add({{"  started"}, {text_at(agent, "started")}});
   about.add({{"  gossip"}, {text_at(agent, "gossip_addr")}});

@@ -149,6 +149,8 @@ int run_members(const MembersOptions& options, Terminal& terminal) {
     table.add(std::move(row));
   }
   terminal.out(table.render(terminal));
+  if (members.empty() && !options.who.zone.empty())
+    terminal.err("no such member in zone " + printable(options.who.zone) + "; `hearsay zones` lists the zones\n");
   return kDone;
 }
 

@@ -223,7 +223,8 @@ int run_service_list(const ServiceOptions& options, Terminal& terminal) {
         printable(text_at(instance, "health")), list_at(instance, "checks"));
   }
   if (const json::array& checks = list_at(*answer, "checks"); !checks.empty())
-    add({{"(this member)", Style::dim}, {}, {}}, "", checks);
+    add({{options.member.empty() ? "(this member)" : "(" + printable(options.member) + ")", Style::dim}, {}, {}},
+        "", checks);
   terminal.out(table.render(terminal));
   return kDone;
 }

@@ -83,6 +83,17 @@ std::string where_output_is(const json::array& instances) {
   return "`hearsay service list --member " + (members.size() == 1 ? *members.begin() : "NAME") + "` tells why\n";
 }
 
+// Empty: no instance is critical because of its member.
+std::string where_verdict_is(const json::array& instances) {
+  std::set<std::string> members;
+  for (const json::value& instance : instances) {
+    if (text_at(instance, "member_health") != "passing") members.insert(printable(text_at(instance, "member")));
+  }
+  if (members.empty()) return "";
+  return "`hearsay why " + (members.size() == 1 ? *members.begin() : "NAME") +
+         "` tells what is wrong with a member\n";
+}
+
 int list_services(const ServicesOptions& options, const json::value& answer, Terminal& terminal) {
   if (options.json) {
     terminal.out(http::pretty(answer) + "\n");
@@ -127,7 +138,8 @@ int list_found(const ServicesOptions& options, const json::value& answer, Termin
                  {failing_text(instance)}});
     }
     terminal.out(table.render(terminal));
-    if (const std::string hint = where_output_is(instances); !hint.empty()) terminal.err(hint);
+    if (const std::string hint = where_output_is(instances) + where_verdict_is(instances); !hint.empty())
+      terminal.err(hint);
   }
   return instances.empty() ? kUnmet : kDone;
 }
