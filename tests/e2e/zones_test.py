@@ -9,6 +9,7 @@ from support.cluster import HEARSAY, wait_until
 from support.sites import DELAY_MS, see, start_all, zones_of
 
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
+QUICK = ["--set", "zones.interval=400ms", "--set", "zones.timeout=3s", "--set", "contact.reconnect_interval=1s"]
 
 
 def statuses(sites, **others):
@@ -69,7 +70,7 @@ def test_a_zone_restarts_on_other_machines_during_a_cut(sites, tmp_path, disks):
     for agent in b:
         agent.flags += ["--join", b[0].address]
         agent.start()
-    sites.agree({agent.name: "alive" for agent in b}, b)
+    wait_until("they have met", lambda: all(zones_of(agent)["b"]["members"] == 3 for agent in b))
     sites.cut("bc")
     places = {agent.name: agent.address for agent in sites.agents}
     wait_until("all have the new addresses", lambda: all(
@@ -77,6 +78,66 @@ def test_a_zone_restarts_on_other_machines_during_a_cut(sites, tmp_path, disks):
     see(c, "b", "relayed")
     sites.agree(statuses(sites))
     assert not any(" failed a" in agent.log_text() for agent in b)
+
+
+@pytest.mark.long
+def test_a_zone_that_restarts_during_a_cut_remembers_the_others_and_keeps_its_keys(sites, tmp_path):
+    a, b = sites.zone("a", 3, *QUICK, encrypt=KEY), sites.zone("b", 2, *QUICK, encrypt=KEY)
+    for agent in b:
+        agent.flags += ["--data-dir", tmp_path / agent.name]
+    a[0].flags += ["--tag", "role=db"]
+    start_all(sites, a[0])
+    sites.cut("ab")
+    see(a, "b", "cut_off")
+    a[2].leave()
+    sites.agree(statuses(sites, a3="left"), a[:2])
+    a[0].ask("force-leave", "--prune", "a3")
+    for agent in b:
+        agent.end(signal.SIGTERM)
+    for agent in b:
+        agent.start()
+    rotation = b[0].ask("keys", "rotate", check=False)  # at once, before it has stopped waiting for the others
+    assert rotation.returncode != 0 and "its zone a is cut off" in rotation.stdout + rotation.stderr
+    see(b, "a", "cut_off")
+    assert b[1].members()["a1"]["tags"] == {"role": "db", "zone": "a"}
+    assert b[1].ask("members", "--zone", "a").stdout.count("alive (unreachable)") == 3
+    sites.cut()
+    sites.agree({name: "alive" for name in ("a1", "a2", "b1", "b2")}, a[:2] + b, within=90)
+    assert not any(member["unreachable_since"] for member in b[0].members().values())
+    assert not any(re.search(r"warning +failed", agent.log_text()) for agent in a + b)
+
+
+def test_a_name_in_a_zone_that_is_cut_off_is_not_given_away(sites):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 2, *QUICK)
+    start_all(sites, a[0])
+    sites.cut("ab")
+    see(a, "b", "cut_off")
+    twin = sites.hearsay("a9", "--zone", "a", "--join", a[0].address, profile="lan")
+    twin.name = "b1"
+    twin.launch()
+    wait_until("it is refused", lambda: f"b1 is {b[0].address} in zone b" in twin.log_text())
+    assert a[0].members()["b1"]["addr"] == b[0].address
+
+
+@pytest.mark.parametrize("blocked, said", [("udp", "answers on TCP, but not on UDP"), ("tcp", "answers on UDP, but not on TCP")])
+def test_a_line_without_udp_or_tcp_is_named(sites, blocked, said):
+    a, _ = (sites.zone(name, 2, *QUICK, "--set", "swim.stream_timeout=2s") for name in "ab")
+    start_all(sites, a[0])
+    sites.cut("ab", only=blocked)
+    a[0].ask("kv", "put", "large", "x" * 5000)
+    sites.agents[-1].ask("kv", "put", "other", "x" * 5000)
+    wait_until("it is named", lambda: any(f"zone b {said}" in agent.ask("zones").stdout for agent in a), 60)
+    sites.cut()
+    wait_until("it is over", lambda: all(zones_of(agent)["b"]["fault"] == "none" for agent in a), 60)
+
+
+def test_a_port_that_is_not_forwarded_is_named(sites):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 1, *QUICK)
+    start_all(sites, a[0])
+    b[0].end(signal.SIGTERM)
+    b[0].flags += ["--set", f"zones.advertise={sites.sites['b'].outside}:8001"]
+    b[0].start()
+    wait_until("it is named", lambda: any("zones.advertise of its gateways" in agent.log_text() for agent in a), 60)
 
 
 def test_a_lost_zone_is_forced_to_leave_and_returns_if_it_was_not_lost(sites):
@@ -143,6 +204,28 @@ def test_a_zone_changes_only_with_a_restart(cluster, tmp_path):
     mover.end(signal.SIGTERM)
     mover.start()
     see([other], "us", "direct")
+
+
+def test_the_setting_zone_replaces_a_tag_that_was_set_at_run_time(cluster, tmp_path):
+    agent = cluster.hearsay("n1", "--data-dir", tmp_path / "n1")
+    agent.start()
+    agent.ask("tags", "--set", "zone=old", "--set", "role=web")
+    agent.end(signal.SIGTERM)
+    agent.flags += ["--zone", "eu"]
+    agent.start()
+    assert agent.ask("tags").stdout == "role=web\nzone=eu\n"
+    assert "`hearsay zones` lists the zones" in agent.ask("members", "--zone", "EU").stderr
+
+
+@pytest.mark.parametrize("text, said", [
+    ('[zone]\nname = "eu"\n', 'write zone = "eu" above the first table'),
+    ("[zones]\ngateway = false\n", "zones.gateway has no effect, because this agent has no zone"),
+])
+def test_a_zone_that_is_missing_in_the_file_is_named(tmp_path, text, said):
+    (tmp_path / "agent.toml").write_text(text)
+    done = subprocess.run([HEARSAY, "agent", "--check", "--bind", "127.0.0.1", "--config", tmp_path / "agent.toml"],
+                          capture_output=True, text=True, timeout=30)
+    assert said in done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("words, said", [

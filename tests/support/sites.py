@@ -77,11 +77,12 @@ class SitesCluster(Cluster):
         """Adds agents with this zone at the site of the same name, without starting them."""
         return [self.hearsay(f"{name}{i + 1}", "--zone", name, *flags, profile="lan", **options) for i in range(count)]
 
-    def cut(self, *pairs):
-        """Replaces all cuts by these: "ab" is the line between a and b."""
+    def cut(self, *pairs, only=None):
+        """Replaces all cuts by these: "ab" is the line between a and b. `only`: "udp" or "tcp"."""
+        drop = f"meta l4proto {only} drop" if only else "drop"
         ways = [(self.sites[one], self.sites[other]) for pair in pairs for one, other in (pair, pair[::-1])]
         self.backbone.rules(("filter hook forward priority 0",
-                             [f"iif {one.line} ip daddr {{ {other.network}.0/24, {other.outside} }} drop" for one, other in ways]))
+                             [f"iif {one.line} ip daddr {{ {other.network}.0/24, {other.outside} }} {drop}" for one, other in ways]))
 
     def close(self):
         super().close()
