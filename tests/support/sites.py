@@ -39,10 +39,11 @@ class Site(Router):
                 f"route add default via 10.78.{number}.1")
 
     def hide(self, forwarded):
-        """Puts the site behind NAT, which changes source ports. `forwarded`: the agent for each outside port."""
+        """Puts the site behind NAT, which changes source ports. Linux does that for datagrams that come in, too, if the inside
+        has spoken first. `forwarded`: the agent for each outside port."""
         self.rules(("nat hook prerouting priority -100", [f"iif uplink {kind} dport {port} dnat to {agent.ip}:{GOSSIP_PORT}"
                                                           for port, agent in forwarded.items() for kind in ("udp", "tcp")]),
-                   ("nat hook postrouting priority 100", ["oif uplink masquerade random"]),
+                   ("nat hook postrouting priority 100", ["oif uplink masquerade random", "oif switch iif uplink meta l4proto udp snat to :40000-50000"]),
                    ("filter hook forward priority 0", ["ct status dnat accept", "iif uplink ct state new drop"]))
 
 

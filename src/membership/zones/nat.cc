@@ -28,11 +28,12 @@ Address Nat::stream_inward(const Address& from) const {
 }
 
 bool Nat::learn(MemberId sender, const Address& from) {
+  if (!members_->contains(sender) || !members_->is_far(sender) || members_->is_known_address(from)) return false;
   const auto& outside = members_->zones().outside();
   const auto found = outside.find(sender);
-  if (found == outside.end() || !members_->is_far(sender) || !same_ip(found->second, from)) return false;
+  if (!same_ip(found == outside.end() ? members_->address(sender) : found->second, from)) return false;
   std::erase_if(sources_,
-                [&](const auto& source) { return source.second == from || !outside.contains(source.first); });
+                [&](const auto& source) { return source.second == from || !members_->contains(source.first); });
   sources_[sender] = from;
   return true;
 }

@@ -18,8 +18,8 @@ class Nat {
   Address inward(const Address& from) const;
   // The same for a stream, which comes from any port.
   Address stream_inward(const Address& from) const;
-  // A datagram that names this member as its sender came from there. Routers may change the source port. Returns
-  // false if it is not the member's IP address for other zones.
+  // A datagram that names this member as its sender came from there. Routers may change the source port, also ours
+  // for what comes in. Returns false if it is not the member's IP address for other zones, or needs no translation.
   bool learn(MemberId sender, const Address& from);
 
   template <class Archive>
