@@ -154,6 +154,8 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   if (found == kept_.end()) return;
   const auto kept = kept_.extract(found);
   expire_.cancel(kept.key());
+  // It was pruned during a cut, and is back. It would never hear of this leave, and so could not refute it.
+  if (context.members.is_far(outcome.member) && kept.mapped().intent == Intent::leaving) return;
   table::Claim claim{IntentClaim{context.members.name(outcome.member), kept.mapped().time, kept.mapped().intent},
                      {}};
   claim.evidence.source = Evidence::Source::gossip;
