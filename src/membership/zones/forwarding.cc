@@ -122,7 +122,8 @@ void Forwarding::on_outcome(Context& context, const Outcome& outcome) {
   if (!context.members.contains(outcome.member)) return;
   if (outcome.kind == Outcome::Kind::about_self) refuted_ = context.now.steady;
   if (outcome.kind == Outcome::Kind::foreign) refer_accusation(context, outcome);
-  if (outcome.kind == Outcome::Kind::conflict) report_old_address(context, outcome);
+  if (outcome.kind == Outcome::Kind::conflict || outcome.kind == Outcome::Kind::stale)
+    report_old_run(context, outcome);
 }
 
 void Forwarding::refer_accusation(Context& context, const Outcome& outcome) {
@@ -141,10 +142,15 @@ void Forwarding::refer_accusation(Context& context, const Outcome& outcome) {
       wire::Suspect{accused, members.name(outcome.member), context.config.name});
 }
 
-// A table has a member of our zone at another address. If it restarted there without its disk during a cut, other
-// zones believe its move only at a higher incarnation. An accusation makes it take one.
-void Forwarding::report_old_address(Context& context, const Outcome& outcome) {
-  const auto& old = std::get<table::AliveClaim>(outcome.claim->body);
+// A table has a member of our zone at another address, or with other tags. If it restarted without its disk during
+// a cut, other zones believe its new facts only at a higher incarnation. An accusation makes it take one.
+void Forwarding::report_old_run(Context& context, const Outcome& outcome) {
+  const auto* claimed = std::get_if<table::AliveClaim>(&outcome.claim->body);
+  if (claimed == nullptr) return;
+  const table::AliveClaim& old = *claimed;
+  const bool is_known =
+      same_bytes(old.meta, context.members.meta(outcome.member)) || !table::is_up(outcome.verdict);
+  if (outcome.kind == Outcome::Kind::stale && is_known) return;
   if (outcome.claim->evidence.source != Evidence::Source::push_pull ||
       outcome.claim->trust == table::Trust::stranger || !context.members.zones().is_own(outcome.member) ||
       old.incarnation < outcome.held || component::zone_tags_in(old.meta).zone != context.config.zone)

@@ -40,7 +40,7 @@ class Forwarding {
  private:
   void pass_on(Context& context, MemberId to, const wire::ZoneRelay& relay);
   void refer_accusation(Context& context, const component::Outcome& outcome);
-  void report_old_address(Context& context, const component::Outcome& outcome);
+  void report_old_run(Context& context, const component::Outcome& outcome);
   void forward_rumors(Context& context, const Address& from);
   void relay_datagrams(Context& context);
 

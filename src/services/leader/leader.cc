@@ -196,9 +196,9 @@ void Leaders::take(Context& context, const Lead& news, bool rumor) {
     const Bytes message = message_of(lead_of(line->first, known));
     hash_ += hash_of(message);
     // If an entry came on a stream, other nodes on our side of a partition may lack it, so we gossip it. A new node
-    // does not.
+    // does not, unless it has a zone: the whole zone may have restarted.
     const bool ours = known.member == self_;
-    if (ours || ((rumor || !is_new) && tells_on(context)))
+    if (ours || ((rumor || !is_new || context.members.zones().is_on()) && tells_on(context)))
       context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, line->first, message);
   }
   known.rival = std::move(rival);

@@ -216,6 +216,24 @@ TEST_F(HubAndSpokes, restarts_in_other_zones_are_noticed_once_also_during_a_cut)
   EXPECT_NE(cluster["c2"].member("b2")->life, life);
 }
 
+TEST_F(HubAndSpokes, a_whole_zone_that_restarted_during_a_cut_has_new_lives_and_no_leader_soon_after_it) {
+  cluster["b3"].ask(TakeLead{"db", 1, "b3:1"});
+  cluster.run_for(3s);
+  cluster.cut(in("b"));
+  for (const auto& name : in("b")) cluster.crash(name);
+  for (const auto& name : in("b")) cluster.start(name);
+  cluster.run_for(20s);
+  cluster["c2"].on<MemberChange>([&](const MemberChange& change) {
+    if (change.what == MemberChange::What::restarted) lines.push_back(change.member.name);
+  });
+  heal();
+  for (int step = 0; step < 600 && zone_at("c2", "b").state == ZoneInfo::State::cut_off; ++step)
+    cluster.run_for(100ms);
+  cluster.run_for(3s);
+  EXPECT_THAT(lines, testing::UnorderedElementsAreArray(in("b")));
+  EXPECT_FALSE(cluster["c2"].read(ReadLeader{"db"}).value().leads());
+}
+
 TEST_F(HubAndSpokes, subscribers_and_rings_follow_a_cut) {
   std::ptrdiff_t told = 0;
   cluster["c2"].subscribe([&](const MemberList& members, const MemberChange*) {
