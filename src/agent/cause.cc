@@ -113,6 +113,10 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
                                        : "encrypted with an old key, " + old_key + ": it has missed a change") +
            " (the last of it " + duration_text(ago) + " ago). Give it the keys of this cluster, and restart it";
   }
+  if (row->unreachable_since && row->incarnation.value == 0) {
+    return name + " is unreachable: it is only remembered from before a restart, and its zone " + row->zone +
+           " has not told of it since";
+  }
   if (row->unreachable_since) {
     return name + " is unreachable: its zone " + row->zone + " is cut off since " +
            time_text(now.wall - (now.steady - *row->unreachable_since)) + ". It was " + name_of(row->status) +

@@ -7,6 +7,8 @@
 namespace hearsay::wire {
 
 namespace {
+constexpr std::uint8_t kZoneAckAnswers = 1;
+constexpr std::uint8_t kZoneAckRemembers = 2;
 constexpr std::uint8_t kZoneCutOff = 1;
 constexpr std::uint8_t kZoneBySibling = 2;
 constexpr unsigned kZoneFaultShift = 2;
@@ -36,7 +38,8 @@ void encode(ByteWriter& out, const ZonePing& message) {
 void encode(ByteWriter& out, const ZoneAck& message) {
   begin_hearsay(out, HearsayType::zone_ack);
   write_name(out, message.sender);
-  out.u8(message.sent_us ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>((message.sent_us ? kZoneAckAnswers : 0) |
+                                   (message.remembers ? kZoneAckRemembers : 0)));
   if (message.sent_us) out.u32(*message.sent_us);
   out.u64(message.view_hash);
   out.u8(static_cast<std::uint8_t>(message.reports.size()));
@@ -72,7 +75,9 @@ Decoded<ZoneAck> decode_zone_ack(ByteView body) {
   CheckedReader in(body);
   ZoneAck message;
   message.sender = in.name();
-  if (in.u8() != 0) message.sent_us = in.u32();
+  const std::uint8_t kind = in.u8();
+  message.remembers = (kind & kZoneAckRemembers) != 0;
+  if ((kind & kZoneAckAnswers) != 0) message.sent_us = in.u32();
   message.view_hash = in.u64();
   message.reports.resize(in.count(in.u8(), kZoneReportBytes));
   for (ZoneReport& report : message.reports) {

@@ -39,6 +39,7 @@ struct ZoneAck {
   std::optional<std::uint32_t> sent_us{};  // of the ping
   std::uint64_t view_hash = 0;
   std::vector<ZoneReport> reports{};  // at most kZonesMax
+  bool remembers = false;             // a zone that it omits is gone (ZoneTable::remembers)
 };
 
 // 58: a message for one member, on its way through gateways.

@@ -31,7 +31,7 @@ TEST(ZoneMessages, have_the_documented_bytes) {
 }
 
 TEST(ZoneMessages, an_ack_that_is_cut_short_is_refused) {
-  const Bytes bytes = zone_bytes(ZoneAck{"a", {}, 6, {{1}, {2}}});
+  const Bytes bytes = zone_bytes(ZoneAck{"a", {}, 6, {{1}, {2}}, true});
   const ByteView body = ByteView(bytes).subspan(3);
   EXPECT_EQ(zone_bytes(*decode_zone_ack(body)), bytes);
   for (std::size_t size = 0; size < body.size(); ++size) EXPECT_FALSE(decode_zone_ack(body.first(size))) << size;

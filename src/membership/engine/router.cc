@@ -74,6 +74,7 @@ Router::Router(const Config& config, const Resources& resources, Now now)
           resources)) {
   if (!config.zone.empty())
     zones_ = std::make_unique<ZoneLayer>(base::Rng(resources.seed).fork("zones"), members_, *protocol_, services_);
+  members_.zones().remembers = !resources.former.empty();
   // Members that know each other from the start do not know each other's run.
   if (zones_ && resources.known.empty()) members_.zones().own_run = component::make_run(resources.seed, now.wall);
   input(now, [&](Context& context) {

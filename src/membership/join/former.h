@@ -9,7 +9,7 @@
 // because the row has incarnation 0.
 //
 // Only its own zone may declare a member failed. So the members of a zone that this node does not meet again are
-// listed as unreachable, also with incarnation 0. zones/topology forgets those that their zone no longer has.
+// listed as unreachable, also with incarnation 0. zones/memories forgets them if the cluster knows better.
 #pragma once
 
 #include <algorithm>

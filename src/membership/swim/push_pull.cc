@@ -81,7 +81,8 @@ wire::PushPull make_push_pull(const Context& context, bool join, ByteView user_s
     // Other zones do not probe the member, so after a long cut they can learn of its leave only from a table.
     const bool gone = row.verdict == Verdict::left && !members.is_self(id) && members.zones().of(id) == nullptr &&
                       context.now.steady - row.verdict_since > context.config.swim.gossip_to_the_dead;
-    if (gone || row.incarnation == 0) continue;  // incarnation 0: known only from our previous run
+    // Incarnation 0: known only from our previous run.
+    if (gone || (row.incarnation == 0 && !members.is_unreachable(id))) continue;
     table.nodes.push_back(
         {members.name(id), members.addr(id), row.port, members.meta(id), Incarnation{row.incarnation},
          members.is_unreachable(id) ? wire::NodeState::unreachable : kStates[static_cast<std::size_t>(row.verdict)],
@@ -316,6 +317,14 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
       return false;
     case wire::NodeState::unreachable:
       if (!context.members.zones().is_on()) return false;
+      if (node.incarnation.value == 0) {
+        // The peer only remembers it. That may be old, but it is better than to know no other zone at all.
+        if (context.members.zones().remembers || component::zone_tags_in(node.meta).zone == context.config.zone)
+          return false;
+        claim.kind = table::Claim::Kind::remembered;
+        claim.body = alive;
+        break;
+      }
       known = true;  // as a rumor, it would reach the others after all
       claim.unheard = true;
       [[fallthrough]];

@@ -181,12 +181,12 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   view_hash_ += view_share(row);
   set_standing(now, known, Verdict::alive, is_up(before) ? row.intent : Intent::none);
   finish(result);
-  if (!is_up(before) || held_incarnation.value == 0) {
+  if (!is_up(before)) {
     begin_life(known);
     result.what = What::joined;
   } else if (before == Verdict::suspect) {
     result.what = What::refuted;
-  } else if (!same_facts) {
+  } else if (!same_facts || held_incarnation.value == 0) {
     result.what = What::updated;
   }
   return result;

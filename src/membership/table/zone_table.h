@@ -57,6 +57,8 @@ class ZoneTable {
   std::vector<MemberId> helpers;
   // This node still checks which members of its zone are there (swim/roll_call).
   bool calls_roll = false;
+  // This node has known other zones, or has members from a former run. So a zone that it does not list is gone.
+  bool remembers = false;
   // What this node publishes to tell its runs apart; empty: nothing.
   std::string own_run;
 

@@ -13,8 +13,6 @@ constexpr int kAskEvery = 10;
 constexpr std::size_t kFarHelpers = 2;
 // Members often come in groups, and each review reads the whole table.
 constexpr Duration kRosterPause = std::chrono::milliseconds(100);
-// In timeouts after a zone is back. By then its table has reached all members.
-constexpr int kRememberFor = 4;
 
 std::uint32_t low_microseconds(Time time) {
   return static_cast<std::uint32_t>(time.time_since_epoch() / std::chrono::microseconds(1));
@@ -123,7 +121,10 @@ void Topology::on_time(Context& context) {
 void Topology::tick(Context& context) {
   const Duration interval = context.config.zones.interval;
   if (stands_in()) review_role(context);
-  forget_remembered(context);
+  for (const auto& [name, other] : others_) {
+    const auto back = other.route.is_cut_off() ? std::nullopt : std::optional(other.route.since());
+    memories_.on_tick(context, name, roster(name), back);
+  }
   // Not in step with the other members, which may have started at the same time.
   tick_ = others_.empty() ? kNever : context.after(interval * 9 / 10 + rng_.within(interval / 5));
   const auto& gateways = roster(context.config.zone).gateways;
@@ -154,25 +155,11 @@ void Topology::ping_zones(Context& context) {
   }
 }
 
-void Topology::forget_remembered(Context& context) {
-  for (const auto& [name, other] : others_) {
-    const Roster& zone = roster(name);
-    if (zone.remembered.size() == zone.up || other.route.is_cut_off() ||
-        context.now.steady - other.route.since() < kRememberFor * context.config.zones.timeout)
-      continue;
-    for (const MemberId id : zone.remembered) {
-      if (!context.members.contains(id) || context.members.row(id).incarnation != 0) continue;
-      table::Claim forget{table::ForgetClaim{std::string(context.members.name(id))}, {}};
-      forget.evidence.source = Evidence::Source::own_timer;
-      context.submit(std::move(forget));
-    }
-  }
-}
-
 // ---- answering ----
 
 wire::ZoneAck Topology::make_ack(const Context& context, MemberId receiver) const {
   wire::ZoneAck ack{context.config.name, {}, context.members.view_hash()};
+  ack.remembers = context.members.zones().remembers;
   for (const auto& [name, other] : others_) {
     if (name == context.members.zones().of(receiver)->name) continue;
     wire::ZoneReport& report = ack.reports.emplace_back(other.route.report(context.now.steady));
@@ -227,6 +214,7 @@ void Topology::on_message(Context& context, MemberId sender, const wire::ZoneAck
       !context.members.is_far(sender) || (ack.sent_us && is_gateway() && from != others_.end());
   if (took > config.timeout || !is_expected) return context.counters.add(Count::dropped_unknown_ack);
   context.members.heard_from(sender, now);
+  memories_.on_ack(context, rosters_, ack);
   if (from != others_.end()) {
     Other& other = from->second;
     const auto repairs =

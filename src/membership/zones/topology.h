@@ -18,6 +18,7 @@
 #include "membership/zones/gateway_link.h"
 #include "membership/zones/gateways.h"
 #include "membership/zones/line_check.h"
+#include "membership/zones/memories.h"
 #include "membership/zones/ping_series.h"
 #include "membership/zones/route.h"
 
@@ -66,7 +67,7 @@ class Topology {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, others_, position_, pinged_, helping_, review_, tick_, cut_at_, ticks_, turn_);
+    archive(rng_, memories_, others_, position_, pinged_, helping_, review_, tick_, cut_at_, ticks_, turn_);
   }
 
  private:
@@ -87,8 +88,6 @@ class Topology {
   void review_role(const Context& context);
   void tick(Context& context);
   void ping_zones(Context& context);
-  // Forgets the members that only our last run knew, when their zone has had time to tell us of them.
-  void forget_remembered(Context& context);
   // Null: the member is not in another zone that has members.
   Other* other_of(const Context& context, MemberId member);
   void take_report(Context& context, MemberId sender, Time asked, const wire::ZoneReport& report);
@@ -102,6 +101,7 @@ class Topology {
 
   base::Rng rng_;
   Repairer* repairer_;
+  Memories memories_;
   Rosters rosters_;  // as of the last review; members may have been forgotten since
   Roster none_;
   std::map<std::string, Other, std::less<>> others_;
