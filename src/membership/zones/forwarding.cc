@@ -72,7 +72,9 @@ void Forwarding::relay_datagrams(Context& context) {
     const MemberId to = datagram == nullptr ? MemberId{} : datagram->peer.far;
     if (!context.members.contains(to)) continue;
     const Time contact = context.members.row(to).last_contact;
-    if (contact != Time{} && context.now.steady - contact < ack_lifetime(context.config.zones)) continue;
+    const bool is_heard = contact != Time{} && context.now.steady - contact < ack_lifetime(context.config.zones);
+    // A gateway that needs a sibling may still get pings, but does not get out itself.
+    if (is_heard && !topology_->needs_sibling(context, to)) continue;
     for (const Bytes& message : context.out.take_back(i)) {
       const wire::ZoneRelay relay{context.config.name, context.members.name(to), kRelaysMax, message};
       if (fits_a_packet(context, relay)) {

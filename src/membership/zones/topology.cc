@@ -328,6 +328,12 @@ std::vector<MemberId> Topology::neighbours(const Context& context) const {
   return all;
 }
 
+bool Topology::needs_sibling(const Context& context, MemberId member) {
+  const Other* other = is_gateway() ? other_of(context, member) : nullptr;
+  const Way* way = other == nullptr ? nullptr : other->route.way(context.now.steady);
+  return way != nullptr && way->by_sibling;
+}
+
 MemberId Topology::next_hop(const Context& context, std::string_view zone) {
   const auto other = others_.find(zone);
   if (other == others_.end() || other->second.route.is_cut_off()) return {};
@@ -350,6 +356,19 @@ void Topology::on_sent(const table::MemberTable& members, const Address& to, std
   }
 }
 
+std::set<MemberId> Topology::speakers_of(std::string_view name, const Roster& zone, const Config& config,
+                                         const table::MemberTable& members, Time now) const {
+  std::set<MemberId> all(zone.gateways.begin(), zone.gateways.end());
+  if (name == config.zone && stands_in()) all.insert(members.self());
+  for (const auto& [other_name, other] : others_) {
+    const Way* way = other.route.way(now);
+    if (!is_gateway() || way == nullptr || !is_running(members, way->next)) continue;
+    if (members.zones().of(way->next) != nullptr && members.zones().of(way->next)->name == name)
+      all.insert(way->next);
+  }
+  return all;
+}
+
 std::vector<ZoneInfo> Topology::read(const Config& config, const table::MemberTable& members, Time now) const {
   using State = ZoneInfo::State;
   std::vector<ZoneInfo> all;
@@ -359,7 +378,8 @@ std::vector<ZoneInfo> Topology::read(const Config& config, const table::MemberTa
     info.since = name == config.zone ? began_.value_or(now) : now;
     info.members = zone.up;
     info.failed = static_cast<std::uint32_t>(zone.members.size()) - zone.up;
-    for (const MemberId id : zone.gateways) info.gateways.emplace_back(members.name(id));
+    for (const MemberId id : speakers_of(name, zone, config, members, now))
+      info.gateways.emplace_back(members.name(id));
     std::ranges::sort(info.gateways);
     const auto found = others_.find(name);
     if (found == others_.end() || zone.up == 0) continue;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,8 @@ class Topology {
   const Rosters& rosters() const { return rosters_; }
   // A member in each zone that this gateway reaches directly.
   std::vector<MemberId> neighbours(const Context& context) const;
+  // This gateway reaches the member's zone only through another gateway of ours.
+  bool needs_sibling(const Context& context, MemberId member);
   // The member that gets our messages for that zone; invalid: there is no way.
   MemberId next_hop(const Context& context, std::string_view zone);
   std::vector<ZoneInfo> read(const Config& config, const table::MemberTable& members, Time now) const;
@@ -95,6 +98,9 @@ class Topology {
   void tell_change(Context& context, const std::string& name, bool cut_off, Time since);
   // Plans the next cut, writes what other components need into the table, and tells our zone of changes.
   void publish(Context& context);
+  // The chosen gateways of a zone, and the members that we know to stand in for them.
+  std::set<MemberId> speakers_of(std::string_view name, const Roster& zone, const Config& config,
+                                 const table::MemberTable& members, Time now) const;
   void tell_unasked(Context& context, std::span<const MemberId> receivers) const;
   wire::ZoneAck make_ack(const Context& context, MemberId receiver) const;
   const Roster& roster(std::string_view zone) const;

@@ -66,9 +66,10 @@ void check_lines(const Context& context, const Topology& topology, std::set<std:
     if (zone.fault != ZoneInfo::Fault::none) found.insert(explain_fault(zone));
   }
   if (topology.stands_in()) {
-    found.insert("another zone does not reach the gateways of zone " + context.config.zone +
-                 ", so this node stands in; `hearsay zones` names them: check their routes, firewalls and "
-                 "zones.advertise");
+    found.insert(
+        "another zone does not reach the gateways of zone " + context.config.zone +
+        ", so this node stands in; `hearsay zones` lists them beside it: check their routes, firewalls and "
+        "zones.advertise");
   }
 }
 
