@@ -20,7 +20,9 @@ std::string suggest_setting(std::string_view key) {
     // A known name under the wrong table (or none) is the likeliest mistake after a typing error.
     const std::string_view leaf = setting.key.substr(setting.key.rfind('.') + 1);
     if (key.substr(key.rfind('.') + 1) == leaf && setting.key != key) {
-      return "did you mean " + std::string(setting.key) + "?";
+      const bool is_at_top = leaf == setting.key;
+      return "did you mean " + std::string(setting.key) + "?" +
+             (is_at_top ? " It belongs above the first table" : "");
     }
   }
   const std::string_view near = closest(key, keys);

@@ -56,7 +56,7 @@ void validate_zones(const Config& config, Faults& faults) {
   if (config.zone.empty()) return;
   if (!is_zone_name(config.zone)) {
     return faults.add(
-        "zone", "this is no name for a zone",
+        "zone", "\"" + config.zone.substr(0, 2 * kZoneBytesMax) + "\" is no name for a zone",
         "use 1 to " + std::to_string(kZoneBytesMax) + " letters, digits, '-', '_' and '.', as in \"eu-west\"");
   }
   if (config.family != Family::swim)

@@ -35,12 +35,13 @@ std::string explain_fault(const ZoneInfo& zone) {
     case ZoneInfo::Fault::none:
       break;
     case ZoneInfo::Fault::no_udp:
-      return "zone " + zone.name + " answers on TCP, but not on UDP; open the gossip port of the gateways for both";
+      return "zone " + zone.name +
+             " answers on TCP, but not on UDP; open the gossip port of the gateways for both, and if this zone is "
+             "behind NAT, forward a port and set zones.advertise";
     case ZoneInfo::Fault::no_tcp:
       return "zone " + zone.name +
              " answers on UDP, but not on TCP, so large values and missed news may not arrive; open the gossip "
-             "port "
-             "of the gateways for both";
+             "port of the gateways for both, and check that the line passes large packets (MTU)";
     case ZoneInfo::Fault::one_way:
       return "packets of zone " + zone.name +
              " arrive here, but ours get no answer; check the firewalls, and zones.advertise of its gateways";

@@ -251,7 +251,9 @@ void Moves::refuse(Context& context, StreamId join, const table::AliveClaim& new
   const std::string name(newcomer.name);
   const std::string why = is_held_afar(context, holder, newcomer)
                               ? " in zone " + context.members.zones().of(holder)->name +
-                                    "; give this node another name, or wait until that one has failed or left"
+                                    "; give this node another name. If that one is gone and its zone is cut off, "
+                                    "run `hearsay force-leave " +
+                                    name + "`"
                               : ", which answers; give this node another name";
   context.out.answer(join, wire::ErrorReply{std::string(kTaken) + name + " is " + where + why});
 }
