@@ -100,10 +100,13 @@ def test_a_zone_that_restarts_during_a_cut_remembers_the_others_and_keeps_its_ke
     assert rotation.returncode != 0 and "its zone a is cut off" in rotation.stdout + rotation.stderr
     see(b, "a", "cut_off")
     assert b[1].members()["a1"]["tags"] == {"role": "db", "zone": "a"}
-    assert b[1].ask("members", "--zone", "a").stdout.count("alive (unreachable)") == 3
+    b += [sites.hearsay("b3", "--zone", "b", *QUICK, "--join", b[1].address, profile="lan", encrypt=KEY).start()]
+    see(b, "a", "cut_off")
+    assert b[2].ask("members", "--zone", "a").stdout.count("alive (unreachable)") == 3
     sites.cut()
-    sites.agree({name: "alive" for name in ("a1", "a2", "b1", "b2")}, a[:2] + b, within=90)
+    sites.agree({name: "alive" for name in ("a1", "a2", "b1", "b2", "b3")}, a[:2] + b, within=90)
     assert not any(member["unreachable_since"] for member in b[0].members().values())
+    assert b[1].members()["a1"]["life"] == 1, "a1 has not restarted"
     assert not any(re.search(r"warning +failed", agent.log_text()) for agent in a + b)
 
 
@@ -131,6 +134,19 @@ def test_a_line_without_udp_or_tcp_is_named(sites, blocked, said):
     wait_until("it is over", lambda: all(zones_of(agent)["b"]["fault"] == "none" for agent in a), 60)
 
 
+def test_gateways_without_a_route_answer_through_a_member_that_stands_in(sites):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 4, *QUICK)
+    start_all(sites, a[0])
+    gateways = wait_until("they are chosen", lambda: len(names := zones_of(b[0])["b"]["gateways"]) == 3 and names)
+    for agent in b:
+        if agent.name in gateways:
+            subprocess.run([*agent.prefix, "ip", "route", "del", "default"], check=True)
+    wait_until("the fourth stands in", lambda: len(zones_of(a[0])["b"]["gateways"]) == 4 and any(
+        "this node stands in" in agent.log_text() for agent in b))
+    for agent in a:
+        agent.ask("kv", "put", "limit", agent.name, "--wait", "all")
+
+
 def test_a_port_that_is_not_forwarded_is_named(sites):
     a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 1, *QUICK)
     start_all(sites, a[0])
@@ -138,6 +154,37 @@ def test_a_port_that_is_not_forwarded_is_named(sites):
     b[0].flags += ["--set", f"zones.advertise={sites.sites['b'].outside}:8001"]
     b[0].start()
     wait_until("it is named", lambda: any("zones.advertise of its gateways" in agent.log_text() for agent in a), 60)
+
+
+@pytest.mark.long
+def test_a_zone_that_was_retired_while_a_member_was_off_does_not_return_with_it(sites, tmp_path):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 1, *QUICK)
+    for agent in a:
+        agent.flags += ["--data-dir", tmp_path / agent.name]
+    start_all(sites, a[0])
+    a[1].end(signal.SIGTERM)
+    b[0].kill()
+    see(a[:1], "b", "cut_off")
+    a[0].ask("force-leave", "--zone", "b")
+    a[0].end(signal.SIGTERM)
+    a[1].start()
+    see(a[1:], "b", "cut_off")
+    a[0].start()
+    sites.agree({"a1": "alive", "a2": "alive"}, within=90)
+
+
+def test_zones_that_have_pruned_each_other_during_a_cut_are_alive_after_it(sites):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 2, *QUICK)
+    start_all(sites, a[0])
+    sites.cut("ab")
+    for agents, other in ((a, "b"), (b, "a")):
+        see(agents, other, "cut_off")
+        agents[0].ask("force-leave", "--zone", other, "--prune")
+        sites.agree({agent.name: "alive" for agent in agents}, agents)
+    wait_until("the leaves have spread", lambda: all(agent.info()["node"]["rumors_queued"] == 0 for agent in a + b))
+    sites.cut()
+    sites.agree(statuses(sites))
+    assert not any(" leaving " in agent.log_text().split("forgotten")[-1] for agent in a + b)
 
 
 def test_a_lost_zone_is_forced_to_leave_and_returns_if_it_was_not_lost(sites):
@@ -173,6 +220,15 @@ def test_zones_behind_nat_speak_through_their_forwarded_ports(sites, key):
     a[2].ask("kv", "put", "large", "x" * 5000, "--wait", "all")
     b[0].kill()
     sites.agree(statuses(sites, b1="failed"))
+
+
+def test_a_zone_behind_nat_answers_a_public_one_whose_source_ports_are_changed(sites):
+    a, b = sites.zone("a", 2, *QUICK), sites.zone("b", 1, *QUICK)
+    sites.sites["b"].hide({8001: b[0]})
+    b[0].flags += ["--set", f"zones.advertise={sites.sites['b'].outside}:8001"]
+    start_all(sites, a[0])
+    see(a, "b", "direct")
+    see(b, "a", "direct")
 
 
 def test_members_that_cannot_get_out_are_no_gateways(cluster):
