@@ -52,7 +52,8 @@ struct WatchEvent {
   Duration timeout = std::chrono::seconds(10);  // 1 ms .. kQueryTimeoutMax
 };
 
-// An event from this or another node. A node gets no events from before its join.
+// An event from this or another node. A node gets no events from before its join. But nodes without
+// a data directory that restart together, and meet each other first, then get the recent events of the rest.
 struct UserEvent {
   static constexpr std::string_view kKind = "event";
   void fields(Fields& to) const;
