@@ -14,6 +14,7 @@
 #include "wire/memberlist.h"
 #include "wire/serf.h"
 #include "wire/state.h"
+#include "wire/voting.h"
 #include "wire/zones.h"
 
 namespace hearsay::wire {
@@ -234,6 +235,10 @@ struct Words {
         return told(decode_leader_view(body));
       case HearsayType::leader_news:
         return told(decode_leader_news(body));
+      case HearsayType::vote_request:
+        return told(decode_vote_request(body));
+      case HearsayType::vote_answer:
+        return told(decode_vote_answer(body));
       case HearsayType::kv_view:
         return told(decode_kv_view(body));
       case HearsayType::kv_news:
@@ -302,6 +307,14 @@ struct Words {
       if (lead.state == Lead::State::lapsed) line.word("lapsed");
     }
     if (m.leads.size() > kDeltasToldMax) line.number("and=", m.leads.size() - kDeltasToldMax);
+  }
+  void tell(const VoteRequest& m) {
+    line.word("vote-request").name("", m.sender).name("", m.name).word(name_of(m.kind));
+    line.number("epoch=", m.epoch).number("list=", m.list.number);
+  }
+  void tell(const VoteAnswer& m) {
+    line.word("vote-answer").name("", m.sender).name("", m.name).word(name_of(m.kind)).word(name_of(m.reply));
+    line.number("epoch=", m.epoch).number("list=", m.held.number);
   }
   void tell(const KvView& m) {
     line.word("kv-view").name("", m.sender);

@@ -77,7 +77,9 @@ enum class HearsayType : std::uint8_t {
   tally = 40,         // aggregation.h
   leader_view = 41,   // leader.h
   leader_news = 42,
-  doubt = 43,    // crash.h
+  doubt = 43,         // crash.h
+  vote_request = 44,  // these two: voting.h
+  vote_answer = 45,
   kv_view = 48,  // these four: kv.h
   kv_news = 49,
   kv_ask = 50,

@@ -1,0 +1,12 @@
+// Messages of elections by voters: a decoded message is the same after encoding.
+#include "fuzz/again.h"
+#include "wire/voting.h"
+
+using namespace hearsay;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const Bytes bytes = fuzz::exact({data, size});
+  fuzz::again(bytes, wire::decode_vote_request(bytes));
+  fuzz::again(bytes, wire::decode_vote_answer(bytes));
+  return 0;
+}
