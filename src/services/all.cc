@@ -9,6 +9,7 @@
 #include "services/queries/queries.h"
 #include "services/service.h"
 #include "services/state/service.h"
+#include "services/voting/voting.h"
 
 namespace hearsay::services {
 
@@ -66,6 +67,8 @@ constexpr Entry kAll[] = {
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
           ListKv, ReadKvHistory, ListKvHistory>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+    entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
+        "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
 };
 
 }  // namespace

@@ -1,0 +1,297 @@
+#include "services/voting/voting.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.h"
+#include "hearsay/leader.h"
+#include "services/voting/troubles.h"
+
+namespace hearsay::services {
+
+using voting::Post;
+using wire::VoteAnswer;
+using wire::VoteRequest;
+
+namespace {
+
+// A voter is expected to run hearsay. So it is asked before its pings have shown that, unless they have shown the
+// opposite.
+template <class Message>
+void send_to_named(component::Context& context, std::string_view member, const Message& message) {
+  const MemberId id = context.members.find(member);
+  if (id.valid() && !context.members.row(id).is_plain)
+    context.out.send_bare(component::peer_of(context.members, id), message);
+}
+
+bool is_leaving(const component::Context& context) {
+  const MemberId self = context.members.find(context.config.name);
+  const Status status = table::status_of(context.members.row(self));
+  return status != Status::alive && status != Status::suspect;
+}
+
+}  // namespace
+
+// ---- commands ----
+
+std::optional<Error> Voting::fault_of(const JoinElection& join) const {
+  if (auto fault = fault_of_leader_name(join.name)) return fault;
+  if (auto fault = fault_of_voters(join.voters)) return fault;
+  if (auto fault = join.address.empty() ? std::nullopt : fault_of_leader_address(join.address)) return fault;
+  if (join.address.starts_with(':')) {
+    return Error{Errc::invalid_argument, "the leader's address " + join.address + " names no machine",
+                 "give for example \"10.0.0.5" + join.address + "\""};
+  }
+  if (join.lease < kVoteLeaseMin || join.lease > kVoteLeaseMax)
+    return Error{Errc::invalid_argument, "the lease is out of range", "choose 1 s to 1 h"};
+  if (join.first_epoch >= kEpochMax)
+    return Error{Errc::invalid_argument, "no epoch is greater than the first one", "choose a smaller one"};
+  if (join.kept && (join.kept->epoch > kEpochMax || join.kept->lease < kVoteLeaseMin ||
+                    join.kept->lease > kVoteLeaseMax || fault_of_voters(join.kept->voters))) {
+    return Error{Errc::invalid_argument, "the kept vote is damaged",
+                 "give none: the voter then learns the epoch from the others"};
+  }
+  if (seats_.size() < kVotedElectionsMax || seats_.contains(join.name)) return std::nullopt;
+  return Error{Errc::wrong_state, "this member takes part in " + std::to_string(seats_.size()) + " elections",
+               "leave one of them"};
+}
+
+// With the time, because a program may give each of its runs the same seed.
+std::uint64_t Voting::new_run(const Context& context) {
+  base::Hasher hasher;
+  hasher.add(rng_.next());
+  hasher.add(voting::stamp_of(context.now.steady));
+  hasher.add(static_cast<std::uint64_t>(context.now.wall.time_since_epoch().count()));
+  return hasher.value();
+}
+
+void Voting::on_command(Context& context, CommandId id, const JoinElection& join) {
+  if (auto fault = fault_of(join)) return refuse(context, id, *std::move(fault));
+  const Time now = context.now.steady;
+  Seat& seat = seats_[join.name];
+  if (join.address.empty()) withdraw(context, seat);
+  seat.terms = {self_, join.name, voting::sorted(join.voters),
+                std::chrono::duration_cast<std::chrono::milliseconds>(join.lease)};
+  if (seat.address != join.address) seat.declared_until = {};
+  seat.address = join.address;
+  find_strangers(context, seat);
+  if (!join.keeps_votes) {
+    seat.voter.reset();
+    seat.writing = 0;
+  } else if (seat.voter) {
+    seat.voter->configure(now, seat.terms);
+  } else {
+    seat.voter.emplace(now, seat.terms, join.kept, new_run(context));
+  }
+  Post post;
+  if (seat.candidate) {
+    seat.candidate->configure(now, seat.terms, post);
+  } else if (!join.address.empty()) {
+    const std::uint64_t run = new_run(context);
+    seat.candidate.emplace(now, seat.terms, run, base::Rng(run));
+  }
+  if (seat.candidate) seat.candidate->exceed(join.first_epoch);
+  settle(context, seat, std::move(post));
+  done<JoinElection>(context, id, {});
+}
+
+void Voting::on_command(Context& context, CommandId id, const LeaveElection& leave) {
+  const auto seat = seats_.find(leave.name);
+  if (seat == seats_.end())
+    return refuse(context, id, {Errc::not_found, "this member takes no part in that election", "check the name"});
+  withdraw(context, seat->second);
+  seats_.erase(seat);
+  done<LeaveElection>(context, id, {});
+}
+
+void Voting::on_command(Context& context, CommandId id, const VoteKept& kept) {
+  const auto found = seats_.find(kept.name);
+  if (found != seats_.end() && found->second.voter && kept.number != 0 && found->second.writing == kept.number) {
+    Seat& seat = found->second;
+    seat.writing = 0;
+    if (!kept.error.empty()) ++unkept_;
+    Post post;
+    seat.voter->on_kept(context.now.steady, kept.error, post);
+    settle(context, seat, std::move(post));
+  }
+  done<VoteKept>(context, id, {});
+}
+
+// ---- messages and time ----
+
+void Voting::hear(Time now, Seat* seat, const VoteRequest& request, Post& post) const {
+  if (seat != nullptr && seat->voter) return seat->voter->on_request(now, request, post);
+  if (request.kind == voting::Kind::release) return;
+  const auto reply = seat == nullptr ? voting::Reply::no_voter : voting::Reply::no_disk;
+  post.answers.emplace_back(request.sender, voting::answer_to(request, self_, reply));
+}
+
+void Voting::hear(Time now, Seat& seat, const VoteAnswer& answer, Post& post) {
+  if (answer.kind == voting::Kind::inquire) {
+    if (seat.voter) seat.voter->on_answer(now, answer, post);
+  } else if (seat.candidate) {
+    seat.candidate->on_answer(now, answer, post);
+  }
+}
+
+bool Voting::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
+  Post post;
+  if (type == wire::HearsayType::vote_request) {
+    const auto request = wire::decode_vote_request(body);
+    if (readable(context, request) == nullptr || !sender_of(context, origin, request->sender).valid()) return false;
+    const auto seat = seats_.find(request->name);
+    hear(context.now.steady, seat == seats_.end() ? nullptr : &seat->second, *request, post);
+    if (seat != seats_.end()) {
+      settle(context, seat->second, std::move(post));
+    } else {
+      for (const auto& [member, answer] : post.answers) send_to_named(context, member, answer);
+    }
+    return false;
+  }
+  const auto answer = wire::decode_vote_answer(body);
+  if (readable(context, answer) == nullptr || !sender_of(context, origin, answer->sender).valid()) return false;
+  if (const auto seat = seats_.find(answer->name); seat != seats_.end()) {
+    hear(context.now.steady, seat->second, *answer, post);
+    settle(context, seat->second, std::move(post));
+  }
+  return false;
+}
+
+void Voting::on_time(Context& context) {
+  for (auto& [name, seat] : seats_) {
+    Post post;
+    if (seat.voter) seat.voter->on_time(context.now.steady, post);
+    if (seat.candidate) seat.candidate->on_time(context.now.steady, post);
+    settle(context, seat, std::move(post));
+  }
+}
+
+Time Voting::next_deadline() const {
+  Time next = kNever;
+  for (const auto& [name, seat] : seats_) {
+    if (seat.voter) next = std::min(next, seat.voter->next_deadline());
+    if (seat.candidate) next = std::min(next, seat.candidate->next_deadline());
+  }
+  return next;
+}
+
+void Voting::on_outcome(Context& context, const component::Outcome& /*outcome*/) {
+  for (auto& [name, seat] : seats_) {
+    find_strangers(context, seat);
+    if (seat.candidate && is_leaving(context)) withdraw(context, seat);
+  }
+}
+
+void Voting::find_strangers(const Context& context, Seat& seat) {
+  seat.strangers.clear();
+  for (const std::string& voter : seat.terms.voters.names) {
+    if (!context.members.find(voter).valid()) seat.strangers.push_back(voter);
+  }
+}
+
+void Voting::settle(Context& context, Seat& seat, Post post) {
+  const Time now = seat.touched = context.now.steady;
+  for (declare(context, seat, post); post.keep || !post.requests.empty() || !post.answers.empty();
+       declare(context, seat, post)) {
+    const Post due = std::exchange(post, {});
+    if (due.keep) {
+      seat.writing = ++writes_;
+      context.out.notify({context.now, KeepVote{seat.terms.name, seat.writing, *due.keep}});
+    }
+    for (const auto& [member, request] : due.requests) {
+      if (member == self_) {
+        hear(now, &seat, request, post);
+      } else {
+        send_to_named(context, member, request);
+      }
+    }
+    for (const auto& [member, answer] : due.answers) {
+      if (member == self_) {
+        hear(now, seat, answer, post);
+      } else {
+        send_to_named(context, member, answer);
+      }
+    }
+  }
+}
+
+// ---- the leadership ----
+
+void Voting::declare(Context& context, Seat& seat, Post& post) {
+  if (!seat.candidate) return;
+  const Time now = context.now.steady;
+  voting::Candidate& candidate = *seat.candidate;
+  const std::string& name = seat.terms.name;
+  if (!candidate.leads(now)) {
+    seat.declared = 0;
+  } else if (seat.declared != candidate.epoch() || seat.declared_until != candidate.until()) {
+    if (seat.declared != candidate.epoch()) ++won_;
+    seat.declared = candidate.epoch();
+    seat.declared_until = candidate.until();
+    registry_->on_command(context,
+                          Ask({}, TakeLead{name, seat.declared, seat.address, seat.declared_until - now, now}));
+  }
+  const auto known = answer_in<ReadLeader>(registry_->read(ReadLeader{name}, now));
+  if (known) candidate.exceed(known->epoch);
+  if (seat.declared == 0 || (known && known->epoch == seat.declared && known->member == self_ && known->leads()))
+    return;
+  // Somebody has ended this epoch by StepDown, or has declared another leader. The others may try first.
+  resign(context, seat, seat.terms.lease, post);
+}
+
+// This member's own programs hear of it before the voters do.
+void Voting::resign(Context& context, Seat& seat, Duration pause, Post& post) {
+  if (seat.declared != 0)
+    registry_->on_command(context, Ask({}, StepDown{seat.terms.name, std::exchange(seat.declared, 0)}));
+  if (seat.candidate) seat.candidate->resign(context.now.steady, pause, post);
+}
+
+void Voting::withdraw(Context& context, Seat& seat) {
+  Post post;
+  resign(context, seat, {}, post);
+  seat.candidate.reset();
+  settle(context, seat, std::move(post));
+}
+
+// ---- reading ----
+
+std::vector<std::string> Voting::troubles_of(const Seat& seat, Time now) {
+  return voting::troubles_of(now, seat.terms, seat.voter ? &*seat.voter : nullptr,
+                             seat.candidate ? &*seat.candidate : nullptr, seat.strangers);
+}
+
+std::vector<ElectionStatus> Voting::read(const ReadElections& /*all*/, Time now) const {
+  std::vector<ElectionStatus> all;
+  for (const auto& [name, seat] : seats_) {
+    ElectionStatus& status = all.emplace_back();
+    status.name = name;
+    status.voters = seat.terms.voters;
+    status.lease = seat.terms.lease;
+    status.troubles = troubles_of(seat, now);
+    if (const auto kept = seat.voter ? seat.voter->kept() : std::nullopt) {
+      status.epoch = kept->epoch;
+      status.voted_for = kept->candidate;
+    }
+    if (!seat.candidate) continue;
+    status.stands = true;
+    status.leads = seat.candidate->leads(now);
+    for (const auto& [voter, heard] : seat.candidate->heard()) {
+      if (now < heard.until) status.support.push_back(voter);
+    }
+  }
+  return all;
+}
+
+void Voting::fill(NodeInfo& info) const {
+  if (seats_.empty()) return;
+  const auto troubled = std::ranges::count_if(
+      seats_, [](const auto& seat) { return !troubles_of(seat.second, seat.second.touched).empty(); });
+  info.services.emplace_back(ElectionFigures{static_cast<std::uint32_t>(seats_.size()),
+                                             static_cast<std::uint32_t>(troubled), won_, unkept_});
+}
+
+void Voting::hash(component::HashArchive& archive) {
+  if (!seats_.empty()) archive(rng_, seats_, writes_, won_, unkept_);
+}
+
+}  // namespace hearsay::services
