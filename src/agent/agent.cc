@@ -17,6 +17,7 @@
 #include "agent/first_answers.h"
 #include "agent/handlers/handlers.h"
 #include "agent/leader/elector.h"
+#include "agent/leader/voted_elections.h"
 #include "agent/notice_log.h"
 #include "agent/own_keys.h"
 #include "agent/service_settings.h"
@@ -106,6 +107,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<consul::Server> consul;
   std::shared_ptr<Handlers> handlers;
   std::unique_ptr<Elections> elections;
+  std::shared_ptr<VotedElections> voted_elections;
   std::unique_ptr<Api> api;
   std::unique_ptr<http::Server> server;
   std::optional<Address> http;
@@ -323,6 +325,8 @@ Result<void> Agent::Impl::start_elections() {
         loop, *cluster, log, [this] { return host->advertised(); }, election);
   });
   elections->configure(config.elections);
+  voted_elections = std::make_shared<VotedElections>(
+      loop, *cluster, log, [this] { return host->advertised(); }, config.data_dir, config.node.name);
   return {};
 }
 
@@ -375,6 +379,7 @@ void Agent::Impl::on_settings_changed() {
   watch_load();
   handlers->configure(config, cluster->read(ReadLeaders{}));
   elections->configure(config.elections);
+  voted_elections->configure(config.elections);
   services->configure(config.services);
   api->set_access(config.access);
   if (consul) consul->set_access(config.access);
@@ -415,6 +420,10 @@ void Agent::Impl::check_own_admission() {
 void Agent::Impl::on_notice(const Notice& notice) {
   if (const auto* asked = notice.as<ChecksAsked>()) {
     if (services) answer_checks(*cluster, *services, *asked);
+    return;
+  }
+  if (const auto* keep = notice.as<KeepVote>()) {
+    if (voted_elections) voted_elections->keep(*keep);
     return;
   }
   // The host itself logs these two.
@@ -496,6 +505,7 @@ Result<std::unique_ptr<Agent>> Agent::start(asio::io_context& loop, AgentConfig 
     if (!self || self->ending) return;
     self->watch_load();
     self->services->configure(self->config.services);
+    self->voted_elections->configure(self->config.elections);
   });
   return agent;
 }
@@ -506,6 +516,7 @@ Agent::~Agent() {
   impl_->log_timer.cancel();
   impl_->notice_log.sum_up();
   impl_->elections.reset();
+  impl_->voted_elections.reset();
   impl_->server.reset();
   impl_->consul.reset();
   impl_->dns.reset();
@@ -520,6 +531,7 @@ Agent::~Agent() {
 
 void Agent::leave(std::function<void(Result<void>)> done) {
   impl_->elections->stop([] {});
+  impl_->voted_elections->stop([] {});
   impl_->cluster->leave([done = std::move(done)](const Result<std::uint32_t>& left) {
     if (!left) return done(Failure(left.error()));
     done({});
@@ -536,7 +548,11 @@ void Agent::stop(std::function<void()> done) {
   impl_->save_news(one_done);
   // When the elections stop, a leader steps down. That runs its handlers once more, which end programs that only
   // the leader runs. So the handlers stop last.
-  impl_->elections->stop([handlers = impl_->handlers, one_done] { handlers->stop(kStopGrace, one_done); });
+  const auto stepped_down = [left = std::make_shared<int>(2), handlers = impl_->handlers, one_done] {
+    if (--*left == 0) handlers->stop(kStopGrace, one_done);
+  };
+  impl_->elections->stop(stepped_down);
+  impl_->voted_elections->stop(stepped_down);
   if (impl_->persistence != nullptr) impl_->persistence->save();
   if (impl_->consul) {
     impl_->consul->stop(kStopGrace, one_done);

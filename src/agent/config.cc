@@ -10,6 +10,7 @@
 
 #include "agent/api_settings.h"
 #include "agent/config_file.h"
+#include "agent/leader/read.h"
 #include "agent/service_settings.h"
 #include "agent/settings.h"
 #include "agent/text.h"
@@ -61,6 +62,7 @@ class Loader {
     config.places = places_;
     check_api_settings(loaded_, wall_now());
     warn_of_zones_without_zone();
+    check_voters(loaded_);
     check();
     return std::move(loaded_);
   }

@@ -91,7 +91,8 @@ constexpr Meaning kMeanings[] = {
      "leaders, "
      "each a table `[[on]]`. See docs/configuration.md#handlers."},
     {"leader",
-     "Elections in etcd in which this agent takes part, or whose winner it tells the others, each a table "
+     "Elections by voters or in etcd in which this agent takes part, or whose winner it tells the others, each a "
+     "table "
      "`[[leader]]`. See docs/configuration.md#elections."},
     {"service", "Services of this machine, each a table `[[service]]` with its checks: docs/services.md."},
     {"dns",

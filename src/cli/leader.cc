@@ -56,6 +56,20 @@ bool leads(const json::value& leader) {
   return flag.is_bool() && flag.get_bool();
 }
 
+// Says on standard error why voters do not vote: in the election of this name, or in all. Earlier versions of the
+// agent do not have the route.
+void tell_troubles(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  const auto answer = client.call("GET", "/v1/elections");
+  if (!answer) return;
+  for (const auto& election : list_at(*answer, "elections")) {
+    const std::string name = text_at(election, "name");
+    if (!options.name.empty() && name != options.name) continue;
+    for (const auto& trouble : list_at(election, "troubles")) {
+      if (trouble.is_string()) terminal.err(printable(name + ": " + std::string(trouble.get_string())) + "\n");
+    }
+  }
+}
+
 int list(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   const auto answer = client.call("GET", "/v1/leader");
   if (!answer) return report(terminal, "leader", answer.error());
@@ -73,6 +87,7 @@ int list(const ApiClient& client, const LeaderOptions& options, Terminal& termin
                {printable(text_at(leader, "member"))}});
   }
   terminal.out(table.render(terminal));
+  tell_troubles(client, options, terminal);
   return kDone;
 }
 
@@ -135,6 +150,7 @@ int run_leader(const LeaderOptions& options, Terminal& terminal) {
     const bool found = answer && leads(*answer) && text_at(*answer, "address") != options.other_than;
     if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
       if (answer && options.json) terminal.out(http::pretty(*answer) + "\n");
+      if (answer || answer.error().code == Errc::not_found) tell_troubles(*client, options, terminal);
       if (!found) return none(terminal, options, answer);
       if (!options.json) terminal.out(printable(text_at(*answer, "address")) + "\n");
       return kDone;

@@ -27,6 +27,11 @@ siblings = ["notes/"]
 [[on]]
 query = "load"
 run = ["/bin/echo", "0.{number}"]
+
+[[leader]]
+name = "jobs"
+voters = ["ada", "bob", "cleo"]
+lease = "1h"
 """
 
 

@@ -12,6 +12,7 @@ std::unique_ptr<ServiceApi> make_rtt_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_ring_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_aggregates_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_leader_api(Cluster& cluster);
+std::unique_ptr<ServiceApi> make_elections_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_kv_api(Cluster& cluster);
 std::unique_ptr<ServiceApi> make_kv_history_api(Cluster& cluster);
 
@@ -27,6 +28,7 @@ std::vector<std::unique_ptr<ServiceApi>> all_apis(Cluster& cluster) {
   all.push_back(make_ring_api(cluster));
   all.push_back(make_aggregates_api(cluster));
   all.push_back(make_leader_api(cluster));
+  all.push_back(make_elections_api(cluster));
   all.push_back(make_kv_api(cluster));
   all.push_back(make_kv_history_api(cluster));
   return all;

@@ -26,7 +26,7 @@ json::object leader_view(const Leader& leader) {
 
 Error nobody(const std::string& name) {
   return {Errc::not_found, "nobody has ever led \"" + http::clean_text(name) + "\", as far as this agent knows",
-          "`hearsay leader` lists all names; where etcd elects, the log of an agent with its [[leader]] says why"};
+          "`hearsay leader` lists all names; the log of an agent with its [[leader]] says why"};
 }
 
 // Returns the part of the target after /v1/leader/NAME/go, without decoding it. Returns none for other paths.

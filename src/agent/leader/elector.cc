@@ -128,13 +128,7 @@ Elector::Answer Elector::find_patroni() {
       "writes with `etcd:` is not seen here");
 }
 
-std::string Elector::address() const {
-  if (!election_.address.empty() && election_.address.front() != ':') return election_.address;
-  const Address here = here_();
-  const bool v6 = ip_to_string(here).find(':') != std::string::npos;
-  const bool bare = election_.address.empty();
-  return v6 && !bare ? "[" + ip_to_string(here) + "]" + election_.address : ip_to_string(here) + election_.address;
-}
+std::string Elector::address() const { return address_of(election_, here_()); }
 
 // ---- on the loop ----
 
@@ -209,6 +203,7 @@ void Elector::stop(std::function<void()> done) {
 void Elections::configure(const std::vector<Election>& elections) {
   auto before = std::exchange(electors_, {});
   for (const Election& election : elections) {
+    if (election.has_voters()) continue;
     const auto same = std::ranges::find_if(before, [&](const auto& one) { return one->election() == election; });
     if (same != before.end()) {
       electors_.push_back(std::move(*same));

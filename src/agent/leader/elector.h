@@ -79,7 +79,7 @@ class Elector : public std::enable_shared_from_this<Elector> {
   boost::asio::thread_pool thread_{1};
 };
 
-// All elections of an agent.
+// All elections of an agent that are held in etcd.
 class Elections {
  public:
   using Make = std::function<std::shared_ptr<Elector>(const Election&)>;

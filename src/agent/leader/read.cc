@@ -17,9 +17,12 @@ constexpr std::size_t kElectionsMax = 16;
 constexpr std::size_t kPlacesMax = 16;
 constexpr Duration kLeaseMin = std::chrono::seconds(1);
 constexpr Duration kLeaseMax = std::chrono::hours(1);
-constexpr std::array<std::string_view, 13> kElectionKeys{
-    "name",        "etcd",    "address",   "election", "watch",    "patroni",      "lease",
-    "first_epoch", "ca_file", "cert_file", "key_file", "username", "password_file"};
+constexpr std::array<std::string_view, 16> kElectionKeys{
+    "name",    "etcd",      "address",  "election", "watch",         "patroni", "lease",         "first_epoch",
+    "ca_file", "cert_file", "key_file", "username", "password_file", "voters",  "voters_number", "stand"};
+constexpr std::array<std::string_view, 7> kKeysWithVoters{"name",   "address",       "lease", "first_epoch",
+                                                          "voters", "voters_number", "stand"};
+constexpr std::array<std::string_view, 3> kStands{"always", "never", "while_listening"};
 
 // Returns the field of `election` that stores this key's text unchanged; null for other keys.
 template <class AnyElection>
@@ -71,6 +74,21 @@ Read read_one(std::string_view key, const std::string& text, Election& election)
     election.first_epoch = *epoch;
     return std::nullopt;
   }
+  if (key == "voters_number") {
+    const auto number = to_number<std::uint32_t>(text);
+    if (!number || *number == 0)
+      return Complaint{"\"" + text + "\" is no number of a list", "write for example voters_number = \"2\""};
+    election.voters.number = *number;
+    return std::nullopt;
+  }
+  if (key == "stand") {
+    const auto* const stand = std::ranges::find(kStands, text);
+    if (stand == kStands.end())
+      return Complaint{"\"" + text + "\" does not say when it stands",
+                       "the choices are " + base::in_words(kStands)};
+    election.stand = static_cast<Election::Stand>(stand - kStands.begin());
+    return std::nullopt;
+  }
   if (text.empty()) return Complaint{"\"" + std::string(key) + "\" is empty", "say what it is called in etcd"};
   election.of = key == "watch"     ? Election::Of::watch
                 : key == "patroni" ? Election::Of::patroni
@@ -94,6 +112,37 @@ Read fault_of_access(const Election& election) {
   return std::nullopt;
 }
 
+// Checks the keys of an election by voters, and sets its defaults.
+Read finish_voters(const Entry& entry, Election& election) {
+  for (const auto& [key, texts] : entry) {
+    if (std::ranges::find(kKeysWithVoters, key) == kKeysWithVoters.end())
+      return Complaint{"\"" + key + "\" does not go with \"voters\"",
+                       "either etcd elects or the voters do: remove one"};
+  }
+  if (auto fault = to_complaint(fault_of_voters(election.voters))) return fault;
+  if (!entry.contains("lease")) election.lease = kVoteLeaseDefault;
+  if (election.stand == Election::Stand::while_listening &&
+      listening_places(election, parse_address("127.0.0.1").value()).empty())
+    return Complaint{"it stands while its service listens, and \"address\" has no port",
+                     "write for example address = \":6379\""};
+  return std::nullopt;
+}
+
+std::string toml_texts(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + toml_text(text);
+  return "[" + out + "]";
+}
+
+// The keys that say who elects.
+std::string show_electorate(const Election& election) {
+  if (!election.has_voters())
+    return "etcd = " + toml_texts(election.etcd) + ", " + name_of(election.of) + " = " + toml_text(election.key);
+  return "voters = " + toml_texts(election.voters.names) +
+         ", voters_number = " + toml_text(std::to_string(election.voters.number)) +
+         ", stand = " + toml_text(std::string(kStands[static_cast<std::size_t>(election.stand)]));
+}
+
 Read read_election(const Entry& entry, Election& election) {
   std::vector<std::string> kinds;
   for (const auto& [key, texts] : entry) {
@@ -107,6 +156,8 @@ Read read_election(const Entry& entry, Election& election) {
     Read fault;
     if (key == "etcd") {
       fault = read_places(texts, election);
+    } else if (key == "voters") {
+      election.voters.names = texts;
     } else if (texts.size() != 1) {
       fault = Complaint{"\"" + key + "\" is a list", "give one text"};
     } else {
@@ -115,8 +166,14 @@ Read read_election(const Entry& entry, Election& election) {
     if (fault) return fault;
   }
   if (election.name.empty()) return Complaint{"it has no name", "say what is led: name = \"scheduler\""};
+  if (entry.contains("voters")) return finish_voters(entry, election);
   if (election.etcd.empty())
-    return Complaint{"it does not say who elects", "add etcd = [\"http://127.0.0.1:2379\"]"};
+    return Complaint{"it does not say who elects",
+                     "add etcd = [\"http://127.0.0.1:2379\"], or voters = [\"n1\", \"n2\", \"n3\"]"};
+  for (const std::string key : {"voters_number", "stand"}) {
+    if (entry.contains(key))
+      return Complaint{"\"" + key + "\" does not go with \"etcd\"", "remove it: it is for \"voters\""};
+  }
   if (auto fault = fault_of_access(election)) return fault;
   if (kinds.size() > 1)
     return Complaint{"it has " + base::in_words(kinds), "one name has one election: keep one of them"};
@@ -157,13 +214,30 @@ std::optional<Complaint> read_elections(AgentConfig& config, const Given& given)
   return std::nullopt;
 }
 
+void check_voters(Loaded& loaded) {
+  const AgentConfig& config = loaded.config;
+  for (const Election& election : config.elections) {
+    if (!election.has_voters()) continue;
+    const auto& names = election.voters.names;
+    const std::string& place = config.places.at("leader");
+    if (config.data_dir.empty() && std::ranges::find(names, config.node.name) != names.end()) {
+      loaded.faults.push_back({place, "leader",
+                               "this agent is a voter of " + election.name + ", and has no disk for its votes",
+                               "give it --data-dir; without one it may lead, but not vote"});
+    }
+    if (names.size() % 2 == 0) {
+      loaded.warnings.push_back(place + ": " + election.name + " has " + std::to_string(names.size()) +
+                                " voters, which survive no more failures than " + std::to_string(names.size() - 1) +
+                                "; use an even number only while you replace a voter");
+    }
+  }
+}
+
 std::string show_elections(const AgentConfig& config) {
   std::string out;
   for (const Election& election : config.elections) {
-    std::string places;
-    for (const std::string& place : election.etcd) places += (places.empty() ? "" : ", ") + toml_text(place);
-    out += (out.empty() ? "{ " : ", { ") + std::string("name = ") + toml_text(election.name) + ", etcd = [" +
-           places + "], " + name_of(election.of) + " = " + toml_text(election.key);
+    out += (out.empty() ? "{ " : ", { ") + std::string("name = ") + toml_text(election.name) + ", " +
+           show_electorate(election);
     if (!election.address.empty()) out += ", address = " + toml_text(election.address);
     out += ", lease = " + toml_text(duration_text(election.lease));
     if (election.first_epoch != 0) out += ", first_epoch = " + toml_text(std::to_string(election.first_epoch));

@@ -70,5 +70,50 @@ TEST(ReadElections, a_mistake_is_named_with_its_cure) {
   EXPECT_THAT(fault(good + "[[leader]]\n" + good), HasSubstr("there are two of the name \"db\""));
 }
 
+TEST(ReadElections, voters_take_the_place_of_etcd) {
+  const auto loaded = load_leaders(R"(name = "scheduler"
+voters = ["n3", "n1", "n2"]
+[[leader]]
+name = "redis"
+voters = ["n1", "n2", "n3", "n4"]
+voters_number = "2"
+address = ":6379"
+stand = "while_listening"
+lease = "2s"
+)");
+  ASSERT_THAT(loaded.faults, IsEmpty());
+  const auto& elections = loaded.config.elections;
+  ASSERT_EQ(elections.size(), 2u);
+  EXPECT_EQ(elections[0].voters, (VoterList{{"n3", "n1", "n2"}, 1}));
+  EXPECT_EQ(elections[0].lease, std::chrono::seconds(5));
+  EXPECT_EQ(elections[1].voters.number, 2u);
+  EXPECT_EQ(elections[1].stand, Election::Stand::while_listening);
+  EXPECT_EQ(elections[1].lease, std::chrono::seconds(2));
+  EXPECT_THAT(loaded.warnings,
+              testing::ElementsAre(HasSubstr("redis has 4 voters, which survive no more failures than 3")));
+  const auto again = load_config_text(print_config(loaded.config), "a.toml", {});
+  EXPECT_THAT(again.faults, IsEmpty());
+  EXPECT_EQ(again.config.elections, elections);
+}
+
+TEST(ReadElections, a_mistake_about_voters_is_named_with_its_cure) {
+  const std::string three = "voters = [\"n1\", \"n2\", \"n3\"]\n";
+  const auto fault = [](const std::string& election, const std::string& agent = "") {
+    const auto loaded = load_config_text(agent + "[[leader]]\nname = \"db\"\n" + election, "a.toml", {});
+    return loaded.faults.empty() ? "none" : describe(loaded.faults.front());
+  };
+  EXPECT_THAT(fault("voters = [\"n1\", \"n2\"]"),
+              HasSubstr("a majority needs both, so neither may fail; add a third"));
+  EXPECT_THAT(fault("voters = []"), HasSubstr("there are 0 voters"));
+  EXPECT_THAT(fault("voters = [\"n1\", \"n2\", \"n1\"]"), HasSubstr("the voter n1 is named twice"));
+  EXPECT_THAT(fault(three + "etcd = \"10.0.0.1\""), HasSubstr("\"etcd\" does not go with \"voters\""));
+  EXPECT_THAT(fault("etcd = \"10.0.0.1\"\nstand = \"never\""), HasSubstr("\"stand\" does not go with \"etcd\""));
+  EXPECT_THAT(fault(three + "voters_number = \"0\""), HasSubstr("is no number of a list"));
+  EXPECT_THAT(fault(three + "stand = \"no\""), HasSubstr("the choices are always, never and while_listening"));
+  EXPECT_THAT(fault(three + "stand = \"while_listening\""), HasSubstr("\"address\" has no port"));
+  EXPECT_THAT(fault(three, "name = \"n1\"\n"), HasSubstr("has no disk for its votes; give it --data-dir"));
+  EXPECT_EQ(fault(three, "name = \"n4\"\n"), "none") << "it may lead without a disk";
+}
+
 }  // namespace
 }  // namespace hearsay::agent
