@@ -144,6 +144,16 @@ TEST_P(Voted, a_resignation_ends_the_lease_early) {
   EXPECT_NE(leader, first);
 }
 
+TEST_P(Voted, a_member_that_stands_later_asks_at_once) {
+  for (Place place = 0; place < kNodes; ++place)
+    cluster.command(place, Ask({}, JoinElection{.name = "db", .voters = voters, .keeps_votes = true}));
+  run_for(seconds(6));
+  ASSERT_EQ(leader, kNobody);
+  join(4, voters);
+  run_for(milliseconds(50));
+  EXPECT_EQ(leader, 4u);
+}
+
 TEST_P(Voted, a_member_that_was_cut_off_does_not_disturb_the_leader) {
   const std::uint64_t first = epoch;
   cut(leader == 0 ? 1 : 0);

@@ -38,6 +38,8 @@ class Candidate {
 
   // A leader goes on leading if the voters of the new list support it in time.
   void configure(Time now, Terms terms, Post& post);
+  // Makes its first poll at once.
+  void hurry(Time now) { tick_ = now; }
   // Its next epoch will be greater.
   void exceed(std::uint64_t epoch) { greatest_ = std::max(greatest_, epoch); }
   // Ends its leadership or its ballot, and gives the promises back. It polls again after the pause.

@@ -68,6 +68,7 @@ std::uint64_t Voting::new_run(const Context& context) {
 void Voting::on_command(Context& context, CommandId id, const JoinElection& join) {
   if (auto fault = fault_of(join)) return refuse(context, id, *std::move(fault));
   const Time now = context.now.steady;
+  const bool has_waited = seats_.contains(join.name);
   Seat& seat = seats_[join.name];
   if (join.address.empty()) withdraw(context, seat);
   seat.terms = {self_, join.name, voting::sorted(join.voters),
@@ -89,6 +90,8 @@ void Voting::on_command(Context& context, CommandId id, const JoinElection& join
   } else if (!join.address.empty()) {
     const std::uint64_t run = new_run(context);
     seat.candidate.emplace(now, seat.terms, run, base::Rng(run));
+    // Members that start together spread their polls. One that stands later has a reason of its own.
+    if (has_waited) seat.candidate->hurry(now);
   }
   if (seat.candidate) seat.candidate->exceed(join.first_epoch);
   settle(context, seat, std::move(post));
