@@ -25,8 +25,8 @@ class Rabbit(Program):
         (self.home / "plugins").write_text("[rabbitmq_peer_discovery_consul].")
         (self.home / "advanced.config").write_text(CONFIG.replace("10.0.0.1", agent.ip))
         server, = files.glob("usr/lib/rabbitmq/lib/*/sbin/rabbitmq-server")
-        # Erlang starts a daemon, which ends with this namespace of processes.
-        super().__init__(agent.cluster, self.home.name, *agent.prefix, "unshare", "--pid", "--kill-child", server)
+        # Erlang starts a daemon, which ends with this namespace of processes. RabbitMQ reads its own entry in /proc.
+        super().__init__(agent.cluster, self.home.name, *agent.prefix, "unshare", "--pid", "--mount-proc", "--kill-child", server)
 
     def environment(self):
         return {"PATH": f"{self.erlang}/bin:{os.environ['PATH']}", "HOME": self.home, "LANG": "C.UTF-8",
