@@ -36,8 +36,10 @@ def watched(cluster, count, *flags):
 
 
 def reasons(marks, what="deaths"):
-    """The reasons of those members that found out by themselves."""
-    return {re.search(r" by (\w+)", line)[1] for line in marks.lines(what)} - {"gossip", "push_pull"}
+    """The reasons of those members that found out by themselves. Waits for one, because the log is written after the API
+    shows the verdict."""
+    return wait_until(f"{what} are logged", lambda: {
+        re.search(r" by (\w+)", line)[1] for line in marks.lines(what)} - {"gossip", "push_pull"})
 
 
 def everybody_is_alive(agents, marks):

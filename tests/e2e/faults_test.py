@@ -50,6 +50,7 @@ def test_a_partition_heals_by_itself(cluster):
     for side, other in ((here, there), (there, here)):
         cluster.agree({**all_alive(side), **{a.name: "failed" for a in other}}, among=side,
                       within=SUSPICION_SECONDS + 20)
+    wait_until("the logs are written", lambda: len(marks.deaths()) >= 18)
     assert len(marks.deaths()) == 18, "three agents on either side, three dead for each: so deaths are what is counted"
     time.sleep(max(0, parted + SUSPICION_SECONDS + GOSSIP_TO_THE_DEAD_SECONDS - time.monotonic()))
     cluster.heal()
