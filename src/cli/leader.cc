@@ -7,6 +7,7 @@
 #include "agent/text.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
+#include "cli/leader_notes.h"
 #include "cli/options.h"
 #include "http/json.h"
 #include "http/message.h"
@@ -26,14 +27,16 @@ struct LeaderOptions : ClientOptions {
   bool resign = false;
   std::uint64_t epoch = 0;
   std::string lasts;
+  bool history = false;
 };
 
 void declare_leader(CLI::App& app, LeaderOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "what is led: \"scheduler\"; without it, all are listed")->type_name("");
-  app.add_flag("--wait", options.wait, "until there is a leader");
-  app.add_option("--other-than", options.other_than, "until another one than this leads; \"\": until one does")
-      ->type_name("ADDRESS");
+  auto* wait = app.add_flag("--wait", options.wait, "until there is a leader");
+  auto* other =
+      app.add_option("--other-than", options.other_than, "until another one than this leads; \"\": until one does")
+          ->type_name("ADDRESS");
   app.add_option("--timeout", options.timeout, "give up waiting after this time (default: 30s)")->type_name("TIME");
   auto* take = app.add_option("--take", options.take,
                               "for scripts that elect by themselves: tell all members that this one leads")
@@ -46,6 +49,9 @@ void declare_leader(CLI::App& app, LeaderOptions& options) {
   count_from(epoch, 1, "N");
   take->needs(epoch);
   resign->needs(epoch);
+  app.add_flag("--history", options.history,
+               "why each epoch began, as far as the program that announced it has noted")
+      ->excludes(wait, other, take, resign);
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage, 3 nobody leads now.");
 }
 
@@ -91,6 +97,21 @@ int list(const ApiClient& client, const LeaderOptions& options, Terminal& termin
   return kDone;
 }
 
+int tell_history(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  const auto notes = read_leader_history(client, options.name);
+  if (!notes) return report(terminal, "leader", notes.error());
+  json::array history;
+  std::string lines;
+  for (const LeaderNote& note : *notes) {
+    history.push_back(json::object{{"name", note.name}, {"epoch", note.epoch}, {"text", note.text}});
+    lines += (options.name.empty() ? printable(note.name) + ", " : "") + line_of(note) + "\n";
+  }
+  terminal.out(options.json ? http::pretty(json::object{{"history", std::move(history)}}) + "\n" : lines);
+  if (notes->empty() && !options.json)
+    terminal.err("Nothing is noted. A program that announces a leader can write leaders/NAME/history/EPOCH.\n");
+  return kDone;
+}
+
 int say(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   json::object body{{"epoch", options.epoch}, {"address", http::clean_text(options.take)}};
   if (!options.lasts.empty()) {
@@ -130,6 +151,7 @@ int none(Terminal& terminal, const LeaderOptions& options, const Result<json::va
 int run_leader(const LeaderOptions& options, Terminal& terminal) {
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "leader", client.error());
+  if (options.history) return tell_history(*client, options, terminal);
   if (options.name.empty()) {
     if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(*client, options, terminal);
     report(terminal, "leader",
@@ -150,7 +172,11 @@ int run_leader(const LeaderOptions& options, Terminal& terminal) {
     const bool found = answer && leads(*answer) && text_at(*answer, "address") != options.other_than;
     if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
       if (answer && options.json) terminal.out(http::pretty(*answer) + "\n");
-      if (answer || answer.error().code == Errc::not_found) tell_troubles(*client, options, terminal);
+      if (answer || answer.error().code == Errc::not_found) {
+        tell_troubles(*client, options, terminal);
+        if (const std::string status = found ? "" : read_leader_status(*client, options.name); !status.empty())
+          terminal.err(printable(options.name + ": " + status) + "\n");
+      }
       if (!found) return none(terminal, options, answer);
       if (!options.json) terminal.out(printable(text_at(*answer, "address")) + "\n");
       return kDone;

@@ -5,6 +5,7 @@
 
 #include "cli/api_client.h"
 #include "cli/command.h"
+#include "cli/leader_notes.h"
 #include "cli/options.h"
 #include "http/json.h"
 #include "http/message.h"
@@ -137,9 +138,26 @@ std::string probe_text(const json::value& probe) {
   return text;
 }
 
+constexpr std::size_t kLeaderNotesShown = 5;
+
+// The last notes of each leader's history in which the member appears. Empty: there are none.
+std::string leader_notes_text(const ApiClient& client, const std::string& member) {
+  auto notes = read_leader_history(client, "");
+  if (!notes) return "";
+  std::erase_if(*notes, [&](const LeaderNote& note) { return !mentions(note, member); });
+  std::string text;
+  for (std::size_t i = 0; i < notes->size(); ++i) {
+    const LeaderNote& note = (*notes)[i];
+    if (i + kLeaderNotesShown >= notes->size() || (*notes)[i + kLeaderNotesShown].name != note.name)
+      text += "  " + printable(note.name) + ", " + line_of(note) + "\n";
+  }
+  return text.empty() ? "" : "\nIn the history of leaders:\n" + text;
+}
+
 int run_why(const WhyOptions& options, Terminal& terminal) {
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "why", client.error());
+  const std::string notes = options.json ? "" : leader_notes_text(*client, options.member);
   // The agent may ask the accuser, which takes a probe interval: by default 5 s on a WAN.
   const auto answer =
       client->call("GET", "/v1/why/" + http::percent_encode(options.member), {}, std::chrono::seconds(60));
@@ -199,6 +217,7 @@ int run_why(const WhyOptions& options, Terminal& terminal) {
   if (!probes.empty()) terminal.out("\nThis agent's last probes of it:\n");
   for (const auto& probe : probes)
     terminal.out("  " + printable(text_at(probe, "at")) + "  " + probe_text(probe) + "\n");
+  terminal.out(notes);
   return kDone;
 }
 
