@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""Replaces the primary of a group of Redis or Valkey servers when it fails (docs/failover.md).
+
+Run it beside each voter's agent. The voters elect one of these programs, which then coordinates all servers:
+
+  coordinator.py    decides who is the primary
+  redis_server.py   talks to a server
+  local_agent.py    talks to hearsay
+  watchdog.py       gives the lease back if this program hangs
+"""
+import argparse
+import sys
+import time
+from contextlib import closing
+from pathlib import Path
+
+from coordinator import Coordinator, Group, log
+from local_agent import Agent
+from redis_server import Server
+from watchdog import Watchdog
+
+ROUND_SECONDS = 0.1
+
+
+def check(group: Group, agent: Agent) -> list[str]:
+    """What is wrong with the election and with the servers."""
+    agent.standing()
+    faults = []
+    for name in group.members:
+        try:
+            with closing(Server(name, agent.ip_of(name), group.port, group.password)) as server:
+                server.log_in()
+                server.look()
+                faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]
+        except OSError as error:
+            faults.append(f"{name}: {error}; it needs a server of version 7 or later on port {group.port}, with the same password")
+    return faults
+
+
+def serve(group: Group, agent: Agent, watchdog: Watchdog) -> None:
+    coordinator = None
+    complaint = ""
+    while True:
+        watchdog.feed()
+        try:
+            term = agent.term()
+            if coordinator and coordinator.term != term:
+                log(f"term {coordinator.term} is over")
+                coordinator.close()
+                coordinator = None
+                agent.withdraw_from_dns()
+            if term and not coordinator:
+                log(f"this program coordinates in term {term}")
+                coordinator = Coordinator(group, agent, term)
+            if coordinator:
+                coordinator.round()
+            else:
+                agent.standing()  # complains if there is no such election
+            complaint = ""
+        except OSError as error:
+            if complaint != str(error):
+                log(complaint := str(error))
+        time.sleep(ROUND_SECONDS if coordinator else 3 * ROUND_SECONDS)
+
+
+def main() -> None:
+    words = argparse.ArgumentParser(description="Replaces the primary of a group of Redis or Valkey servers when it fails.")
+    words.add_argument("members", nargs="+", metavar="MEMBER", help="all members that run a server of the group")
+    words.add_argument("--wait", type=int, required=True, metavar="K", help="the servers' min-replicas-to-write, and the clients' WAIT")
+    words.add_argument("--name", default="redis", help="for `hearsay leader` and DNS; the election is NAME-failover (default: redis)")
+    words.add_argument("--port", type=int, default=6379, help="of the servers (default: 6379)")
+    words.add_argument("--password-file", type=Path, metavar="FILE", help="the servers' requirepass and masterauth")
+    words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that stands still (default: 10)")
+    words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
+    words.add_argument("--check", action="store_true", help="only say what is wrong with the servers")
+    given = words.parse_args()
+    members = sorted(set(given.members))
+    if not 0 <= given.wait < len(members):
+        words.error(f"{len(members)} servers cannot confirm a write {given.wait} times; choose --wait 0 to {len(members) - 1}")
+    try:
+        password = given.password_file.read_text().rstrip("\r\n") if given.password_file else ""
+        group, agent = Group(given.name, members, given.port, password, given.wait, given.patience), Agent(given.name)
+        if given.check:
+            sys.exit("\n".join(check(group, agent)) or 0)
+        serve(group, agent, Watchdog(given.watchdog_port))
+    except OSError as error:
+        sys.exit(str(error))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,150 @@
+"""One Redis or Valkey server as the coordinator sees it: what it reads there, and the commands that change its role.
+
+The mark. Each promotion writes a mark into the data, so it is replicated and saved in order with all other writes. It is
+a Redis function and no key, so FLUSHALL and eviction leave it alone. It names the epoch, the primary, and the process
+(run_id) of each server. A server is *whole* if its own copy names its own process: then it has caught up since it
+started, and has not forgotten a write that it confirmed.
+
+The fence. A coordinator opens a connection, closes those of earlier coordinators, and only then asks whether it still
+leads. So the commands of one that stood still either come before those of its successor, or never arrive.
+"""
+import json
+import re
+import socket
+from collections.abc import Callable
+from dataclasses import asdict, dataclass, field
+from typing import Any
+
+ANSWER_SECONDS = 1.0
+NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica
+Command = tuple[str | int, ...]
+
+
+class Refusal(OSError):
+    """The server has answered with an error."""
+
+
+@dataclass(frozen=True)
+class Mark:
+    epoch: int = 0  # 0: the data has never had a primary
+    primary: str = ""
+    runs: dict[str, str] = field(default_factory=dict)  # by member
+
+
+@dataclass(frozen=True)
+class View:
+    """What a server has said of itself."""
+    name: str
+    ip: str
+    run: str
+    mark: Mark
+    offset: int
+    has_keys: bool
+    priority: int
+    follows: tuple[str, int] | None  # None: it is a primary
+    heard_seconds_ago: int | None  # from its primary; None: it has no link
+
+    @property
+    def is_whole(self) -> bool:
+        return self.mark.runs.get(self.name) == self.run
+
+    @property
+    def position(self) -> tuple[int, int, bool]:
+        """The greater one has the newer data. Offsets of different epochs say nothing about each other."""
+        return self.mark.epoch, self.offset if self.mark.epoch or self.has_keys else 0, self.has_keys
+
+    def __str__(self) -> str:
+        return f"{self.name} at {self.mark.epoch}/{self.offset}" + ("" if self.is_whole else " (not whole)")
+
+
+class Server:
+    """A connection to a server. All methods raise OSError; after that it must be closed."""
+
+    def __init__(self, name: str, ip: str, port: int, password: str):
+        self.name, self.ip, self.password = name, ip, password
+        self.socket = socket.create_connection((ip, port), ANSWER_SECONDS)
+        self.answers = self.socket.makefile("rb")
+
+    def close(self) -> None:
+        self.answers.close()
+        self.socket.close()
+
+    def read(self) -> Any:
+        line = self.answers.readline()
+        if not line.endswith(b"\r\n"):
+            raise ConnectionResetError("it has closed the connection")
+        kind, text = line[:1], line[1:-2].decode(errors="replace")
+        if kind == b"*":
+            return [self.read() for _ in range(int(text))]
+        if kind == b"$":
+            return None if text == "-1" else self.answers.read(int(text) + 2)[:-2].decode(errors="replace")
+        return Refusal(text) if kind == b"-" else int(text) if kind == b":" else text
+
+    def call(self, *commands: Command, harmless: str | None = None) -> list[Any]:
+        """Sends all in one packet, so that no other client comes between them. A harmless error becomes None."""
+        packet = b""
+        for command in commands:
+            words = [str(word).encode() for word in command]
+            packet += b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
+        self.socket.sendall(packet)
+        answers = [self.read() for _ in commands]
+        for answer in answers:
+            if isinstance(answer, Refusal) and not (harmless and harmless in str(answer)):
+                raise answer
+        return [None if isinstance(answer, Refusal) else answer for answer in answers]
+
+    def setting(self, name: str) -> str:
+        return str(self.call(("CONFIG", "GET", name))[0][1])
+
+    def log_in(self) -> None:
+        if self.password:
+            self.call(("AUTH", self.password))
+
+    def fence(self, term: int, still_leads: Callable[[], bool]) -> None:
+        """Also closes this coordinator's own former connections, in which commands may still wait."""
+        _, own, clients = self.call(("CLIENT", "SETNAME", f"hearsay-failover-{term}"), ("CLIENT", "ID"),
+                                    ("CLIENT", "LIST", "TYPE", "normal"))
+        for client, its_term in re.findall(r"^id=(\d+) .* name=hearsay-failover-(\d+) ", clients, re.M):
+            if int(client) != own and int(its_term) <= term:
+                self.call(("CLIENT", "KILL", "ID", client))
+        if not still_leads():
+            raise OSError("this program does not coordinate any more")
+
+    def faults(self, wait: int) -> list[str]:
+        """Settings that would spoil a failover."""
+        found = []
+        if self.setting("masterauth") != self.password:
+            found.append("masterauth is not the password, so it cannot follow a primary; set it like requirepass")
+        if (has := self.setting("min-replicas-to-write")) != str(wait):
+            found.append(f"min-replicas-to-write is {has}, and --wait is {wait}; make them equal")
+        if self.setting("repl-ping-replica-period") != "1":
+            found.append("replicas hear too seldom of an idle primary; set repl-ping-replica-period 1")
+        return found
+
+    def look(self, *first: Command) -> View:
+        """After these commands."""
+        *_, text, mark, priority = self.call(
+            *first, ("INFO", "server", "replication", "keyspace"), ("FCALL_RO", "hearsay_mark", 0),
+            ("CONFIG", "GET", "replica-priority"), harmless="Function not found")
+        info = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
+        return View(self.name, self.ip, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
+                    int(info["master_repl_offset"]), ":keys=" in text, int(priority[1]),
+                    (info["master_host"], int(info["master_port"])) if "master_host" in info else None,
+                    int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None)
+
+    def detach(self) -> View:
+        """From now on it neither takes nor confirms a write, so its position stands still."""
+        return self.look(("REPLICAOF", *NOBODY), ("CLIENT", "KILL", "TYPE", "normal"), ("CLIENT", "KILL", "TYPE", "pubsub"),
+                         ("CLIENT", "UNPAUSE"))
+
+    def write_mark(self, mark: Mark, wait: int, *first: Command) -> View:
+        """Works without replicas and with a full memory, where other writes are refused."""
+        code = ("#!lua name=hearsay\nredis.register_function{function_name='hearsay_mark', flags={'no-writes', 'allow-stale'}, "
+                f"callback=function() return {json.dumps(json.dumps(asdict(mark)))} end}}")
+        limit = self.setting("maxmemory")
+        self.call(("CONFIG", "SET", "min-replicas-to-write", 0, "maxmemory", 0), *first, ("FUNCTION", "LOAD", "REPLACE", code),
+                  ("CONFIG", "SET", "min-replicas-to-write", wait, "maxmemory", limit))
+        return self.look()
+
+    def promote(self, mark: Mark, wait: int) -> View:
+        return self.write_mark(mark, wait, ("REPLICAOF", "NO", "ONE"))
