@@ -119,6 +119,11 @@ Read finish_voters(const Entry& entry, Election& election) {
       return Complaint{"\"" + key + "\" does not go with \"voters\"",
                        "either etcd elects or the voters do: remove one"};
   }
+  for (const std::string& name : election.voters.names) {
+    if (name.find_first_of(", ") != std::string::npos)
+      return Complaint{"the voter \"" + name + "\" has a comma or a space",
+                       "write for example voters = [\"n1\", \"n2\", \"n3\"]"};
+  }
   if (auto fault = to_complaint(fault_of_voters(election.voters))) return fault;
   if (!entry.contains("lease")) election.lease = kVoteLeaseDefault;
   if (election.stand == Election::Stand::while_listening &&

@@ -104,6 +104,7 @@ TEST(ReadElections, a_mistake_about_voters_is_named_with_its_cure) {
   };
   EXPECT_THAT(fault("voters = [\"n1\", \"n2\"]"),
               HasSubstr("a majority needs both, so neither may fail; add a third"));
+  EXPECT_THAT(fault("voters = \"n1,n2,n3\""), HasSubstr("has a comma or a space"));
   EXPECT_THAT(fault("voters = []"), HasSubstr("there are 0 voters"));
   EXPECT_THAT(fault("voters = [\"n1\", \"n2\", \"n1\"]"), HasSubstr("the voter n1 is named twice"));
   EXPECT_THAT(fault(three + "etcd = \"10.0.0.1\""), HasSubstr("\"etcd\" does not go with \"voters\""));
