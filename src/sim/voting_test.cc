@@ -154,6 +154,44 @@ TEST_P(Voted, a_member_that_stands_later_asks_at_once) {
   EXPECT_EQ(leader, 4u);
 }
 
+TEST_P(Voted, a_leader_that_announces_itself_for_ever_still_ends_with_its_lease) {
+  const Place first = leader;
+  cut(first);
+  run_for(milliseconds(10));
+  cluster.command(first, Ask(CommandId{1}, TakeLead{"db", epoch, name_of(first) + ":1"}));
+  run_for(seconds(8));
+  EXPECT_FALSE(seen_by(first)->leads());
+}
+
+TEST_P(Voted, a_voter_that_has_missed_a_write_or_left_meanwhile_votes_again) {
+  const Place voter = leader == 0 ? 1 : 0;
+  std::optional<KeepVote> missed;
+  const auto usual = cluster.on_notice;
+  const auto miss_a_write = [&] {
+    missed.reset();
+    cluster.on_notice = [&](Place place, const Notice& notice) {
+      if (place != voter || notice.as<KeepVote>() == nullptr) return usual(place, notice);
+      missed = *notice.as<KeepVote>();
+    };
+    cluster.command(leader, Ask({}, StepDown{"db", epoch}));
+    run_for(seconds(12));
+    cluster.on_notice = usual;
+    ASSERT_TRUE(missed);
+    ASSERT_THAT(troubles(voter), testing::Contains(HasSubstr("its disk does not answer")));
+  };
+  ASSERT_NO_FATAL_FAILURE(miss_a_write());
+  join(voter, voters);
+  run_for(seconds(3));
+  EXPECT_THAT(troubles(voter), IsEmpty());
+
+  ASSERT_NE(leader, kNobody);
+  ASSERT_NO_FATAL_FAILURE(miss_a_write());
+  cluster.command(voter, Leave{});
+  cluster.command(voter, Ask(CommandId{1}, VoteKept{"db", missed->number}));
+  run_for(seconds(1));
+  EXPECT_THAT(troubles(voter), IsEmpty());
+}
+
 TEST_P(Voted, a_member_that_was_cut_off_does_not_disturb_the_leader) {
   const std::uint64_t first = epoch;
   cut(leader == 0 ? 1 : 0);

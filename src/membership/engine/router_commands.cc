@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "hearsay/keys.h"
+#include "hearsay/voting.h"
 #include "membership/engine/router.h"
 #include "services/service.h"
 #include "wire/serf.h"
@@ -81,7 +82,8 @@ void Router::command(Context& context, const hearsay::ChangeTags& change) {
 }
 
 void Router::command(Context& context, const hearsay::Ask& ask) {
-  const bool by_driver = ask.id == CommandId{};
+  // A voter waits for the answer of its disk, and may join again.
+  const bool by_driver = ask.id == CommandId{} || ask.as<VoteKept>() != nullptr;
   if (is_gone() && !by_driver) {
     out_.notify({context.now, CommandDone{ask.id, 0, gone("join again first")}});
     return;

@@ -85,6 +85,10 @@ void Voting::on_command(Context& context, CommandId id, const JoinElection& join
     seat.voter.emplace(now, seat.terms, join.kept, new_run(context));
   }
   Post post;
+  if (seat.voter && seat.voter->disk_hangs(now)) {  // the caller may have missed a KeepVote, so it comes again
+    seat.writing = 0;
+    seat.voter->on_kept(now, "its disk does not answer", post);
+  }
   if (seat.candidate) {
     seat.candidate->configure(now, seat.terms, post);
   } else if (!join.address.empty()) {
@@ -226,6 +230,10 @@ void Voting::declare(Context& context, Seat& seat, Post& post) {
   voting::Candidate& candidate = *seat.candidate;
   const std::string& name = seat.terms.name;
   if (!candidate.leads(now)) {
+    // The application may have prolonged this epoch by a TakeLead of its own.
+    const auto told = answer_in<ReadLeader>(registry_->read(ReadLeader{name}, now));
+    if (seat.declared != 0 && told && told->epoch == seat.declared && told->leads())
+      registry_->on_command(context, Ask({}, StepDown{name, seat.declared}));
     seat.declared = 0;
   } else if (seat.declared != candidate.epoch() || seat.declared_until != candidate.until()) {
     if (seat.declared != candidate.epoch()) ++won_;
