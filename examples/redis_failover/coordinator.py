@@ -13,10 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
 from local_agent import Agent
-from redis_server import Mark, Refusal, Server, View
+from redis_server import Mark, Refusal, Server, View, cure_for, is_wrong_password
 
 EPOCHS_PER_TERM = 1000  # the coordinator of term 7 gives out the epochs 7000 to 7999
 WITNESS_SECONDS = 2  # a primary lives if a replica has heard of it within this time
+READY_SECONDS = 3  # a replica that has not heard of its primary for longer is not ready
+CANNOT_SAVE = "cannot save, so it takes no writes as a primary; look at its disk"
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
 
 
@@ -35,8 +37,19 @@ def log(text: str) -> None:
 
 
 def best_of(views: Iterable[View]) -> View:
-    """The newest data wins. Among equals the priority decides, and then the last primary stays."""
-    return max(views, key=lambda view: (view.position, view.priority > 0, -view.priority, view.name == view.mark.primary))
+    """The newest data wins. Among equals one that can save, then the priority decides, and then the last primary stays."""
+    return max(views, key=lambda view: (view.position, view.can_save, view.priority > 0, -view.priority, view.name == view.mark.primary))
+
+
+def best_of_restarted(views: list[View]) -> View | None:
+    """For too few whole servers, so that any restarted one may alone have a confirmed write. None: nobody can tell."""
+    epoch = max(view.mark.epoch for view in views)
+    latest = [view for view in views if view.mark.epoch == epoch]
+    if len(latest) == 1 or all(view.has_offset for view in latest):
+        return best_of(latest)
+    # The last primary had every write. After a restart, its file may lack the last ones, which a running replica has.
+    last = next((view for view in latest if view.name == view.mark.primary), None)
+    return last if last and (last.is_whole or not any(view.has_offset for view in latest)) else None
 
 
 class Coordinator:
@@ -92,6 +105,8 @@ class Coordinator:
     def round(self) -> None:
         """Raises OSError if the agent fails."""
         views = self.ask_all(self.group.members, Server.look)
+        if strict := next((view for view in views.values() if view.wait > self.group.wait), None):
+            return self.give_up(f"{strict.name} has min-replicas-to-write {strict.wait}, and its --wait is {self.group.wait}; make them equal")
         own = views.get(self.primary.name) if self.primary else None
         if self.primary and own and own.run == self.primary.run and not own.follows and not own.mark.epoch:
             log(f"{own.name} has lost its mark, so it is written again; do not run FUNCTION FLUSH")
@@ -156,37 +171,63 @@ class Coordinator:
         mark = replace(primary.mark, runs=primary.mark.runs | {view.name: view.run for view in followers})
         if mark != primary.mark and not self.write_mark(primary.name, mark):
             return self.tell(f"{primary.name} is the primary, and takes no mark: {self.errors[primary.name]}")
-        ready = sorted(view.name for view in followers if view.is_whole and view.heard_seconds_ago is not None)
-        self.tell(f"{primary.name} is the primary; replicas: {', '.join(ready) or 'none'}{self.absent()}")
+        ready = sorted(view.name for view in followers
+                       if view.is_whole and view.heard_seconds_ago is not None and view.heard_seconds_ago <= READY_SECONDS)
+        disks = "".join(f"; {name} {CANNOT_SAVE}" for name, view in sorted(views.items()) if not view.can_save)
+        self.tell(f"{primary.name} is the primary; replicas: {', '.join(ready) or 'none'}{disks}{self.absent()}")
 
     # ---- a new primary ----
 
+    def are_whole_enough(self, views: dict[str, View]) -> bool:
+        """Without `WAIT` nothing is promised, so one whole server will do."""
+        return sum(view.is_whole for view in views.values()) >= (len(self.group.members) - self.group.wait if self.group.wait else 1)
+
     def are_enough(self, views: dict[str, View]) -> bool:
-        """If all are there, no better data exists. Without `WAIT` nothing is promised, so one whole server will do."""
-        needed = len(self.group.members) - self.group.wait if self.group.wait else 1
-        return len(views) == len(self.group.members) or sum(view.is_whole for view in views.values()) >= needed
+        """If all are there, no better data exists."""
+        return len(views) == len(self.group.members) or self.are_whole_enough(views)
+
+    def choose(self, views: dict[str, View]) -> tuple[View | None, bool]:
+        """The server to promote, if there is one, and whether that accepts a loss."""
+        if self.are_whole_enough(views):
+            return best_of(views.values()), False
+        best = best_of_restarted(list(views.values())) if views else None
+        if best and self.are_enough(views):
+            return best, False
+        epoch, _, named = self.agent.noted("accept-loss").partition(":")
+        return (views.get(named) if named else best) if epoch == str(self.next_epoch) else None, True
+
+    def explain_wait(self, views: dict[str, View], reason: str) -> None:
+        if refused := next((error for error in self.errors.values() if is_wrong_password(error)), None):
+            return self.give_up(f"servers refuse its password; {cure_for(refused, self.group.port)}")
+        if not views:
+            return self.tell(f"no primary: {reason}{self.absent()}")
+        accept = f"accept a loss: hearsay kv put leaders/{self.group.name}/accept-loss {self.next_epoch}"
+        others = "Choose one, and" if self.are_enough(views) else "Start the others, or"
+        if not best_of_restarted(list(views.values())):
+            return self.tell(f"no primary: {reason}, and nobody can tell which is the newest of {', '.join(map(str, views.values()))}"
+                             f"{self.absent()}. {others} {accept}:MEMBER")
+        whole = sorted(name for name, view in views.items() if view.is_whole)
+        self.tell(f"no primary: {reason}, and too few servers are sure to have all confirmed writes "
+                  f"({', '.join(whole) or 'none'}){self.absent()}. {others} {accept}")
 
     def fail_over(self, views: dict[str, View], reason: str) -> None:
         if self.primary:
             self.primary = None
             self.agent.withdraw(self.epoch)
-        is_forced = bool(views) and not self.are_enough(views) and self.agent.noted("accept-loss") == str(self.next_epoch)
-        if is_forced or self.are_enough(views):
+        best, is_forced = self.choose(views)
+        if best:
             views = self.ask_all(views, Server.detach)
-        if not views or not (is_forced or self.are_enough(views)):
-            whole = sorted(name for name, view in views.items() if view.is_whole)
-            return self.tell(f"no primary: {reason}, and too few servers are sure to have all confirmed writes "
-                             f"({', '.join(whole) or 'none'}){self.absent()}. Start the others, or accept a loss: "
-                             f"hearsay kv put leaders/{self.group.name}/accept-loss {self.next_epoch}")
-        best = best_of(views.values())
+            best, is_forced = self.choose(views)
+        if not best:
+            return self.explain_wait(views, reason)
         mark = Mark(self.next_epoch, best.name, {name: view.run for name, view in views.items()})
         primary = self.ask(best.name, lambda server: server.promote(mark, self.group.wait))
         if not primary:
             self.next_epoch += 1  # it may have arrived all the same
             self.tell(f"no primary: {best.name} was not promoted: {self.errors[best.name]}")
             return time.sleep(1)
-        self.begin_epoch(primary, f"{best.name} is promoted, because {reason}{' and a loss was accepted' * is_forced}; "
-                                  f"it has the newest data of {', '.join(map(str, views.values()))}")
+        how = "a loss was accepted" if is_forced else "it has the newest data" if best.has_offset else "it should have the newest data"
+        self.begin_epoch(primary, f"{best.name} is promoted, because {reason}; {how} among {', '.join(map(str, views.values()))}")
         self.tend(primary, views | {primary.name: primary})
 
     def maybe_switch(self, primary: View, views: dict[str, View]) -> None:
@@ -216,6 +257,11 @@ class Coordinator:
         self.primary = None  # if the agent refuses, the next round takes a new epoch
         self.agent.announce(self.epoch, primary.ip, self.group.port, is_new)
         self.primary, self.announced = primary, time.monotonic()
+
+    def give_up(self, fault: str) -> None:
+        """This program is set up wrongly. Another one may do better."""
+        self.tell(f"the program on {self.agent.member} does not coordinate: {fault}")
+        self.agent.resign(self.term)
 
     def absent(self) -> str:
         return "".join(f"; {name}: {error.strerror or error}" for name, error in sorted(self.errors.items()))

@@ -9,31 +9,44 @@ Run it beside each voter's agent. The voters elect one of these programs, which 
   watchdog.py       gives the lease back if this program hangs
 """
 import argparse
+import codecs
 import sys
 import time
 from contextlib import closing
 from pathlib import Path
 
-from coordinator import Coordinator, Group, log
+from coordinator import CANNOT_SAVE, Coordinator, Group, log
 from local_agent import Agent
-from redis_server import Server
+from redis_server import Server, cure_for
 from watchdog import Watchdog
 
 ROUND_SECONDS = 0.1
 
 
-def check(group: Group, agent: Agent) -> list[str]:
+def read_password(file: Path) -> str:
+    """Also as Windows saves it."""
+    data = file.read_bytes()
+    try:
+        return data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig").rstrip("\r\n")
+    except UnicodeDecodeError as error:
+        raise OSError(f"{file} is no text; save it as UTF-8") from error
+
+
+def check(group: Group, agent: Agent, watchdog_port: int) -> list[str]:
     """What is wrong with the election and with the servers."""
     agent.standing()
     faults = []
+    if not agent.stands_on(watchdog_port):
+        faults.append(f'the [[leader]] {agent.election} needs address = "127.0.0.1:{watchdog_port}" (--watchdog-port) and stand = "while_listening"')
     for name in group.members:
         try:
             with closing(Server(name, agent.ip_of(name), group.port, group.password)) as server:
                 server.log_in()
-                server.look()
+                if not server.look().can_save:
+                    faults.append(f"{name}: it {CANNOT_SAVE}")
                 faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]
         except OSError as error:
-            faults.append(f"{name}: {error}; it needs a server of version 7 or later on port {group.port}, with the same password")
+            faults.append(f"{name}: {error}; {cure_for(error, group.port)}")
     return faults
 
 
@@ -74,17 +87,21 @@ def main() -> None:
     words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
     words.add_argument("--check", action="store_true", help="only say what is wrong with the servers")
     given = words.parse_args()
-    members = sorted(set(given.members))
+    members = sorted(" ".join(given.members).replace(",", " ").split())
+    if twice := next((name for name in members if members.count(name) > 1), None):
+        words.error(f"{twice} is named twice; is another member missing?")
     if not 0 <= given.wait < len(members):
         words.error(f"{len(members)} servers cannot confirm a write {given.wait} times; choose --wait 0 to {len(members) - 1}")
     try:
-        password = given.password_file.read_text().rstrip("\r\n") if given.password_file else ""
+        password = read_password(given.password_file) if given.password_file else ""
         group, agent = Group(given.name, members, given.port, password, given.wait, given.patience), Agent(given.name)
         if given.check:
-            sys.exit("\n".join(check(group, agent)) or 0)
+            sys.exit("\n".join(check(group, agent, given.watchdog_port)) or 0)
         serve(group, agent, Watchdog(given.watchdog_port))
     except OSError as error:
         sys.exit(str(error))
+    except KeyboardInterrupt:
+        sys.exit(130)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 import http.client
 import json
 import os
+import re
 from typing import Any
 from urllib.parse import quote
 
@@ -37,6 +38,10 @@ class Agent:
             if election["name"] == self.election:
                 return dict(election)
         raise OSError(f"the agent has no [[leader]] with the name {self.election} and voters; add it")
+
+    def stands_on(self, port: int) -> bool:
+        elections, = [one["value"] for one in self.call("GET", "/v1/settings")["settings"] if one["key"] == "leader"]
+        return bool(re.search(rf'name = "{re.escape(self.election)}"[^}}]*"while_listening"[^}}]*:{port}"', elections))
 
     def term(self) -> int | None:
         """The epoch of the election of the coordinator, if this member leads it now."""

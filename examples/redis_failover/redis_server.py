@@ -24,6 +24,18 @@ class Refusal(OSError):
     """The server has answered with an error."""
 
 
+def is_wrong_password(error: OSError) -> bool:
+    return isinstance(error, Refusal) and str(error).startswith(("WRONGPASS", "NOAUTH", "ERR AUTH"))
+
+
+def cure_for(error: OSError, port: int) -> str:
+    if is_wrong_password(error):
+        return "give --password-file a file with the servers' requirepass alone, without quotes or spaces around it"
+    if isinstance(error, (ConnectionResetError, BrokenPipeError)) or str(error).startswith("DENIED"):
+        return "it may be in protected mode: give it a password, or set protected-mode no"
+    return f"it needs a server of version 7 or later on port {port} of its member's address (bind)"
+
+
 @dataclass(frozen=True)
 class Mark:
     epoch: int = 0  # 0: the data has never had a primary
@@ -39,22 +51,30 @@ class View:
     run: str
     mark: Mark
     offset: int
-    has_keys: bool
+    keys: int
     priority: int
     follows: tuple[str, int] | None  # None: it is a primary
     heard_seconds_ago: int | None  # from its primary; None: it has no link
+    can_save: bool  # otherwise it refuses writes as a primary
+    wait: int  # its min-replicas-to-write
 
     @property
     def is_whole(self) -> bool:
         return self.mark.runs.get(self.name) == self.run
 
     @property
+    def has_offset(self) -> bool:
+        """A server that has loaded an append-only file says 0, however new its data is."""
+        return self.is_whole or self.offset > 0 or not self.mark.epoch
+
+    @property
     def position(self) -> tuple[int, int, bool]:
         """The greater one has the newer data. Offsets of different epochs say nothing about each other."""
-        return self.mark.epoch, self.offset if self.mark.epoch or self.has_keys else 0, self.has_keys
+        return self.mark.epoch, self.offset if self.mark.epoch or self.keys else 0, self.keys > 0
 
     def __str__(self) -> str:
-        return f"{self.name} at {self.mark.epoch}/{self.offset}" + ("" if self.is_whole else " (not whole)")
+        place = self.offset if self.has_offset else f"unknown with {self.keys} keys"
+        return f"{self.name} at {self.mark.epoch}/{place}" + ("" if self.is_whole else " (not whole)")
 
 
 class Server:
@@ -123,14 +143,15 @@ class Server:
 
     def look(self, *first: Command) -> View:
         """After these commands."""
-        *_, text, mark, priority = self.call(
-            *first, ("INFO", "server", "replication", "keyspace"), ("FCALL_RO", "hearsay_mark", 0),
-            ("CONFIG", "GET", "replica-priority"), harmless="Function not found")
+        *_, text, mark, priority, wait = self.call(
+            *first, ("INFO", "server", "persistence", "replication", "keyspace"), ("FCALL_RO", "hearsay_mark", 0),
+            ("CONFIG", "GET", "replica-priority"), ("CONFIG", "GET", "min-replicas-to-write"), harmless="Function not found")
         info = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
         return View(self.name, self.ip, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
-                    int(info["master_repl_offset"]), ":keys=" in text, int(priority[1]),
+                    int(info["master_repl_offset"]), sum(map(int, re.findall(r":keys=(\d+)", text))), int(priority[1]),
                     (info["master_host"], int(info["master_port"])) if "master_host" in info else None,
-                    int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None)
+                    int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None,
+                    info["rdb_last_bgsave_status"] == info["aof_last_write_status"] == "ok", int(wait[1]))
 
     def detach(self) -> View:
         """From now on it neither takes nor confirms a write, so its position stands still."""

@@ -6,6 +6,7 @@ some seconds to elect for the first time. Each test ends with Group.verify.
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -72,7 +73,7 @@ def test_a_killed_primary_returns_as_a_replica_with_old_data_with_none_and_at_a_
     line = wait_until("the history has it", lambda: re.search(
         rf"^epoch {epoch_of(second)}: .*", first.agent.ask("leader", "redis", "--history").stdout, re.M))[0]
     assert f"redis, {line}" in first.agent.ask("why", second.name).stdout
-    assert re.search(rf"Z {second.name} is promoted, because {first.name} refuses connections; it has the newest data of "
+    assert re.search(rf"Z {second.name} is promoted, because {first.name} refuses connections; it has the newest data among "
                      r"\w at \d+/\d+, \w at \d+/\d+; decided by \w with the votes of \w, \w", line)
     first.start_server("--replicaof", "no", "one")
     assert group.settled() is second
@@ -131,6 +132,71 @@ def test_after_a_power_cut_all_wait_for_the_newest_data_unless_a_loss_is_accepte
     stale.call("SET", "alone", "kept")
     primary.start_server()
     wait_until("the old primary copies it", lambda: primary.call("GET", "alone") == "kept")
+
+
+def test_append_only_files_have_no_offsets_so_the_last_primary_wins_or_a_person_chooses(make_group):
+    group = make_group()
+    primary = group.start()
+    stale, other = group.others(primary)
+    for node in group.servers:
+        node.call("CONFIG", "SET", "appendonly", "yes", "appendfsync", "always")
+        wait_until("it has its file", lambda: node.info()["aof_rewrite_in_progress"] == node.info()["aof_rewrite_scheduled"] == "0")
+
+    def stop_all_with_one_behind():
+        stale.kill_server()
+        counts_on(group)
+        group.counter.stop()
+        for node in group.servers:
+            end(node.program)
+        for node in (other, primary):
+            node.kill_server()
+
+    def start_all():
+        for node in group.servers:
+            node.start_server("--appendonly", "yes", "--appendfsync", "always", "--replica-priority", 1 if node is stale else 100)
+        for node in group.servers:
+            node.start_program()
+        group.counter = Counter(group, group.counter)
+
+    stop_all_with_one_behind()
+    start_all()
+    assert group.settled() is primary
+    stop_all_with_one_behind()
+    shutil.rmtree(primary.directory / "appendonlydir")
+    (primary.directory / "dump.rdb").unlink(missing_ok=True)
+    start_all()
+    advice = re.search(r"hearsay (kv put .*):MEMBER", group.says(other, "nobody can tell", "Choose one"))[1]
+    other.agent.ask(*f"{advice}:{other.name}".split())
+    assert group.verify() is other
+
+
+def test_programs_that_are_set_up_wrongly_let_others_coordinate_and_a_replica_with_a_bad_disk_is_passed_over(make_group, tmp_path):
+    group = make_group(password="sesame")
+    group.password_file.write_text("sesame\r\n", encoding="utf-16")
+    primary = group.start()
+    a, b, c = group.servers
+    (tmp_path / "wrong").write_text("Sesame\n")
+    for node in group.servers:
+        end(node.program)
+    for node, flags, said in ((a, ["--password-file", tmp_path / "wrong"], "refuse its password"), (b, ["--wait", "0"], "its --wait is 0")):
+        node.program = node.spawn("program.log", *node.command(*flags))
+        wait_until("it gives up", lambda: re.search(f"the program on {node.name} does not coordinate: .*{said}", node.log()))
+    c.start_program()
+    assert group.settled() is primary
+    done = subprocess.run([*c.agent.prefix, *c.command("--check", "--watchdog-port", "26381")], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 1 and 'needs address = "127.0.0.1:26381"' in done.stderr
+
+    full, healthy = group.others(primary)
+    group.counter.stop()
+    wait_until("they have the same", lambda: full.call("GET", "n") == healthy.call("GET", "n") == primary.call("GET", "n"))
+    primary.call("CONFIG", "SET", "repl-ping-replica-period", 3600)  # so that their offsets stay equal
+    full.call("CONFIG", "SET", "replica-priority", 1)
+    (full.directory / "dump.rdb").unlink(missing_ok=True)
+    (full.directory / "dump.rdb").mkdir()
+    full.call("BGSAVE")
+    group.says(c, f"{full.name} cannot save")
+    primary.kill_server()
+    wait_until("the healthy one is promoted", lambda: healthy.info()["role"] == "master")
 
 
 def test_voters_that_only_one_side_knows_elect_nobody_and_lost_voters_are_named(make_group):
