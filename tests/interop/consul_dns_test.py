@@ -1,4 +1,5 @@
 """Load balancers, resolvers and a strict parser that find services over DNS, while instances and agents die."""
+import http.client
 import shutil
 import threading
 import time
@@ -109,7 +110,7 @@ class Requests:
             began = time.monotonic()
             try:
                 self.answered.append((began, fetch(self.url)))
-            except OSError as error:
+            except (OSError, http.client.HTTPException) as error:  # a server may be killed while it answers
                 self.failed.append((began, error))
 
     def served_by(self, names):
