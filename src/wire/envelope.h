@@ -13,7 +13,6 @@
 #include "base/byte_io.h"
 #include "hearsay/aead.h"
 #include "hearsay/bytes.h"
-#include "wire/compression_memo.h"
 #include "wire/fault.h"
 #include "wire/inflation_budget.h"
 #include "wire/memberlist.h"
@@ -109,26 +108,22 @@ class StreamOpener {
   explicit StreamOpener(bool from_dialer) : from_dialer_(from_dialer) {}
 
   // Takes the next bytes. Returns the inner message once, when it is complete, type byte first (decode it with
-  // decode_stream_message); otherwise an empty view. The view is valid until the next call, and may point into the
-  // memo. A stream carries one message in each direction: the bytes after it are dropped. Errors are final.
-  Decoded<ByteView> feed(const Envelope& envelope, ByteView arrived, const CompressionMemo* memo = nullptr);
+  // decode_stream_message); otherwise an empty view. The view is valid until the next call.
+  // A stream carries one message in each direction: the bytes after it are dropped. Errors are final.
+  Decoded<ByteView> feed(const Envelope& envelope, ByteView arrived);
   bool sealed() const { return sealed_; }
   // The number of the key that opened it. REQUIRES: sealed()
   std::size_t key() const { return key_; }
-  // The message is the one that the memo holds.
-  bool remembered() const { return remembered_; }
   std::size_t buffered_bytes() const { return raw_.size() + plain_.size() + inflated_.size(); }
 
  private:
-  Decoded<ByteView> advance(const Envelope& envelope, const CompressionMemo* memo);
-  Decoded<ByteView> whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max,
-                                  const CompressionMemo* memo);
+  Decoded<ByteView> advance(const Envelope& envelope);
+  Decoded<ByteView> whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max);
 
   bool from_dialer_;
   bool label_seen_ = false;
   bool sealed_ = false;
   bool done_ = false;
-  bool remembered_ = false;
   std::size_t key_ = 0;
   std::optional<Fault> fault_;
   std::size_t label_bytes_ = 0;
@@ -141,7 +136,6 @@ class StreamOpener {
 // Wraps one inner message for a stream and appends it to `out`: compressed if the envelope says so (as memberlist
 // does, even if that is larger), and encrypted likewise. `to_acceptor`: we opened the stream, so the label header
 // comes first. Returns false if encryption failed.
-bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out,
-                 CompressionMemo* memo = nullptr);
+bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out);
 
 }  // namespace hearsay::wire

@@ -15,7 +15,7 @@ Bytes associated_data(const Envelope& envelope, ByteView frame_head) {
 
 }  // namespace
 
-Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived, const CompressionMemo* memo) {
+Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived) {
   if (fault_) return Failure(*fault_);
   if (done_) return ByteView();
   // A frame of the largest size still has a label and a frame head.
@@ -23,7 +23,7 @@ Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived,
   auto result = [&]() -> Decoded<ByteView> {
     if (arrived.size() > bytes_max - raw_.size()) return Failure(Fault::too_large);
     raw_.insert(raw_.end(), arrived.begin(), arrived.end());
-    return advance(envelope, memo);
+    return advance(envelope);
   }();
   if (!result) {
     fault_ = result.error();
@@ -34,7 +34,7 @@ Decoded<ByteView> StreamOpener::feed(const Envelope& envelope, ByteView arrived,
   return result;
 }
 
-Decoded<ByteView> StreamOpener::advance(const Envelope& envelope, const CompressionMemo* memo) {
+Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
   if (raw_.empty()) return ByteView();
   if (!label_seen_) {
     if (from_dialer_) {
@@ -52,7 +52,7 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope, const Compress
 
   if (inner[0] != static_cast<std::uint8_t>(Type::encrypted)) {
     if (!envelope.keyring.empty() && envelope.verify_incoming) return Failure(Fault::plaintext);
-    return whole_message(envelope, inner, envelope.stream_bytes_max, memo);
+    return whole_message(envelope, inner, envelope.stream_bytes_max);
   }
   if (envelope.keyring.empty()) return Failure(Fault::not_opened);
   base::ByteReader in(inner.subspan(1));
@@ -68,30 +68,24 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope, const Compress
   key_ = *opened;
   sealed_ = true;
   raw_ = Bytes();
-  auto message = whole_message(envelope, plain_, envelope.stream_bytes_max, memo);
+  auto message = whole_message(envelope, plain_, envelope.stream_bytes_max);
   if (message && message->empty()) return Failure(Fault::truncated);
   return message;
 }
 
-Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max,
-                                              const CompressionMemo* memo) {
+Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max) {
   const auto size = scan_.advance(message, static_cast<std::uint32_t>(bytes_max));
   if (!size) return Failure(size.error());
   if (*size == 0) return ByteView();
   message = message.first(*size);
   if (message[0] == static_cast<std::uint8_t>(Type::compressed)) {
     if (!inflated_.empty()) return Failure(Fault::unexpected);  // compressed twice
-    const ByteView known = memo != nullptr ? memo->plain_of(message) : ByteView();
-    if (!known.empty() && known.size() <= envelope.inflated_bytes_max) {
-      done_ = remembered_ = true;
-      return known;
-    }
     const auto result = inflate_message(envelope, message.subspan(1), envelope.inflated_bytes_max, inflated_);
     if (!result) return Failure(result.error());
     raw_ = Bytes();
     plain_ = Bytes();
     scan_ = {};
-    const auto inner = whole_message(envelope, inflated_, envelope.inflated_bytes_max, nullptr);
+    const auto inner = whole_message(envelope, inflated_, envelope.inflated_bytes_max);
     if (inner && inner->empty()) return Failure(Fault::truncated);
     return inner;
   }
@@ -99,15 +93,10 @@ Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView
   return message;
 }
 
-bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out,
-                 CompressionMemo* memo) {
+bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out) {
   ByteView payload = message;
   if (envelope.compression) {
-    payload = memo != nullptr ? memo->packed_of(message) : ByteView();
-    if (payload.empty()) {
-      payload = compress_message(message, scratch);
-      if (memo != nullptr) memo->remember(message, payload);
-    }
+    payload = compress_message(message, scratch);
     if (payload.size() >= message.size()) payload = message;  // LZW makes compressed data a third larger
   }
   const std::size_t before = out.size();

@@ -202,8 +202,6 @@ class UserState {
   virtual ~UserState() = default;
   // Appends this node's state to `out`.
   virtual void write(Context& context, Bytes& out) = 0;
-  // While this number and the table of members stay the same, write() writes the same.
-  virtual std::uint64_t version() const = 0;
   // Equal on two nodes that can learn nothing from each other's state, except about members that are down.
   virtual std::uint64_t hash(const Context& context) const = 0;
   // Takes over a peer's state. `joined`: it is the answer to our own join. `returned`: members, sorted by name,

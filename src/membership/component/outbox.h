@@ -175,12 +175,6 @@ class Outbox {
     put(Request{stream, to, deadline, encoded(message), owner_, first_byte});
     return stream;
   }
-  // The same with a message that is encoded already.
-  StreamId request_encoded(const Address& to, Time deadline, ByteView message) {
-    const StreamId stream{streams_ += 2};
-    put(Request{stream, to, deadline, copied(message), owner_});
-    return stream;
-  }
   // Answers the request that came on this stream, and closes the stream.
   template <class Message>
   void answer(StreamId stream, const Message& message) {

@@ -35,7 +35,6 @@ struct Shared {
   services::Services& services;
   component::Sleeper<crash::Detector>& crash;
   component::Sleeper<services::Inquiry>& inquiry;
-  const wire::CompressionMemo& memo;
   const Unread& unread;
 };
 
@@ -62,8 +61,6 @@ class MembershipProtocol {
   virtual void on_packet(Context& /*context*/, const Address& /*from*/) {}
   // A datagram from this address named another cluster, and is not read.
   virtual void on_outsider(Context& context, const Address& from) = 0;
-  // The message is the table that the memo holds. Returns true if it was handled without decoding it.
-  virtual bool on_remembered(Context& /*context*/, const Origin& /*origin*/, ByteView /*message*/) { return false; }
   // A peer's request on a stream. Returns false if it gets no answer, so that the stream can be closed.
   virtual bool on_request(Context& context, const Origin& origin, const wire::StreamMessage& message) = 0;
   // A peer's answer to a request of ours. If it does not answer the request, returns the reason.

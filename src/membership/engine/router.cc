@@ -64,14 +64,13 @@ Router::Router(const Config& config, const Resources& resources, Now now)
       outcomes_(outcomes_max(config)),
       notices_(config.limits.history_bytes_max),
       packer_(config_, envelope_, rumors_, counters_),
-      memo_(*interner_),
-      streams_(config_, members_, envelope_, memo_, counters_),
+      streams_(config_, members_, envelope_, counters_),
       unread_(envelope_.keyring),
       services_(config_, base::Rng(resources.seed)),
       crash_(base::Rng(resources.seed).fork("crash")),
       inquiry_(notices_.history()),
       protocol_(make_protocol(
-          {config_, counters_, envelope_, members_, out_, notices_, services_, crash_, inquiry_, memo_, unread_},
+          {config_, counters_, envelope_, members_, out_, notices_, services_, crash_, inquiry_, unread_},
           resources)) {
   if (!config.zone.empty())
     zones_ = std::make_unique<ZoneLayer>(base::Rng(resources.seed).fork("zones"), members_, *protocol_, services_);
@@ -291,12 +290,6 @@ void Router::route_stream(Context& context, const Streams::Event& event) {
   if (zones_ && !ours) origin.from = zones_->nat.stream_inward(event.peer);
   if (zones_) sender_ = origin.from;
   if (zones_ && ours) zones_->topology.on_stream(context, event.peer, true);
-  if (event.remembered && event.owner == component::kNode &&
-      protocol_->on_remembered(context, origin, event.message)) {
-    counters_.add(Count::messages_in);
-    if (ours) close_answered(event.stream);
-    return;
-  }
   const auto& limits = config_.limits;
   const auto decoded = wire::decode_stream_message(event.message, limits.pushed_nodes_max, limits.stream_bytes_max);
   if (decoded && !decoded->has_value()) return;  // more bytes are needed
@@ -421,7 +414,7 @@ Address Router::outward(const Address& to, std::size_t bytes) {
 
 void Router::pack_request(const component::Outbox::Request& request) {
   Bytes& frame = scratch_->buffers.next();
-  if (!wire::seal_stream(envelope_, out_.message(request.message), true, scratch_->seal, frame, &memo_)) {
+  if (!wire::seal_stream(envelope_, out_.message(request.message), true, scratch_->seal, frame)) {
     // Nothing was sent, so nobody will answer. The component hears of it with the next tick.
     streams_.open(request.stream, request.to, latest_, {}, request.owner);
     return;
@@ -435,8 +428,7 @@ void Router::pack_request(const component::Outbox::Request& request) {
 void Router::pack_answer(const component::Outbox::Answer& answer) {
   if (!streams_.knows(answer.stream)) return;
   Bytes& frame = scratch_->buffers.next();
-  const bool sealed =
-      wire::seal_stream(envelope_, out_.message(answer.message), false, scratch_->seal, frame, &memo_);
+  const bool sealed = wire::seal_stream(envelope_, out_.message(answer.message), false, scratch_->seal, frame);
   if (sealed) {
     packer_.count(out_.message(answer.message));
     counters_.add(Count::stream_bytes_out, frame.size());

@@ -113,7 +113,6 @@ class Router {
   component::Admission admission_;
   Notices notices_;
   Packer packer_;
-  wire::CompressionMemo memo_;
   Streams streams_;
   Unread unread_;
 

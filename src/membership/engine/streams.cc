@@ -142,7 +142,7 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
   if (const Duration more = std::exchange(stream.more, {}); more > Duration{})
     deadlines_.set(data.stream, later(deadlines_.at(data.stream), more));
   counters_->add(Count::stream_bytes_in, data.bytes.size());
-  const auto inner = stream.opener.feed(*envelope_, data.bytes, memo_);
+  const auto inner = stream.opener.feed(*envelope_, data.bytes);
   if (!inner) {
     const auto fault = inner.error();
     const bool inbound = stream.inbound;
@@ -170,8 +170,7 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
     keep_within_bytes(actions);
     return std::nullopt;
   }
-  Event event{data.stream, stream.peer, stream.opener.sealed(),     false,
-              {},          *inner,      stream.opener.remembered(), stream.local};
+  Event event{data.stream, stream.peer, stream.opener.sealed(), false, {}, *inner, stream.local};
   event.owner = stream.owner;
   event.key = stream.opener.key();
   return event;

@@ -30,8 +30,8 @@ namespace hearsay::engine {
 class Streams {
  public:
   Streams(const Config& config, const table::MemberTable& members, const wire::Envelope& envelope,
-          const wire::CompressionMemo& memo, Counters& counters)
-      : config_(&config), members_(&members), envelope_(&envelope), memo_(&memo), counters_(&counters) {}
+          Counters& counters)
+      : config_(&config), members_(&members), envelope_(&envelope), counters_(&counters) {}
 
   // Opens a stream for a request of ours, and writes `frame`. It ends at `first_byte` if nothing has come by then.
   void open(StreamId stream, const Address& to, Time deadline, ByteView frame,
@@ -44,8 +44,7 @@ class Streams {
     bool ended = false;  // no message came, and none will; see `why`
     std::string why;
     ByteView message;
-    bool remembered = false;  // it is the one that the memo holds
-    Address local{};          // our address at which the peer reached us
+    Address local{};  // our address at which the peer reached us
     component::StreamEnd how = component::StreamEnd::closed;
     component::Owner owner = component::kNode;  // if we opened the stream
     std::size_t key = 0;                        // if it was sealed: the number of the key that opened it
@@ -123,7 +122,6 @@ class Streams {
   const Config* config_;
   const table::MemberTable* members_;
   const wire::Envelope* envelope_;
-  const wire::CompressionMemo* memo_;
   Counters* counters_;
   std::optional<Unopened> unopened_;
   std::map<StreamId, Stream> streams_;

@@ -45,8 +45,7 @@ class StreamsTest : public tests::ComponentFixture {
   tests::CountingNonces nonces;
   wire::Envelope envelope;
   base::Interner interner;
-  wire::CompressionMemo memo{interner};
-  Streams streams{config, *table, envelope, memo, counters};
+  Streams streams{config, *table, envelope, counters};
   std::vector<Action> actions;
 };
 

@@ -106,19 +106,6 @@ namespace {
 constexpr const char* kMirror = "it answered with this node's own table";
 }  // namespace
 
-bool SwimProtocol::on_remembered(Context& context, const Origin& origin, ByteView message) {
-  if (!push_pull_.is_our_own(context, message)) return false;
-  const bool ours = origin.answers_us();
-  if (ours && context.members.size() == 1) {
-    join_.on_stream_end(context, origin.stream, kMirror);
-  } else if (ours) {
-    join_.on_answer(context, origin.stream);  // it knows what we know
-  }
-  if (ours) own_queries_.on_present();
-  push_pull_.on_our_own(context, origin, ours ? swim::PushPull::Role::answer : swim::PushPull::Role::request);
-  return true;
-}
-
 bool SwimProtocol::on_request(Context& context, const Origin& origin, const wire::StreamMessage& message) {
   if (const auto* ping = std::get_if<wire::Ping>(&message)) {
     if (!join_.on_greeting(context, origin, wire::cluster_in(ping->extension))) return true;

@@ -20,7 +20,7 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
       roll_call_(base::Rng(resources.seed).fork("roll_call")),
       suspicion_(health_),
       gossip_round_(base::Rng(resources.seed).fork("gossip")),
-      push_pull_(base::Rng(resources.seed).fork("push_pull"), sync_, shared.memo),
+      push_pull_(base::Rng(resources.seed).fork("push_pull"), sync_),
       join_(push_pull_),
       moves_(base::Rng(resources.seed).fork("moves"), push_pull_),
       correct_(base::Rng(resources.seed).fork("correct"), push_pull_),

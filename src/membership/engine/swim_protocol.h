@@ -46,7 +46,6 @@ class SwimProtocol final : public MembershipProtocol {
   void on_outsider(Context& context, const Address& from) override {
     join::ask_outsider(context, push_pull_, from);
   }
-  bool on_remembered(Context& context, const Origin& origin, ByteView message) override;
   bool on_request(Context& context, const Origin& origin, const wire::StreamMessage& message) override;
   std::optional<std::string> on_answer(Context& context, const Origin& origin,
                                        const wire::StreamMessage& message) override;

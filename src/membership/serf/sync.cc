@@ -39,12 +39,6 @@ void Sync::write(Context& context, Bytes& out) {
   wire::encode(writer, state);
 }
 
-// Each part only grows, so equal sums mean that no part has changed.
-std::uint64_t Sync::version() const {
-  return clock_->reading().value + services_->queries().reading().value + services_->events().version() -
-         (missed_ == nullptr ? 0 : missed_->size());
-}
-
 std::uint64_t Sync::hash(const Context& context) const {
   base::Hasher all;
   all.add(clock_->reading().value);

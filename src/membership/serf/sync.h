@@ -17,7 +17,6 @@ class Sync : public component::UserState {
       : clock_(&clock), intents_(&intents), services_(&services) {}
 
   void write(component::Context& context, Bytes& out) override;
-  std::uint64_t version() const override;
   std::uint64_t hash(const component::Context& context) const override;
   void merge(component::Context& context, const component::Origin& origin, ByteView state, bool joined,
              std::span<const std::string_view> returned) override;

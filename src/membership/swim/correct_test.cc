@@ -35,13 +35,11 @@ class CorrectTest : public tests::ComponentFixture {
   }
   struct NoState : component::UserState {
     void write(component::Context&, Bytes&) override {}
-    std::uint64_t version() const override { return 0; }
     std::uint64_t hash(const component::Context&) const override { return 0; }
     void merge(component::Context&, const component::Origin&, ByteView, bool,
                std::span<const std::string_view>) override {}
   } no_state;
-  wire::CompressionMemo memo{interner};
-  PushPull push_pull{base::Rng(1), no_state, memo};
+  PushPull push_pull{base::Rng(1), no_state};
   Correct correct{base::Rng(2), push_pull};
 };
 

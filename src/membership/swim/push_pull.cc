@@ -248,10 +248,6 @@ void PushPull::exchange_with(Context& context, MemberId member) {
 void PushPull::send_table(Context& context, const Address& peer) {
   const Time deadline = context.after(context.config.swim.stream_timeout);
   asked_ = context.now.steady;
-  if (const ByteView own = own_table(context); !own.empty()) {
-    pending_.push_back(context.out.request_encoded(peer, deadline, own));
-    return;
-  }
   Bytes state;
   user_state_->write(context, state);
   pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
@@ -261,37 +257,6 @@ void PushPull::answer(Context& context, StreamId stream, bool join) {
   Bytes state;
   user_state_->write(context, state);
   context.out.answer(stream, make_push_pull(context, join, state));
-}
-
-std::array<std::uint64_t, 3> PushPull::stamp(const Context& context) const {
-  return {memo_->number(), context.members.version(), user_state_->version()};
-}
-
-ByteView PushPull::own_table(const Context& context) const {
-  // Members that left drop out of the table as time passes, without a new version.
-  return own_ == stamp(context) && context.members.count(Status::left) == 0 ? memo_->plain() : ByteView();
-}
-
-bool PushPull::is_our_own(Context& context, ByteView message) {
-  if (!own_table(context).empty()) return true;
-  Bytes state;
-  user_state_->write(context, state);
-  const wire::PushPull table = make_push_pull(context, false, state);
-  if (std::ranges::any_of(table.nodes, [](const auto& node) { return node.state == wire::NodeState::suspect; }))
-    return false;
-  Bytes own;
-  base::ByteWriter writer(own);
-  wire::encode(writer, table);
-  if (!same_bytes(own, message)) return false;
-  own_ = stamp(context);
-  return true;
-}
-
-void PushPull::on_our_own(Context& context, const Origin& origin, Role role) {
-  std::erase(pending_, origin.stream);
-  if (role == Role::request) context.out.answer_encoded(origin.stream, memo_->plain());
-  context.counters.add(Count::push_pulls);
-  on_equal(context, role);
 }
 
 void PushPull::plan_catch_up(Context& context, bool news) {

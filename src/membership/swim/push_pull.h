@@ -10,14 +10,12 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "base/rng.h"
 #include "membership/component/context.h"
-#include "wire/compression_memo.h"
 #include "wire/extension.h"
 
 namespace hearsay::swim {
@@ -36,8 +34,7 @@ std::optional<table::AliveClaim> newcomer_in(const component::Context& context, 
 
 class PushPull final : public component::Introduction, public component::Reception {
  public:
-  PushPull(base::Rng rng, component::UserState& user_state, const wire::CompressionMemo& memo)
-      : rng_(rng), user_state_(&user_state), memo_(&memo) {}
+  PushPull(base::Rng rng, component::UserState& user_state) : rng_(rng), user_state_(&user_state) {}
 
   void start(component::Context& context);
   // Sends a ping that only `node` answers, and only if it is in our cluster. Serf agents ignore the cluster.
@@ -52,12 +49,6 @@ class PushPull final : public component::Introduction, public component::Recepti
   enum class Role : std::uint8_t { request, answer, join_answer };
   void on_message(component::Context& context, const component::Origin& origin, const wire::PushPull& table,
                   Role role);
-  // Returns true if the message is, byte for byte, the table that we would send now: then there is nothing to
-  // learn from it. Returns false while a member is suspect, because an accusation by another node counts.
-  // REQUIRES: the memo holds this message.
-  bool is_our_own(component::Context& context, ByteView message);
-  // The peer sent our own table, so a request is answered with the same bytes. Not for answers to joins.
-  void on_our_own(component::Context& context, const component::Origin& origin, Role role);
   // A ping on a stream has brought the summary of a peer's table.
   void on_summary(component::Context& context, const component::Origin& origin, SeqNo seq, ByteView summary);
   // An ack on a stream. If it answers our summary and does not agree, the tables are exchanged.
@@ -97,10 +88,6 @@ class PushPull final : public component::Introduction, public component::Recepti
   std::optional<wire::TableSummary> agree(component::Context& context, ByteView summary) const;
   // A peer has the same table as we have.
   void on_equal(component::Context& context, Role role);
-  // The memo's message if it is known to be our table, otherwise empty: then the table must be encoded.
-  ByteView own_table(const component::Context& context) const;
-  // While this is the same, so are the memo's message and our table.
-  std::array<std::uint64_t, 3> stamp(const component::Context& context) const;
   void answer(component::Context& context, StreamId stream, bool join);
   // Warns if members have answered for some time, but none of them has this node in its table.
   void look_for_self(component::Context& context, const component::Origin& origin, const wire::PushPull& table);
@@ -109,8 +96,6 @@ class PushPull final : public component::Introduction, public component::Recepti
 
   base::Rng rng_;
   component::UserState* user_state_;
-  const wire::CompressionMemo* memo_;
-  std::array<std::uint64_t, 3> own_{};  // the stamp at which the memo's message was our table
   Time tick_ = kNever;
   Time catch_up_ = kNever;      // after a join: the next exchange, until two in a row bring nothing new
   Time asked_{};                // when we last started an exchange

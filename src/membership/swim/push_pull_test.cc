@@ -19,7 +19,6 @@ TEST(PushPullPeriod, the_table_of_memberlists_lan_profile) {
 class RecordingState : public component::UserState {
  public:
   void write(component::Context&, Bytes& out) override { out = {'s', 't', 'a', 't', 'e'}; }
-  std::uint64_t version() const override { return 1; }
   std::uint64_t hash(const component::Context&) const override { return hashed; }
   void merge(component::Context&, const component::Origin&, ByteView state, bool joined,
              std::span<const std::string_view> back) override {
@@ -53,16 +52,6 @@ class PushPullTest : public tests::ComponentFixture {
     drain();
   }
 
-  Bytes table_bytes(bool join) {
-    Bytes bytes;
-    base::ByteWriter writer(bytes);
-    wire::encode(writer, make_push_pull(context(), join, as_bytes("state")));
-    return bytes;
-  }
-  void remember(ByteView message) {
-    for (int times = 0; times < 2; ++times) memo.remember(message, as_bytes("packed"));
-  }
-
   // Runs the periodic exchange. Returns the summary that was sent; empty if it was the table.
   Bytes tick() {
     auto before = context();
@@ -93,11 +82,8 @@ class PushPullTest : public tests::ComponentFixture {
   }
 
   StreamId comparing;
-  int sent_streams = 0;
-  std::string last_sent;
   RecordingState state;
-  wire::CompressionMemo memo{interner};
-  PushPull push_pull{base::Rng(1), state, memo};
+  PushPull push_pull{base::Rng(1), state};
 };
 
 TEST_F(PushPullTest, the_user_state_is_told_which_members_have_returned_since_the_table_was_made) {
@@ -166,71 +152,6 @@ TEST_F(PushPullTest, an_answer_is_not_answered) {
   merge({}, PushPull::Role::join_answer);
   EXPECT_TRUE(sent().empty());
   EXPECT_EQ(state.merged, "theirs theirs joined ");
-}
-
-TEST_F(PushPullTest, our_own_table_is_known_byte_for_byte_and_not_while_somebody_is_suspect) {
-  auto now_context = context();
-  const auto knows = [&](ByteView message) {
-    remember(message);
-    const bool known = push_pull.is_our_own(now_context, message);
-    EXPECT_EQ(push_pull.is_our_own(now_context, message), known) << "once more, now that it is known";
-    return known;
-  };
-  const Bytes own = table_bytes(false);
-  EXPECT_TRUE(knows(own));
-  EXPECT_FALSE(knows(table_bytes(true))) << "a join is answered as such";
-  EXPECT_FALSE(knows(ByteView(own).first(own.size() - 1)));
-  EXPECT_TRUE(knows(own));
-  submit(table::SuspectClaim{"n2", {1}, "n3"});
-  EXPECT_FALSE(push_pull.is_our_own(now_context, own)) << "no longer";
-  EXPECT_FALSE(knows(table_bytes(false))) << "another one that suspects it, too, confirms";
-  submit(table::DeadClaim{"n2", {1}, "n3"});
-  EXPECT_TRUE(knows(table_bytes(false)));
-  submit(table::DeadClaim{"n3", {1}, "n3"});
-  const Bytes with_left = table_bytes(false);
-  EXPECT_TRUE(knows(with_left));
-  steady += config.swim.gossip_to_the_dead + std::chrono::seconds(1);
-  auto later_context = context();
-  EXPECT_FALSE(push_pull.is_our_own(later_context, with_left)) << "who left long ago is told no more";
-}
-
-TEST_F(PushPullTest, a_member_that_tells_our_own_table_gets_it_back_and_an_answer_ends_the_exchange) {
-  auto now_context = context();
-  remember(table_bytes(false));
-  push_pull.on_our_own(now_context, on_stream(tests::ip(2), 1), PushPull::Role::request);
-  EXPECT_EQ(sent(), std::vector<std::string>{"answer 1 push-pull nodes=3 state=5"});
-  push_pull.on_our_own(now_context, on_stream(tests::ip(2), 2), PushPull::Role::answer);
-  EXPECT_TRUE(sent().empty());
-  EXPECT_EQ(counters[Count::push_pulls], 2u);
-  EXPECT_EQ(state.merged, "");
-}
-
-// A table that has not changed is not encoded again, and the same bytes are sent.
-TEST_F(PushPullTest, an_unchanged_table_is_not_encoded_again) {
-  for (const char* name : {"n2", "n3"}) table->heard_no_extension(id(name));
-  const auto request_of = [&] {
-    for (steady = push_pull.next_deadline(); sent_streams == 0; steady = push_pull.next_deadline()) {
-      auto now_context = context();
-      push_pull.on_time(now_context);
-      for (const auto& line : sent()) {
-        ++sent_streams;
-        last_sent = line.substr(line.find("push-pull"));
-      }
-    }
-    sent_streams = 0;
-    return last_sent;
-  };
-  auto now_context = context();
-  push_pull.start(now_context);
-  const std::string encoded = request_of();
-  const Bytes own = table_bytes(false);
-  remember(own);
-  auto later_context = context();
-  ASSERT_TRUE(push_pull.is_our_own(later_context, own));
-  EXPECT_EQ(request_of(), encoded);
-  add(4);
-  table->heard_no_extension(id("n4"));
-  EXPECT_EQ(request_of(), "push-pull nodes=4 state=5");
 }
 
 TEST_F(PushPullTest, members_that_left_long_ago_are_not_pushed) {

@@ -95,8 +95,6 @@ class Events final : public Service {
   LamportTime reading() const { return clock_.reading(); }
   // Sorted by time. The views are valid until the next event.
   std::vector<wire::SerfEvents> recent() const { return recent_.all(kSerfEventBytesMax); }
-  // While this number is unchanged, so are both.
-  std::uint64_t version() const { return clock_.reading().value + recent_.version(); }
   // Applies the clock and events of a peer. Call it by Services::merge_events.
   void merge(Context& context, const Origin& origin, LamportTime time, const std::vector<wire::SerfEvents>& events);
 
