@@ -1,10 +1,12 @@
 // Immutable byte strings with reference counts, each stored once: names, addresses and metas of members.
 //
-// A thousand nodes in one process hold a million rows about a thousand members. With one interner per event loop
-// they share the thousand records. A handle has 4 bytes, so rows stay small. Not thread-safe; not for ordering.
+// A handle has 4 bytes, so rows stay small. A string of up to 16 bytes costs about 32. The nodes of a simulation
+// share one interner, so a million rows need a thousand records. Not thread-safe; not for ordering.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
+#include <array>
+#include <boost/container_hash/hash.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -21,6 +23,7 @@ class Interner {
   using Handle = std::uint32_t;
 
   Interner();
+  ~Interner();
   Interner(const Interner&) = delete;
   Interner& operator=(const Interner&) = delete;
 
@@ -36,23 +39,52 @@ class Interner {
 
   // Valid until the last user releases it.
   ByteView view(Handle handle) const {
-    CHECK(handle < records_.size());
-    const Record& record = records_[handle];
-    return {record.bytes.get(), record.length};
+    CHECK(handle < handles_);
+    const Record& record = at(handle);
+    return {record.is_inside() ? record.inside.data() : record.outside, record.length};
   }
   std::string_view text(Handle handle) const { return as_text(view(handle)); }
 
   std::size_t records() const { return by_bytes_.size(); }
 
  private:
+  static constexpr std::size_t kInsideMax = 16;
   struct Record {
-    std::unique_ptr<std::uint8_t[]> bytes;
+    union {
+      std::array<std::uint8_t, kInsideMax> inside{};
+      std::uint8_t* outside;  // owned
+    };
     std::uint32_t length = 0;
     std::uint32_t users = 0;
+    bool is_inside() const { return length <= kInsideMax; }
   };
-  std::vector<Record> records_;
+  // Records never move, because views point into them.
+  static constexpr std::size_t kChunk = 64;
+  using Chunk = std::array<Record, kChunk>;
+
+  // Hashes and compares handles by their bytes.
+  struct ByBytes {
+    using is_transparent = void;
+    const Interner* owner;
+    ByteView bytes(Handle handle) const { return owner->view(handle); }
+    static ByteView bytes(ByteView given) { return given; }
+    template <class Key>
+    std::size_t operator()(Key key) const {
+      return boost::hash<std::string_view>()(as_text(bytes(key)));
+    }
+    template <class Left, class Right>
+    bool operator()(Left left, Right right) const {
+      return same_bytes(bytes(left), bytes(right));
+    }
+  };
+
+  Record& at(Handle handle) const { return (*chunks_[handle / kChunk])[handle % kChunk]; }
+  Handle new_handle();
+
+  std::vector<std::unique_ptr<Chunk>> chunks_;
+  Handle handles_ = 0;
   std::vector<Handle> free_;
-  boost::unordered_flat_map<std::string_view, Handle> by_bytes_;  // keys point into the records
+  boost::unordered_flat_set<Handle, ByBytes, ByBytes> by_bytes_;
 };
 
 }  // namespace hearsay::base
