@@ -33,7 +33,7 @@ void MemberTable::configure(const Config& config) {
 void MemberTable::reserve(std::size_t rows) {
   rows_.reserve(rows);
   order_.reserve(rows);
-  addresses_.reserve(2 * rows);  // with the port and without
+  addresses_.reserve(rows);
 }
 
 MemberTable::~MemberTable() {
@@ -64,26 +64,32 @@ void MemberTable::count_address(const Row& row, bool present) {
   if (!address.valid()) return;
   // A counted address is in the interner.
   const auto ip = present ? interner_->acquire(address.ip_view()) : interner_->find(address.ip_view());
-  for (const std::uint16_t port : {row.port, std::uint16_t{0}}) {
-    if (present) {
-      ++addresses_[place(ip, port)];
-    } else if (const auto found = addresses_.find(place(ip, port)); --found->second == 0) {
-      addresses_.erase(found);
-    }
+  if (rows_at_ip_.size() <= ip) rows_at_ip_.resize(ip + std::size_t{1});
+  Rows& there = addresses_[place(ip, row.port)];
+  there.indexes ^= static_cast<std::uint32_t>(&row - rows_.data());
+  if (present) {
+    ++there.count;
+    ++rows_at_ip_[ip];
+    return;
   }
-  if (!present) interner_->release(ip);
+  if (--there.count == 0) addresses_.erase(place(ip, row.port));
+  --rows_at_ip_[ip];
+  interner_->release(ip);
 }
 
 bool MemberTable::is_known_address(const Address& address) const {
   const auto ip = interner_->find(address.ip_view());
-  return ip != 0 && address.scope == 0 && addresses_.contains(place(ip, address.port));
+  if (address.scope != 0 || ip >= rows_at_ip_.size() || rows_at_ip_[ip] == 0) return false;
+  return address.port == 0 || addresses_.contains(place(ip, address.port));
 }
 
-bool MemberTable::shares_place(MemberId id) const {
-  const Address address = this->address(id);
+MemberId MemberTable::only_at(const Address& address) const {
   const auto found = addresses_.find(place(interner_->find(address.ip_view()), address.port));
-  return found != addresses_.end() && found->second > 1;
+  if (found == addresses_.end() || found->second.count > 1) return {};
+  return {found->second.indexes, rows_[found->second.indexes].reuse};
 }
+
+bool MemberTable::shares_place(MemberId id) const { return !only_at(address(id)).valid(); }
 
 Outcome MemberTable::outcome(Kind kind, const Claim& claim, MemberId id) const {
   Outcome result;

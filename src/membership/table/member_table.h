@@ -96,10 +96,11 @@ class MemberTable {
   ByteView meta(MemberId id) const { return interner_->view(row(id).meta); }
   // True if a member is, or was last, at this address. Port 0 stands for any port. O(1).
   bool is_known_address(const Address& address) const;
-  // Calls visit(MemberId) for each member at this address. O(N), or O(1) if there is none.
+  // Calls visit(MemberId) for each member at this address. O(1), but O(N) if several are there.
   template <class Visit>
   void for_each_at(const Address& place, Visit visit) const {
     if (!is_known_address(place)) return;
+    if (const MemberId only = only_at(place); only.valid()) return void(visit(only));
     for (const MemberId id : order_) {
       if (same_place(address(id), place)) visit(id);
     }
@@ -206,6 +207,8 @@ class MemberTable {
   // The row's part of the view hash. Subtract it before the row changes, and add it afterwards.
   std::uint64_t view_share(const Row& row) const;
   void count_address(const Row& row, bool present);
+  // Invalid unless exactly one member has this address and port.
+  MemberId only_at(const Address& address) const;
 
   base::Interner* interner_;
   std::string self_name_;
@@ -237,12 +240,17 @@ class MemberTable {
   // For people only (Member::life). By row; members without an entry are in their first life, the number 1.
   boost::unordered_flat_map<std::uint32_t, std::uint32_t> lives_;
   std::uint32_t latest_life_ = 1;
-  // How many rows have this address, with and without the port. The key is small, because a node in a large
-  // cluster holds many: the handle of the normalized IP address, and the port.
+  // The key is small, because a node in a large cluster holds many: the handle of the normalized IP address, and
+  // the port.
   static std::uint64_t place(base::Interner::Handle ip, std::uint16_t port) {
     return std::uint64_t{ip} << 16 | port;
   }
-  boost::unordered_flat_map<std::uint64_t, std::uint32_t> addresses_;
+  struct Rows {
+    std::uint32_t count = 0;
+    std::uint32_t indexes = 0;  // combined by exclusive or, which leaves the index of a single row
+  };
+  boost::unordered_flat_map<std::uint64_t, Rows> addresses_;
+  std::vector<std::uint32_t> rows_at_ip_;  // how many, by the handle of the normalized IP address
   MemberId self_;
   std::array<std::uint32_t, 5> counts_{};
   std::uint32_t up_ = 0;
