@@ -110,7 +110,7 @@ Bytes pack_change(Now at, MemberChange change) {
   AsNumbers<PackNumber> packer;
   packer.number.out.reserve(256);
   each_kept(at, change, packer);
-  return to_bytes(packer.number.out);  // without spare capacity
+  return std::move(packer.number.out);
 }
 
 Notice unpack_change(const Bytes& packed) {
@@ -132,43 +132,50 @@ std::string packed_name(const Bytes& packed) {
 }  // namespace
 
 void History::add(const Now& at, const MemberChange& change) {
-  Entry entry;
-  entry.number = ++numbers_;
-  entry.packed = pack_change(at, change);
-  entry.bytes = bytes_of(change);
+  ++numbers_;
   const std::string& name = change.member.name;
   if (change.what == MemberChange::What::forgotten) {
     kept_.erase(name);
     verdict_.erase(name);
   } else if (is_verdict(change.what)) {
     kept_.erase(name);
-    verdict_[name] = entry.number;
+    verdict_[name] = numbers_;
   }
-  bytes_ += entry.bytes;
-  recent_.push_back(std::move(entry));
+  const Bytes packed = pack_change(at, change);
+  packed_.insert(packed_.end(), packed.begin(), packed.end());
+  recent_.push_back({static_cast<std::uint32_t>(packed.size()), static_cast<std::uint32_t>(bytes_of(change))});
+  bytes_ += recent_.back().unpacked;
   shrink();
 }
 
 void History::shrink() {
   while (bytes_ > bytes_max_ && recent_.size() > 1) {
-    Entry& oldest = recent_.front();
-    bytes_ -= oldest.bytes;
-    const std::string name = packed_name(oldest.packed);
-    const auto last = verdict_.find(name);
-    if (last != verdict_.end() && last->second == oldest.number) kept_[name] = std::move(oldest);
+    const auto end = packed_.begin() + recent_.front().packed;
+    if (!verdict_.empty()) {
+      Kept oldest{numbers_ + 1 - recent_.size(), Bytes(packed_.begin(), end)};
+      const std::string name = packed_name(oldest.packed);
+      const auto last = verdict_.find(name);
+      if (last != verdict_.end() && last->second == oldest.number) kept_[name] = std::move(oldest);
+    }
+    packed_.erase(packed_.begin(), end);
+    bytes_ -= recent_.front().unpacked;
     recent_.pop_front();
   }
 }
 
 std::vector<Notice> History::all() const {
-  std::vector<const Entry*> entries;
-  entries.reserve(kept_.size() + recent_.size());
-  for (const auto& [name, entry] : kept_) entries.push_back(&entry);
-  std::ranges::sort(entries, {}, [](const Entry* entry) { return entry->number; });
-  for (const auto& entry : recent_) entries.push_back(&entry);
+  std::vector<const Kept*> older;
+  older.reserve(kept_.size());
+  for (const auto& [name, kept] : kept_) older.push_back(&kept);
+  std::ranges::sort(older, {}, &Kept::number);
   std::vector<Notice> notices;
-  notices.reserve(entries.size());
-  for (const Entry* entry : entries) notices.push_back(unpack_change(entry->packed));
+  notices.reserve(older.size() + recent_.size());
+  for (const Kept* kept : older) notices.push_back(unpack_change(kept->packed));
+  auto next = packed_.begin();
+  for (const Sizes& sizes : recent_) {
+    notices.push_back(unpack_change(Bytes(next, next + sizes.packed)));
+    next += sizes.packed;
+  }
   return notices;
 }
 
