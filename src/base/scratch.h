@@ -7,7 +7,7 @@ namespace hearsay::base {
 
 // The bytes that a buffer keeps for the next input: enough for probes and gossip. The memory of whole tables is
 // released, because they are rare, large in a large cluster, and many nodes may run in one process.
-inline constexpr std::size_t kScratchBytesKept = std::size_t{16} << 10;
+inline constexpr std::size_t kScratchBytesKept = std::size_t{4} << 10;
 
 // Empties a vector, and releases its memory if it is too large to keep.
 template <class Vector>

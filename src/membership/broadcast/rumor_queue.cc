@@ -7,7 +7,7 @@ namespace hearsay::broadcast {
 
 namespace {
 // If more is allocated, it is released when the queue is empty.
-constexpr std::size_t kRumorsKept = 64;
+constexpr std::size_t kRumorsKept = 16;
 }  // namespace
 
 unsigned transmit_limit(unsigned mult, std::uint32_t nodes) {

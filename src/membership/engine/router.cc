@@ -383,7 +383,8 @@ void Router::close_answered(StreamId stream) {
 void Router::pack() {
   if (out_.items().empty()) return;
   const unsigned transmits = component::transmit_limit(config_, members_);
-  for (const auto& item : out_.items()) {
+  scratch_->actions.reserve(scratch_->actions.size() + out_.items().size());
+  for (auto& item : scratch_->outbox.items) {
     if (const auto* datagram = std::get_if<component::Outbox::Datagram>(&item)) {
       const ByteView packet = packer_.pack(out_, *datagram, transmits, *scratch_);
       if (!packet.empty())
@@ -400,8 +401,8 @@ void Router::pack() {
       scratch_->actions.push_back(*save);
     } else if (const auto* kv = std::get_if<SaveKv>(&item)) {
       scratch_->actions.push_back(*kv);
-    } else if (const auto* notice = std::get_if<Notice>(&item)) {
-      scratch_->actions.push_back(Notify{*notice});
+    } else if (auto* notice = std::get_if<Notice>(&item)) {
+      scratch_->actions.push_back(Notify{std::move(*notice)});
     }
   }
 }

@@ -29,9 +29,13 @@ class Buffers {
     for (; used_ > 0; --used_) {
       base::recycle(buffers_[used_ - 1]);
     }
+    if (buffers_.size() <= kKept) return;
+    buffers_.resize(kKept);
+    buffers_.shrink_to_fit();
   }
 
  private:
+  static constexpr std::size_t kKept = 8;
   std::vector<Bytes> buffers_;
   std::size_t used_ = 0;
 };

@@ -63,8 +63,13 @@ void ViewRepair::on_outcome(Context& context, const Outcome& outcome) {
   if (std::holds_alternative<table::IntentClaim>(outcome.claim->body)) return;
   recent_.push_back({context.now.steady, outcome.member});
   doubted_at_ = {};
+  forget_old(context);
+}
+
+void ViewRepair::forget_old(const Context& context) {
   const Duration kept = 2 * repair_window(context.config.swim);
-  while (recent_.size() > kRecentMax || context.now.steady - recent_.front().at > kept) recent_.pop_front();
+  while (recent_.size() > kRecentMax || (!recent_.empty() && context.now.steady - recent_.front().at > kept))
+    recent_.pop_front();
 }
 
 const std::vector<MemberId>& ViewRepair::changed(const Context& context, Duration window) {
@@ -89,7 +94,7 @@ void ViewRepair::on_extension(Context& context, MemberId sender, ByteView extens
                                   (theirs->features & wire::kAnswersQueries) != 0);
   if (theirs->view_hash == context.members.view_hash()) {
     doubted_at_ = {};
-    return;
+    return forget_old(context);
   }
   if (!table::is_up(context.members.self_row().verdict)) return;
   // News takes a moment to spread, so ask at most twice in a probe interval.

@@ -52,6 +52,7 @@ class ViewRepair {
       archive(at, member);
     }
   };
+  void forget_old(const component::Context& context);
   void ask(component::Context& context, MemberId peer);
   void tell(component::Context& context, MemberId peer, MemberId subject);
   // Members that changed within `window`, latest first, each once.
