@@ -10,9 +10,10 @@ namespace hearsay::wire {
 // The size is always the same.
 inline constexpr std::size_t kCoordinateBytes = 130;
 void encode(base::ByteWriter& out, const Coordinate& coordinate);
-// For pings with the feature kReadsShortCoordinates: e0, then position, height, adjustment and error as IEEE 754
-// numbers of 32 bits. They are exact to a nanosecond in 17 ms. REQUIRES: numbers in the range of a float.
-inline constexpr std::size_t kShortCoordinateBytes = 45;
+// For short acks: e0, the exponent of the unit as i8, then position, height and adjustment in units as i16, and the
+// error in 170ths as u8. The unit is a power of two, at most 1/16384 of the largest number: 4 us in 100 ms.
+// REQUIRES: numbers that a node can have (services/coordinates/vivaldi.h).
+inline constexpr std::size_t kShortCoordinateBytes = 23;
 void encode_short(base::ByteWriter& out, const Coordinate& coordinate);
 // Reads both forms, and accepts any numbers. Errors: unexpected (another version), truncated, malformed (other
 // dimensions than ours).

@@ -30,18 +30,31 @@ TEST(CoordinateWire, what_is_written_is_read) {
   EXPECT_EQ(decode_coordinate(bytes).value(), one);
 }
 
-TEST(CoordinateWire, the_short_form_is_exact_to_nanoseconds) {
+TEST(CoordinateWire, the_short_form_is_exact_to_microseconds) {
   const Coordinate one{{1e-3, -2e-3, 0, 0.1, -0.05, 6e-4, 7e-5, -8e-9}, 3e-4, -1e-5, 0.25};
   Bytes bytes;
   base::ByteWriter writer(bytes);
   encode_short(writer, one);
   ASSERT_EQ(bytes.size(), kShortCoordinateBytes);
   const Coordinate read = decode_coordinate(bytes).value();
-  for (std::size_t i = 0; i < one.position.size(); ++i) EXPECT_NEAR(read.position[i], one.position[i], 4e-9);
-  EXPECT_NEAR(read.height, one.height, 1e-10);
-  EXPECT_NEAR(read.adjustment, one.adjustment, 1e-10);
-  EXPECT_EQ(read.error, one.error);
+  for (std::size_t i = 0; i < one.position.size(); ++i) EXPECT_NEAR(read.position[i], one.position[i], 2e-6);
+  EXPECT_NEAR(read.height, one.height, 2e-6);
+  EXPECT_NEAR(read.adjustment, one.adjustment, 2e-6);
+  EXPECT_NEAR(read.error, one.error, 0.003);
   EXPECT_EQ(decode_coordinate(ByteView(bytes).first(bytes.size() - 1)).error(), Fault::truncated);
+}
+
+TEST(CoordinateWire, the_short_form_holds_the_smallest_and_the_largest_numbers) {
+  for (const double seconds : {0.0, 1e-5, -1e-3, 60.0, -60.0}) {
+    Coordinate one;
+    one.position[7] = seconds;
+    Bytes bytes;
+    base::ByteWriter writer(bytes);
+    encode_short(writer, one);
+    const Coordinate read = decode_coordinate(bytes).value();
+    EXPECT_NEAR(read.position[7], seconds, std::abs(seconds) / 16384);
+    EXPECT_EQ(read.error, Coordinate::kErrorMax);
+  }
 }
 
 TEST(CoordinateWire, other_versions_dimensions_and_parts_are_refused) {

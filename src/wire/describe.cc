@@ -68,10 +68,12 @@ class Line {
 const char* word_of(Type type) {
   switch (type) {
     case Type::ping:
+    case Type::short_ping:
       return "ping";
     case Type::indirect_ping:
       return "indirect-ping";
     case Type::ack:
+    case Type::short_ack:
       return "ack";
     case Type::suspect:
       return "suspect";
@@ -135,6 +137,7 @@ struct Words {
   Line& line;
   void operator()(const Ping& m) {
     source(line.word("ping").name("", m.node).number("seq=", m.seq.value), m);
+    if (m.is_short) line.word("short");
     if (!summary_in(m.extension).empty()) line.word("summary");
   }
   void operator()(const IndirectPing& m) {
@@ -145,6 +148,7 @@ struct Words {
   void operator()(const Ack& m) {
     line.word("ack").number("seq=", m.seq.value);
     if (!m.payload.empty()) line.number("payload=", m.payload.size());
+    if (m.is_short) line.word("short");
   }
   void operator()(const Nack& m) { line.word("nack").number("seq=", m.seq.value); }
   void operator()(const ErrorReply& m) { line.word("error").name("", m.error); }

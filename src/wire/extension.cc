@@ -8,8 +8,6 @@
 
 namespace hearsay::wire {
 
-namespace {
-
 Decoded<std::string_view> read_name(base::ByteReader& in) {
   const auto size = in.u8();
   const auto text = size ? in.raw(*size) : std::nullopt;
@@ -17,8 +15,6 @@ Decoded<std::string_view> read_name(base::ByteReader& in) {
   if (text->size() > kNameBytesMax) return Failure(Fault::too_large);
   return as_text(*text);
 }
-
-}  // namespace
 
 void begin_hearsay(ByteWriter& out, HearsayType type) {
   out.u8(static_cast<std::uint8_t>(Type::user));
@@ -115,6 +111,18 @@ Decoded<Extension> decode_extension(ByteView bytes) {
   extension.view_hash = *in.u64();
   if (extension.version == 0) return Failure(Fault::malformed);
   return extension;
+}
+
+ShortExtension shorten(ByteView extension) {
+  ShortExtension brief{extension[1]};
+  std::ranges::copy(extension.first(kExtensionBytes).last(brief.size() - 1), brief.begin() + 1);
+  return brief;
+}
+
+Decoded<Extension> decode_extension(ByteView bytes, bool is_short) {
+  if (!is_short) return decode_extension(bytes);
+  if (bytes.size() < sizeof(ShortExtension)) return Failure(Fault::truncated);
+  return Extension{.features = bytes[0], .view_hash = base::load_big<std::uint64_t>(bytes.data() + 1)};
 }
 
 void encode(ByteWriter& out, const ViewPull& message) {

@@ -5,6 +5,7 @@
 // user messages of a type that Serf does not use.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -27,16 +28,23 @@ struct Extension {
   std::uint64_t view_hash = 0;  // over all members that are up: name and incarnation
 };
 inline constexpr std::size_t kExtensionBytes = 14;
-inline constexpr std::uint8_t kTellsEvidence = 1;          // feature: answers evidence requests
-inline constexpr std::uint8_t kKeepsState = 2;             // feature: keeps the states of nodes and exchanges them
-inline constexpr std::uint8_t kAnswersQueries = 4;         // feature: answers queries; hearsay 0.1 does not
-inline constexpr std::uint8_t kReadsShortCoordinates = 8;  // feature: see coordinate.h
+inline constexpr std::uint8_t kTellsEvidence = 1;     // feature: answers evidence requests
+inline constexpr std::uint8_t kKeepsState = 2;        // feature: keeps the states of nodes and exchanges them
+inline constexpr std::uint8_t kAnswersQueries = 4;    // feature: answers queries; hearsay 0.1 does not
+inline constexpr std::uint8_t kReadsShortProbes = 8;  // feature: reads short pings, acks and coordinates
 void encode(ByteWriter& out, const Extension& extension);
 // Before a join, a ping on a stream also names the sender's cluster, after the extension: length u8, name.
 Bytes greeting(ByteView extension, std::string_view cluster);
 std::string_view cluster_in(ByteView greeting);  // empty if it names none
 // Versions above ours are read as ours. Errors: truncated.
 Decoded<Extension> decode_extension(ByteView bytes);
+
+// Short pings and acks carry only features u8 and view hash u64.
+using ShortExtension = std::array<std::uint8_t, 9>;
+// REQUIRES: a whole extension.
+ShortExtension shorten(ByteView extension);
+// The extension of a ping or an ack, in either form.
+Decoded<Extension> decode_extension(ByteView bytes, bool is_short);
 
 // What two nodes compare before they exchange tables: hash u64, count u16, then a hash u32 of each name. It follows
 // the cluster's name (length 0: none) in a ping on a stream, and is the payload of the ack. Append only.
@@ -169,6 +177,8 @@ inline constexpr std::size_t kHelpersToldMax = 3;
 // Writes the beginning of a user message between hearsay nodes; and a text after its length in one byte.
 void begin_hearsay(ByteWriter& out, HearsayType type);
 void write_name(ByteWriter& out, std::string_view text);
+// Errors: truncated, too_large (above kNameBytesMax).
+Decoded<std::string_view> read_name(base::ByteReader& in);
 
 // Writes the whole user message, including memberlist's type byte. REQUIRES: names of at most kNameBytesMax.
 void encode(ByteWriter& out, const ViewPull& message);

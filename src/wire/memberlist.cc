@@ -1,6 +1,7 @@
 #include "wire/memberlist.h"
 
 #include "wire/msgpack.h"
+#include "wire/short_probe.h"
 
 namespace hearsay::wire {
 
@@ -67,6 +68,12 @@ auto extension_of(Message& message) {
       in.skip();
     }
   };
+}
+
+template <class Message>
+Decoded<DatagramMessage> as_datagram_message(const Decoded<Message>& message) {
+  if (!message) return Failure(message.error());
+  return DatagramMessage(*message);
 }
 
 void read_fields(MsgpackReader& in, Ping& m) {
@@ -154,6 +161,7 @@ PushPull read_push_pull(MsgpackReader& in, std::uint32_t nodes_max, std::uint32_
 }  // namespace
 
 void encode(ByteWriter& out, const Ping& message) {
+  if (message.is_short) return encode_short(out, message);
   auto map = begin_message(out, Type::ping);
   map.map(2 + source_pairs(message) + extension_pairs(message));
   write_extension(map, message);
@@ -181,6 +189,7 @@ void encode(ByteWriter& out, const IndirectPing& message) {
 }
 
 void encode(ByteWriter& out, const Ack& message) {
+  if (message.is_short) return encode_short(out, message);
   auto map = begin_message(out, Type::ack);
   map.map(2 + extension_pairs(message));
   write_extension(map, message);
@@ -299,6 +308,10 @@ Decoded<DatagramMessage> decode_datagram_message(ByteView message) {
       return whole_message<Dead, DatagramMessage>(body);
     case Type::user:
       return User{body};
+    case Type::short_ping:
+      return as_datagram_message(decode_short_ping(body));
+    case Type::short_ack:
+      return as_datagram_message(decode_short_ack(body));
     default:
       return Failure(Fault::unexpected);
   }

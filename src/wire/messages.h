@@ -34,6 +34,9 @@ enum class Type : std::uint8_t {
   nack = 11,
   crc = 12,
   error = 13,
+  // Our own, only in datagrams for nodes with the feature kReadsShortProbes.
+  short_ping = 0xe1,
+  short_ack = 0xe2,
   label = 244,
 };
 
@@ -50,6 +53,7 @@ enum class NodeState : std::uint8_t {
 
 // 0: are you there? Ignored by a receiver whose name differs from a non-empty `node`.
 // SeqNo, Node; SourceAddr, SourcePort, SourceNode are left out when empty.
+// Short form: seq u32, short extension, node and source_node (length u8 first). No address.
 struct Ping {
   SeqNo seq;
   std::string_view node;
@@ -57,6 +61,7 @@ struct Ping {
   std::uint16_t source_port = 0;
   std::string_view source_node;
   ByteView extension{};  // Hs: data for other hearsay nodes (extension.h); left out when empty
+  bool is_short = false;
 };
 
 // 1: please ping the target for me, and answer with my sequence number.
@@ -73,10 +78,12 @@ struct IndirectPing {
 };
 
 // 2: yes. SeqNo, Payload (nil when empty; Serf and we put network coordinates there: coordinate.h).
+// Short form: seq u32, short extension, and the payload up to the end.
 struct Ack {
   SeqNo seq;
   ByteView payload{};
   ByteView extension{};  // Hs, as in a ping
+  bool is_short = false;
 };
 
 // 11: the target that you asked me to ping did not answer in time. SeqNo.

@@ -12,7 +12,7 @@ namespace hearsay::component {
 // What our acks to pings by datagram carry, in two forms.
 struct AckPayload {
   ByteView plain{};  // for everybody
-  ByteView brief{};  // for pings with the feature wire::kReadsShortCoordinates
+  ByteView brief{};  // for short acks
 };
 
 struct ProbeReport {

@@ -24,10 +24,12 @@ MessageKind kind_of(ByteView message) {
   if (message.empty()) return MessageKind::user;
   switch (static_cast<wire::Type>(message[0])) {
     case wire::Type::ping:
+    case wire::Type::short_ping:
       return MessageKind::ping;
     case wire::Type::indirect_ping:
       return MessageKind::indirect_ping;
     case wire::Type::ack:
+    case wire::Type::short_ack:
       return MessageKind::ack;
     case wire::Type::nack:
       return MessageKind::nack;

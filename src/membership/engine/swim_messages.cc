@@ -20,8 +20,8 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
     Context& context;
     const Origin& origin;
 
-    void hear(MemberId sender, ByteView extension) const {
-      if (sender.valid() && !extension.empty()) protocol.repair_.on_extension(context, sender, extension);
+    void hear(MemberId sender, ByteView extension, bool is_short) const {
+      if (sender.valid() && !extension.empty()) protocol.repair_.on_extension(context, sender, extension, is_short);
     }
     void operator()(const wire::Ping& ping) const {
       if (!join::other_cluster(context.config, wire::cluster_in(ping.extension)).empty()) {
@@ -32,13 +32,13 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
       // Nodes on one machine differ only in their ports.
       const bool certain = sender.valid() && !context.members.is_self(sender) &&
                            context.members.row(sender).port == origin.from.port;
-      if (certain) hear(sender, ping.extension);
+      if (certain) hear(sender, ping.extension, ping.is_short);
       if (certain && origin.names_cluster) context.members.heard_cluster(sender);
     }
     void operator()(const wire::IndirectPing& asked) const { protocol.relay_.on_message(context, origin, asked); }
     void operator()(const wire::Ack& ack) const {
       const MemberId sender = protocol.probe_.sender_of(origin, ack);
-      hear(sender, ack.extension);
+      hear(sender, ack.extension, ack.is_short);
       if (origin.names_cluster) context.members.heard_cluster(sender);
       // Pings for others have no extension, but every answer of a hearsay node has one.
       if (sender.valid() && ack.extension.empty()) context.members.heard_no_extension(sender);

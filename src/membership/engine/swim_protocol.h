@@ -40,6 +40,7 @@ class SwimProtocol final : public MembershipProtocol {
   SwimProtocol(const Shared& shared, const Resources& resources);
 
   void start(Context& context) override;
+  void on_known(Context& /*context*/, MemberId member) override { probe_.note_form(member, true); }
   ByteView extension() override { return repair_.extension(shared_.members); }
   void on_message(Context& context, Origin& origin, ByteView message) override;
   void on_packet(Context& context, const Address& from) override { reachability_.on_packet(context, from); }

@@ -98,10 +98,22 @@ void Probe::on_outcome(Context& context, const Outcome& outcome) {
     return;
   }
   if (outcome.appeared && !context.members.is_self(outcome.member)) {
+    note_form(outcome.member, false);
     order_.push_back(outcome.member);
     const std::size_t place = rng_.bounded(order_.size());
     std::swap(order_.back(), order_[place]);
   }
+}
+
+void Probe::note_form(MemberId member, bool reads_short) {
+  if (reads_short_.size() <= member.index) reads_short_.resize(member.index + std::size_t{1});
+  reads_short_[member.index] = reads_short;
+}
+
+// With another incarnation it may be another program. Then the table forgets that it speaks hearsay.
+bool Probe::reads_short(const Context& context, MemberId member) const {
+  return member.index < reads_short_.size() && reads_short_[member.index] &&
+         context.members.row(member).speaks_hearsay;
 }
 
 void Probe::begin(Context& context, MemberId target) {
@@ -119,7 +131,12 @@ void Probe::begin(Context& context, MemberId target) {
   round.deadline = context.after(health_->scale(context.config.swim.probe_interval));
   round_ = std::move(round);
 
-  const auto ping = component::ping(context, seq_, context.members.name(target), context.extension);
+  auto ping = component::ping(context, seq_, context.members.name(target), context.extension);
+  wire::ShortExtension extension{};
+  if (reads_short(context, target)) {
+    ping.is_short = true;
+    ping.extension = extension = wire::shorten(context.extension);
+  }
   if (row.verdict == Verdict::suspect) {
     const wire::Suspect accusation{Incarnation{row.incarnation}, context.members.name(target),
                                    context.members.name(context.members.self())};
@@ -134,6 +151,7 @@ void Probe::ask_helpers(Context& context) {
   Round& round = *round_;
   round.indirect = true;
   if (!context.members.contains(round.target)) return;
+  note_form(round.target, false);  // Serf or an earlier release may have taken its place unnoticed
   const auto& target = context.members.row(round.target);
   const auto& self = context.members.self_row();
   broadcast::pick_peers(
@@ -187,9 +205,14 @@ MemberId Probe::on_message(Context& context, const Origin& origin, const wire::P
     context.out.answer(origin.stream, ack);
     return sender;
   }
-  const auto theirs = wire::decode_extension(ping.extension);
-  const bool brief = theirs && (theirs->features & wire::kReadsShortCoordinates) != 0;
-  ack.payload = brief ? context.ack_payload.brief : context.ack_payload.plain;
+  const auto theirs = wire::decode_extension(ping.extension, ping.is_short);
+  ack.is_short = theirs && (theirs->features & wire::kReadsShortProbes) != 0;
+  ack.payload = ack.is_short ? context.ack_payload.brief : context.ack_payload.plain;
+  wire::ShortExtension extension{};
+  if (ack.is_short) ack.extension = extension = wire::shorten(context.extension);
+  if (theirs && sender.valid() && context.members.row(sender).port == origin.from.port)
+    note_form(sender, ack.is_short);
+  // A short ping names no address, so the answer goes to where it came from.
   auto to = component::reply_to(context.members, origin.from, ping.source_addr, ping.source_port);
   to.again = again;
   context.out.reply(to, ack);
@@ -210,7 +233,10 @@ bool Probe::on_message(Context& context, const Origin& origin, const wire::Ack& 
       round_->helpers, [&](const Helper& asked) { return same_place(asked.address, origin.from); });
   // Nodes on one machine differ only in their ports.
   const bool relayed = helper != round_->helpers.end() || !same_ip(origin.from, round_->address);
-  if (!relayed) context.members.heard_from(round_->target, context.now.steady);
+  if (!relayed) {
+    context.members.heard_from(round_->target, context.now.steady);
+    note_form(round_->target, ack.is_short);
+  }
   succeed(context, relayed ? OwnProbe::Answer::relayed : OwnProbe::Answer::direct,
           helper != round_->helpers.end() ? helper->member : MemberId{}, relayed ? ByteView{} : ack.payload);
   return true;

@@ -32,6 +32,8 @@ class Probe {
   bool on_message(component::Context& context, const component::Origin& origin, const wire::Nack& nack);
   // The probed member, if the ack comes from its own address. Invalid for acks of helpers and strangers.
   MemberId sender_of(const component::Origin& origin, const wire::Ack& ack) const;
+  // Whether the member has shown that it reads short pings.
+  void note_form(MemberId member, bool reads_short);
   void on_stream_end(component::Context& context, StreamId stream);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   // This process was paused for `length`. Drops the running probe: its target may have answered meanwhile.
@@ -87,12 +89,14 @@ class Probe {
   static void report(component::Context& context, const Round& round, OwnProbe::Answer answer,
                      MemberId through = {}, ByteView payload = {});
   void finish(component::Context& context);
+  bool reads_short(const component::Context& context, MemberId member) const;
 
   base::Rng rng_;
   LocalHealth* health_;
   Time next_round_ = kNever;
   std::vector<MemberId> order_;
   std::size_t next_ = 0;
+  std::vector<bool> reads_short_;  // by row
   // A member that was never heard and does not answer may not exist: an attacker can invent thousands. After each
   // such failure the next probe goes to a member that was heard before, so that crashes are still noticed.
   bool in_doubt_ = false;

@@ -91,19 +91,66 @@ TEST_F(ProbeTest, what_acks_carry_is_reported_from_the_target_itself_and_goes_wi
   EXPECT_EQ(as_text(report->payload), "theirs");
 }
 
-TEST_F(ProbeTest, only_a_ping_that_asks_for_it_gets_the_short_payload) {
-  const auto payload_for = [&](std::uint8_t features) {
+class ShortProbeTest : public ProbeTest {
+ protected:
+  static Bytes extension_with(std::uint8_t features) {
     Bytes extension;
     base::ByteWriter writer(extension);
-    wire::encode(writer, wire::Extension{.features = features});
-    out->clear();
+    wire::encode(writer, wire::Extension{.features = features, .view_hash = 77});
+    return extension;
+  }
+  component::Context extended() {
     auto now_context = context();
+    now_context.extension = ours;
     now_context.ack_payload = {as_bytes("plain"), as_bytes("brief")};
-    probe.on_message(now_context, from(tests::ip(2)), wire::Ping{{7}, "self", {}, 0, {}, extension});
-    return std::string(as_text(message<wire::Ack>(0).payload));
-  };
-  EXPECT_EQ(payload_for(wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries), "plain");
-  EXPECT_EQ(payload_for(wire::kReadsShortCoordinates), "brief");
+    out->clear();
+    return now_context;
+  }
+  wire::Ack pinged_by_n2(std::uint8_t features) {
+    auto now_context = extended();
+    probe.on_message(now_context, from(tests::ip(2)),
+                     wire::Ping{{7}, "self", {}, 0, "n2", extension_with(features)});
+    return message<wire::Ack>(0);
+  }
+  wire::Ping next_ping() {
+    auto now_context = extended();
+    probe.on_pause(now_context, {});  // ends the round
+    probe.start(now_context);
+    steady = probe.next_deadline();
+    auto later_context = extended();
+    probe.on_time(later_context);
+    return message<wire::Ping>(0);
+  }
+  const Bytes ours = extension_with(wire::kReadsShortProbes);
+};
+
+TEST_F(ShortProbeTest, only_a_ping_that_asks_for_it_gets_a_short_ack) {
+  const auto plain = pinged_by_n2(wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries);
+  EXPECT_FALSE(plain.is_short);
+  EXPECT_EQ(as_text(plain.payload), "plain");
+  const auto brief = pinged_by_n2(wire::kReadsShortProbes);
+  EXPECT_TRUE(brief.is_short);
+  EXPECT_EQ(as_text(brief.payload), "brief");
+  EXPECT_EQ(wire::decode_extension(brief.extension, true)->view_hash, 77u);
+}
+
+TEST_F(ShortProbeTest, pings_are_short_only_while_the_member_is_known_to_read_them) {
+  know(2);
+  table->heard_extension(id("n2"), true, true);
+  EXPECT_FALSE(next_ping().is_short);
+  pinged_by_n2(wire::kReadsShortProbes);
+  const auto ping = next_ping();
+  EXPECT_TRUE(ping.is_short);
+  EXPECT_EQ(ping.node, "n2");
+  EXPECT_EQ(ping.source_node, "self");
+  go();
+  EXPECT_FALSE(next_ping().is_short) << "it did not answer";
+  pinged_by_n2(wire::kReadsShortProbes);
+  pinged_by_n2(wire::kKeepsState);
+  EXPECT_FALSE(next_ping().is_short) << "an earlier release has taken its place";
+  pinged_by_n2(wire::kReadsShortProbes);
+  submit(alive("n2", 2, 2));
+  EXPECT_FALSE(next_ping().is_short) << "Serf may have taken its place";
 }
 
 TEST_F(ProbeTest, a_relayed_ack_says_nothing_of_the_target) {

@@ -49,7 +49,7 @@ ByteView ViewRepair::extension(const table::MemberTable& members) {
   if (!extension_.empty() && view_hash == encoded_hash_) return extension_;
   encoded_hash_ = view_hash;
   wire::Extension mine;
-  mine.features = wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries | wire::kReadsShortCoordinates;
+  mine.features = wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries | wire::kReadsShortProbes;
   mine.run_id = run_id_;
   mine.view_hash = view_hash;
   extension_.clear();
@@ -83,8 +83,8 @@ const std::vector<MemberId>& ViewRepair::changed(const Context& context, Duratio
   return changed_;
 }
 
-void ViewRepair::on_extension(Context& context, MemberId sender, ByteView extension) {
-  const auto theirs = wire::decode_extension(extension);
+void ViewRepair::on_extension(Context& context, MemberId sender, ByteView extension, bool is_short) {
+  const auto theirs = wire::decode_extension(extension, is_short);
   if (!theirs) {
     context.counters.add(Count::dropped_malformed);
     return;

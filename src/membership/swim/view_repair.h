@@ -34,7 +34,7 @@ class ViewRepair {
   // The extension that our pings and acks carry. Valid until the next call.
   ByteView extension(const table::MemberTable& members);
   // A ping or ack with an extension came from the member's own address.
-  void on_extension(component::Context& context, MemberId sender, ByteView extension);
+  void on_extension(component::Context& context, MemberId sender, ByteView extension, bool is_short = false);
   void on_message(component::Context& context, MemberId sender, const wire::ViewPull& pull);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
 
