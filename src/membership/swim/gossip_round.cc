@@ -1,5 +1,8 @@
 #include "membership/swim/gossip_round.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "membership/broadcast/peer_picker.h"
 #include "membership/swim/suspicion.h"
 
@@ -91,7 +94,12 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
 }
 
 void GossipRound::maybe_wake(const Context& context) {
-  if (!asleep_ || context.rumors.empty()) return;
+  const auto& rumors = context.rumors;
+  const bool has_news = std::exchange(queued_, rumors.queued()) != rumors.queued();
+  if (has_news && context.now.steady >= next_at_once_ && rumors.bytes() <= rumors.message_bytes_max() &&
+      context.members.near_up() > 1)
+    at_once_ = context.now.steady;
+  if (!asleep_ || rumors.empty()) return;
   asleep_ = false;
   const Duration interval = context.config.swim.gossip_interval;
   if (tick_ < context.now.steady)
@@ -99,12 +107,23 @@ void GossipRound::maybe_wake(const Context& context) {
 }
 
 void GossipRound::on_time(Context& context) {
+  const auto& swim = context.config.swim;
+  if (context.now.steady >= at_once_) {
+    at_once_ = kNever;
+    next_at_once_ = context.after(swim.gossip_interval);
+    // At least half of the transmissions are left for the rounds, which outlast a short outage.
+    send(context, std::min<std::size_t>(std::size_t{2} * swim.gossip_fanout,
+                                        component::transmit_limit(context.config, context.members) / 2));
+  }
   if (asleep_ || context.now.steady < tick_) return;
-  tick_ = context.after(context.config.swim.gossip_interval);
+  tick_ = context.after(swim.gossip_interval);
   asleep_ = context.rumors.empty();
-  if (asleep_) return;
+  if (!asleep_) send(context, swim.gossip_fanout);
+}
+
+void GossipRound::send(Context& context, std::size_t peers) {
   broadcast::pick_peers(
-      context.members, rng_, context.config.swim.gossip_fanout,
+      context.members, rng_, peers,
       [&](MemberId, const table::Row& row) {
         if (table::is_up(row.verdict)) return !row.refuses;
         return row.verdict == Verdict::dead &&
