@@ -1,6 +1,7 @@
 #include "membership/crash/detector.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "membership/broadcast/peer_picker.h"
 
@@ -331,6 +332,7 @@ void Detector::tell_watchers(Context& context, MemberId subject) {
 }
 
 void Detector::tell_at_once(Context& context) {
+  ++untold_;
   if (told_ != Time{} && context.now.steady - told_ < kTellPause) {
     tell_ = std::min(tell_, told_ + kTellPause);
     return;
@@ -341,10 +343,15 @@ void Detector::tell_at_once(Context& context) {
   const auto is_real = [](MemberId, const table::Row& row) {
     return table::is_up(row.verdict) && !row.refuses && (row.speaks_hearsay || row.last_contact != Time{});
   };
-  broadcast::pick_peers(context.members, rng_, kToldAtOnce, is_real, picked_);
-  // Some of these peers may be silent, and in a small cluster a rumor is sent only twice. So these transmissions do
-  // not count.
-  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer), true);
+  // When many fail together, a packet holds only a part of the news. Then there are more packets, and they count,
+  // so that each takes other rumors. Otherwise they do not count: some of these peers may be silent, and in a small
+  // cluster a rumor is sent only twice.
+  const bool many = context.rumors.bytes() > context.rumors.message_bytes_max() &&
+                    context.members.near_up() > broadcast::kShuffledMax;
+  const std::size_t more = std::exchange(untold_, 0) / 2;
+  broadcast::pick_peers(context.members, rng_, many ? std::min(kToldAtOnce + more, kToldAtOnceMax) : kToldAtOnce,
+                        is_real, picked_);
+  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer), !many);
 }
 
 void Detector::on_time(Context& context) {

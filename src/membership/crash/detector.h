@@ -30,6 +30,8 @@ namespace hearsay::crash {
 
 // News of a death is sent at once to this many peers, and again after this pause if there is more.
 inline constexpr std::size_t kToldAtOnce = 6;
+// If it is more than a packet holds, to up to this many.
+inline constexpr std::size_t kToldAtOnceMax = 64;
 inline constexpr Duration kTellPause = std::chrono::milliseconds(25);
 
 class Detector {
@@ -77,7 +79,7 @@ class Detector {
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, lifelines_, tcp_probes_, confirmations_, restarts_, isolation_, returns_, review_, tell_, told_,
-            ends_until_, unknown_);
+            untold_, ends_until_, unknown_);
   }
 
  private:
@@ -121,6 +123,7 @@ class Detector {
   Time review_ = kNever;
   Time tell_ = kNever;
   Time told_{};
+  std::uint32_t untold_ = 0;  // news since then
   Time ends_until_{};  // this process has announced its end; if it still runs at this time, it continues normally
   MemberId unknown_;
   std::vector<MemberId> picked_;  // reused buffer
