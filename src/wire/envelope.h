@@ -133,8 +133,8 @@ class StreamOpener {
   Bytes inflated_;
 };
 
-// Wraps one inner message for a stream and appends it to `out`: compressed if the envelope says so (as memberlist
-// does, even if that is larger), and encrypted likewise. `to_acceptor`: we opened the stream, so the label header
+// Wraps one inner message for a stream and appends it to `out`: compressed if the envelope says so and it
+// is not yet, and encrypted likewise. `to_acceptor`: we opened the stream, so the label header
 // comes first. Returns false if encryption failed.
 bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out);
 

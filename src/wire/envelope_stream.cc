@@ -95,7 +95,7 @@ Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView
 
 bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out) {
   ByteView payload = message;
-  if (envelope.compression) {
+  if (envelope.compression && (message.empty() || message[0] != static_cast<std::uint8_t>(Type::compressed))) {
     payload = compress_message(message, scratch);
     if (payload.size() >= message.size()) payload = message;  // LZW makes compressed data a third larger
   }

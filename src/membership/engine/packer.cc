@@ -40,6 +40,7 @@ MessageKind kind_of(ByteView message) {
     case wire::Type::dead:
       return MessageKind::dead;
     case wire::Type::push_pull:
+    case wire::Type::compressed:  // swim::SharedAnswer
       return MessageKind::push_pull;
     case wire::Type::error:
       return MessageKind::error;

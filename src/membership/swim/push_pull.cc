@@ -16,10 +16,12 @@ using table::Verdict;
 
 namespace {
 // After a join, tables are exchanged until kCaughtUp exchanges in a row bring nothing new, but at most
-// kCatchUpsMax times. The pause between two is one to two times kCatchUpLeast.
+// kCatchUpsMax times. The pause between two is one to two times kCatchUpLeast, and longer in large clusters.
 constexpr unsigned kCaughtUp = 2;
 constexpr unsigned kCatchUpsMax = 16;
 constexpr Duration kCatchUpLeast = std::chrono::milliseconds(500);
+// So many new members in one table, or more, have joined at the same time as we.
+constexpr std::size_t kCrowd = 16;
 constexpr Duration kHurryPause = std::chrono::seconds(1);
 // News of a newcomer reaches every member well within this time.
 constexpr Duration kUnknownFor = std::chrono::seconds(30);
@@ -148,6 +150,11 @@ void PushPull::on_time(Context& context) {
     tick_ = context.after(push_pull_period(context.config.swim.push_pull_interval, context.members.up()));
     if (const MemberId peer = up ? anyone(context) : MemberId{}; peer.valid()) compare_with(context, peer);
   }
+  if (context.now.steady >= ask_seed_) {
+    ask_seed_ = kNever;
+    if (up) ask_seed(context);
+  }
+  shared_.on_time(context.now.steady);
   if (context.now.steady >= catch_up_) {
     catch_up_ = kNever;
     if (const MemberId peer = up ? anyone(context) : MemberId{}; peer.valid()) exchange_with(context, peer);
@@ -253,16 +260,32 @@ void PushPull::send_table(Context& context, const Address& peer) {
   pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
 }
 
+void PushPull::ask_seed(Context& context) {
+  wire::PushPull own = make_push_pull(context, false, {});
+  std::erase_if(own.nodes, [&](const auto& node) { return node.name != context.config.name; });
+  asking_seed_ = context.out.request(seed_, context.after(context.config.swim.stream_timeout), own);
+  pending_.push_back(asking_seed_);
+}
+
 void PushPull::answer(Context& context, StreamId stream, bool join) {
   Bytes state;
   user_state_->write(context, state);
   context.out.answer(stream, make_push_pull(context, join, state));
 }
 
+void PushPull::answer_newcomer(Context& context, StreamId stream) {
+  context.out.answer_encoded(stream, shared_.get(context, [&](Bytes& out) {
+    Bytes state;
+    user_state_->write(context, state);
+    base::ByteWriter writer(out);
+    wire::encode(writer, make_push_pull(context, false, state));
+  }));
+}
+
 void PushPull::plan_catch_up(Context& context, bool news) {
   nothing_new_ = news ? 0 : nothing_new_ + 1;
   if (nothing_new_ >= kCaughtUp || ++catch_ups_ > kCatchUpsMax) return;
-  catch_up_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
+  catch_up_ = context.after(push_pull_period(kCatchUpLeast + rng_.within(kCatchUpLeast), context.members.up()));
 }
 
 void PushPull::on_message(Context& context, const Origin& origin, const wire::PushPull& table, Role role) {
@@ -272,19 +295,35 @@ void PushPull::on_message(Context& context, const Origin& origin, const wire::Pu
       context.out.answer(origin.stream, wire::ErrorReply{why});
       return;
     }
-    answer(context, origin.stream, table.join);
+    if (table.join || !table.user_state.empty() || table.nodes.size() > 1 || context.members.size() < kCrowd) {
+      answer(context, origin.stream, table.join);
+    } else {
+      answer_newcomer(context, origin.stream);
+    }
     if (!answered_) hurry(context);
   }
   // A joining node that knew nobody does not gossip what it learns: all whom it could tell know it already. If
   // hundreds join at once, such echoes would crowd out real news.
-  const bool known = role == Role::join_answer && context.members.up() <= 1;
+  const bool is_first = role == Role::join_answer && context.members.up() <= 1;
+  const bool is_seeds = role == Role::answer && origin.stream == asking_seed_;
+  const bool brings_crowd = is_seeds && table.nodes.size() >= context.members.size() + kCrowd;
+  if (is_first) seed_ = origin.from;
+  if (is_first || brings_crowd) ask_seed_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
   bool news = false;
-  for (const auto& node : table.nodes) news = merge(context, origin, node, known) || news;
+  for (const auto& node : table.nodes) {
+    const bool known = is_first || (brings_crowd && !context.members.find(node.name).valid());
+    news = merge(context, origin, node, known) || news;
+  }
   if (!table.user_state.empty())
     user_state_->merge(context, origin, table.user_state, role == Role::join_answer,
                        returned_since(context, table));
   if (role == Role::answer) look_for_self(context, origin, table);
   context.counters.add(Count::push_pulls);
+  // Others know less than the seed while the crowd arrives.
+  if (is_seeds) {
+    if (brings_crowd) plan_catch_up(context, true);
+    return;
+  }
   finish(context, role, news);
 }
 

@@ -7,6 +7,9 @@
 // The periodic exchange begins with a comparison: a ping on a stream carries a summary of our table. A peer that
 // agrees with it answers with its own, and no table travels. Serf agents and earlier releases answer with an empty
 // ack, so they get the table.
+//
+// A newcomer catches up with those who joined at the same time. It first asks the member that it joined, because
+// they asked that one, too. Then it exchanges tables with random members.
 #pragma once
 
 #include <algorithm>
@@ -16,6 +19,7 @@
 
 #include "base/rng.h"
 #include "membership/component/context.h"
+#include "membership/swim/shared_answer.h"
 #include "wire/extension.h"
 
 namespace hearsay::swim {
@@ -64,12 +68,12 @@ class PushPull final : public component::Introduction, public component::Recepti
   // Starts or stops the periodic exchange if its interval was, or is now, zero.
   void on_reconfigured(component::Context& context);
   void on_time(component::Context& context);
-  Time next_deadline() const { return std::min(tick_, catch_up_); }
+  Time next_deadline() const { return first_of(tick_, catch_up_, ask_seed_, shared_.next_deadline()); }
 
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, tick_, catch_up_, asked_, answered_, nothing_new_, catch_ups_, unknown_since_, pending_,
-            comparing_, compared_);
+            comparing_, compared_, seed_, ask_seed_, asking_seed_, shared_);
   }
 
  private:
@@ -81,6 +85,8 @@ class PushPull final : public component::Introduction, public component::Recepti
   // A random member that is alive; invalid if there is none.
   MemberId anyone(const component::Context& context);
   void send_table(component::Context& context, const Address& peer);
+  // Sends only our own row, and gets the table.
+  void ask_seed(component::Context& context);
   void compare_with(component::Context& context, MemberId member);
   // None while a member is suspect, because an accusation by another node counts; or if too many have failed.
   std::optional<wire::TableSummary> summarize(const component::Context& context) const;
@@ -89,6 +95,8 @@ class PushPull final : public component::Introduction, public component::Recepti
   // A peer has the same table as we have.
   void on_equal(component::Context& context, Role role);
   void answer(component::Context& context, StreamId stream, bool join);
+  // Answers ask_seed().
+  void answer_newcomer(component::Context& context, StreamId stream);
   // Warns if members have answered for some time, but none of them has this node in its table.
   void look_for_self(component::Context& context, const component::Origin& origin, const wire::PushPull& table);
   void finish(component::Context& context, Role role, bool news);
@@ -105,6 +113,10 @@ class PushPull final : public component::Introduction, public component::Recepti
   Time unknown_since_{};        // to the members that answer us; Time{}: the latest one knows us
   bool is_unseen_ = false;      // ... and we have warned about it
   std::uint32_t compared_ = 0;  // comparisons since the last periodic exchange without one
+  Address seed_;                // answered our join, when we knew nobody
+  Time ask_seed_ = kNever;
+  StreamId asking_seed_;
+  SharedAnswer shared_;
   std::vector<StreamId> pending_;
   std::vector<StreamId> comparing_;
   std::vector<MemberId> picked_;  // scratch
