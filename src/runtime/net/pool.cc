@@ -40,7 +40,7 @@ PooledNode::PooledNode(Pool& pool, PooledNodeOptions options, std::uint64_t numb
                                        // The peer gives up after the same time.
                                        StreamLimits{.queue_bytes_max = queue_bytes_max(options_.config.limits),
                                                     .close_max = options_.config.swim.stream_timeout},
-                                       self, pool.counters_, pool.read_buffer_);
+                                       self, pool.counters_);
 }
 
 void PooledNode::begin() {
@@ -169,8 +169,7 @@ void PooledNode::use(const std::function<void(Node&, Now)>& work) {
 
 // ---- Pool ----
 
-Pool::Pool(asio::io_context& loop, LogSink log)
-    : loop_(loop), log_(std::move(log)), interner_(make_interner()), read_buffer_(Stream::kReadBytes) {}
+Pool::Pool(asio::io_context& loop, LogSink log) : loop_(loop), log_(std::move(log)), interner_(make_interner()) {}
 
 Pool::~Pool() { close(); }
 

@@ -149,7 +149,6 @@ class Pool final : DatagramHandler, AcceptHandler {
   OpenSslAead aead_;
   SystemNonces nonces_;
   std::shared_ptr<base::Interner> interner_;
-  std::vector<std::uint8_t> read_buffer_;
   Address bound_;
   Family family_;
   std::shared_ptr<Udp> udp_;

@@ -8,18 +8,12 @@
 #include <cerrno>
 #include <utility>
 
+#include "runtime/net/read_buffer.h"
+
 namespace hearsay::net {
 
-Stream::Stream(asio::io_context& loop, StreamOwner& owner, StreamId id, Address peer, Duration close_max,
-               std::span<std::uint8_t> read_buffer)
-    : loop_(loop),
-      owner_(&owner),
-      id_(id),
-      peer_(peer),
-      close_max_(close_max),
-      read_buffer_(read_buffer),
-      socket_(loop),
-      timer_(loop) {}
+Stream::Stream(asio::io_context& loop, StreamOwner& owner, StreamId id, Address peer, Duration close_max)
+    : loop_(loop), owner_(&owner), id_(id), peer_(peer), close_max_(close_max), socket_(loop), timer_(loop) {}
 
 void Stream::adopt(Fd fd) {
   // Requests and answers are written whole. Nagle's algorithm would only delay them.
@@ -119,9 +113,10 @@ void Stream::wait_readable() {
 void Stream::read_available() {
   const auto self = shared_from_this();  // the owner may release us during a callback
   if (state_ == State::connecting && is_answered()) finish_connect();
+  const ReadBuffer buffer;
   for (std::size_t reads = 0; reads < kReadsPerWake; ++reads) {
     if (state_ != State::open && state_ != State::draining) return;
-    const ssize_t got = ::recv(socket_.native_handle(), read_buffer_.data(), read_buffer_.size(), MSG_DONTWAIT);
+    const ssize_t got = ::recv(socket_.native_handle(), buffer.data(), kReadBytes, MSG_DONTWAIT);
     if (got == 0) return end_by_peer({});
     if (got < 0) {
       if (errno == EINTR) continue;
@@ -133,12 +128,12 @@ void Stream::read_available() {
       discarded_ += bytes;
       if (discarded_ > kDiscardMax) return end_by_peer("talks on");
     } else if (owner_ != nullptr) {
-      const ByteView arrived{read_buffer_.data(), bytes};
+      const ByteView arrived{buffer.data(), bytes};
       const Divert* divert = std::exchange(divert_, nullptr);
       if (divert != nullptr && (*divert)(socket_.native_handle(), arrived)) return end_by_peer({});
       owner_->on_data(*this, arrived);
     }
-    if (bytes < read_buffer_.size()) return;
+    if (bytes < kReadBytes) return;
   }
 }
 

@@ -48,7 +48,7 @@ class StreamOwner {
 
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
-  static constexpr std::size_t kReadBytes = 64u << 10;  // size of the buffer that all streams of a pool read into
+  static constexpr std::size_t kReadBytes = 64u << 10;  // at most, in one read
   static constexpr std::size_t kReadsPerWake = 8;       // then other streams get their turn
   static constexpr std::size_t kDiscardMax = 1u << 20;  // limit for bytes that a peer sends after we closed
 
@@ -56,8 +56,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   // `close_max`: the time from the node's close until the stream is gone. If the peer closes while bytes are
   // unsent, from then.
-  Stream(asio::io_context& loop, StreamOwner& owner, StreamId id, Address peer, Duration close_max,
-         std::span<std::uint8_t> read_buffer);
+  Stream(asio::io_context& loop, StreamOwner& owner, StreamId id, Address peer, Duration close_max);
 
   // Connects from `own` (invalid: the system chooses). Calls on_opened, or on_failed after `within` at the latest.
   void connect(const Address& own, const Family& family, Duration within);
@@ -102,7 +101,6 @@ class Stream : public std::enable_shared_from_this<Stream> {
   const StreamId id_;
   const Address peer_;
   const Duration close_max_;
-  std::span<std::uint8_t> read_buffer_;
   asio::posix::stream_descriptor socket_;
   asio::steady_timer timer_;
   State state_ = State::connecting;

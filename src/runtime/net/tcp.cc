@@ -87,14 +87,8 @@ void Listener::drain() {
 // ---- Streams ----
 
 Streams::Streams(asio::io_context& loop, const Address& own, const Family& family, StreamLimits limits,
-                 StreamHandler& handler, SocketCounters& counters, std::span<std::uint8_t> read_buffer)
-    : loop_(loop),
-      own_(own),
-      family_(family),
-      limits_(limits),
-      handler_(handler),
-      counters_(counters),
-      read_buffer_(read_buffer) {}
+                 StreamHandler& handler, SocketCounters& counters)
+    : loop_(loop), own_(own), family_(family), limits_(limits), handler_(handler), counters_(counters) {}
 
 Streams::~Streams() {
   for (auto* table : {&streams_, &closing_}) {
@@ -104,14 +98,14 @@ Streams::~Streams() {
 
 void Streams::open(StreamId id, const Address& to, Duration within) {
   CHECK(!is_inbound(id.value));
-  auto stream = std::make_shared<Stream>(loop_, owner(), id, to, limits_.close_max, read_buffer_);
+  auto stream = std::make_shared<Stream>(loop_, owner(), id, to, limits_.close_max);
   CHECK(streams_.emplace(id.value, stream).second);
   stream->connect(own_, family_, within);
 }
 
 void Streams::accept(Fd fd, const Address& local, const Address& peer) {
   const StreamId id{std::exchange(next_inbound_, next_inbound_ + 2)};
-  const auto stream = std::make_shared<Stream>(loop_, owner(), id, peer, limits_.close_max, read_buffer_);
+  const auto stream = std::make_shared<Stream>(loop_, owner(), id, peer, limits_.close_max);
   streams_.emplace(id.value, stream);
   stream->accept(std::move(fd), divert_ ? &divert_ : nullptr);
   handler_.on_stream(StreamOpened{id, peer, true, local});

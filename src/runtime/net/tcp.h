@@ -79,9 +79,9 @@ struct StreamLimits {
 // Belongs to the thread of its loop. Its destructor resets all streams; no calls follow.
 class Streams final : StreamOwner {
  public:
-  // `own`: the address to dial from; invalid: the system chooses. Everything on this loop may share `read_buffer`.
+  // `own`: the address to dial from; invalid: the system chooses.
   Streams(asio::io_context& loop, const Address& own, const Family& family, StreamLimits limits,
-          StreamHandler& handler, SocketCounters& counters, std::span<std::uint8_t> read_buffer);
+          StreamHandler& handler, SocketCounters& counters);
   ~Streams() override;
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
@@ -116,7 +116,6 @@ class Streams final : StreamOwner {
   const StreamLimits limits_;
   StreamHandler& handler_;
   SocketCounters& counters_;
-  std::span<std::uint8_t> read_buffer_;
   Divert divert_;  // may be null
   Table streams_;  // open for the node
   Table closing_;  // closed by the node, with bytes to deliver

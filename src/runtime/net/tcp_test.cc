@@ -30,13 +30,12 @@ struct Party : StreamHandler {
     std::optional<NetFault> fault;
   };
   SocketCounters counters;
-  std::vector<std::uint8_t> buffer = std::vector<std::uint8_t>(Stream::kReadBytes);
   std::unique_ptr<Streams> streams;
   std::map<std::uint64_t, Seen> seen;
   std::function<void(const StreamInput&)> react;
 
   explicit Party(asio::io_context& loop, const Address& own = {}, StreamLimits limits = {}, bool v6 = false)
-      : streams(std::make_unique<Streams>(loop, own, Family{.v6 = v6}, limits, *this, counters, buffer)) {}
+      : streams(std::make_unique<Streams>(loop, own, Family{.v6 = v6}, limits, *this, counters)) {}
 
   void on_stream(const StreamInput& input) override {
     std::visit([this](const auto& happened) { note(happened); }, input);

@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/scratch.h"
+#include "runtime/net/read_buffer.h"
 
 namespace hearsay::net {
 namespace {
@@ -64,6 +66,15 @@ std::optional<NetFault> fault_in(msghdr& header, const Address& to) {
   return std::nullopt;
 }
 
+mmsghdr header_of(iovec& bytes, void* address, socklen_t address_bytes) {
+  mmsghdr header{};
+  header.msg_hdr.msg_iov = &bytes;
+  header.msg_hdr.msg_iovlen = 1;
+  header.msg_hdr.msg_name = address;
+  header.msg_hdr.msg_namelen = address_bytes;
+  return header;
+}
+
 // Sets the source address of a datagram in `control`.
 void set_source(msghdr& header, Control& control, const SystemAddress& source) {
   const bool v6 = source.storage.ss_family == AF_INET6;
@@ -95,59 +106,6 @@ void set_source(msghdr& header, Control& control, const SystemAddress& source) {
 
 }  // namespace
 
-struct Udp::Incoming {
-  std::array<mmsghdr, kBatch> headers{};
-  std::array<iovec, kBatch> parts{};
-  std::array<sockaddr_storage, kBatch> senders{};
-  std::array<Control, kBatch> controls{};
-  // Left uninitialised: only pages that datagrams are written to use real memory.
-  std::unique_ptr<std::uint8_t[]> bytes;
-  std::size_t each;
-
-  explicit Incoming(std::size_t datagram_bytes_max)
-      : bytes(std::make_unique_for_overwrite<std::uint8_t[]>(kBatch * datagram_bytes_max)),
-        each(datagram_bytes_max) {
-    for (std::size_t i = 0; i < kBatch; ++i) {
-      parts[i] = {bytes.get() + i * each, each};
-      msghdr& header = headers[i].msg_hdr;
-      header.msg_iov = &parts[i];
-      header.msg_iovlen = 1;
-      header.msg_name = &senders[i];
-    }
-  }
-  // Restores the lengths that the system overwrote for the last batch.
-  void reset() {
-    for (std::size_t i = 0; i < kBatch; ++i) {
-      msghdr& header = headers[i].msg_hdr;
-      header.msg_namelen = sizeof senders[i];
-      header.msg_control = controls[i].bytes.data();
-      header.msg_controllen = kControlBytes;
-      header.msg_flags = 0;
-    }
-  }
-};
-
-struct Udp::Outgoing {
-  static constexpr std::size_t kBytes = 128u << 10;
-
-  struct Ends {
-    Address from, to;
-  };
-  std::array<mmsghdr, kBatch> headers{};
-  std::array<iovec, kBatch> parts{};
-  std::array<SystemAddress, kBatch> receivers{};
-  std::array<Control, kBatch> controls{};
-  std::array<Ends, kBatch> ends{};
-  std::size_t count = 0;
-  std::array<std::uint8_t, kBytes> bytes;  // left uninitialised, as those of Incoming
-  std::size_t used = 0;
-  struct Unsent {
-    Ends ends;
-    NetFault fault;
-  };
-  std::vector<Unsent> refused;  // to be reported by flush()
-};
-
 Udp::Udp(asio::io_context& loop, Fd fd, const Address& bind, DatagramHandler& handler, SocketCounters& counters,
          std::size_t datagram_bytes_max)
     : loop_(loop),
@@ -156,8 +114,9 @@ Udp::Udp(asio::io_context& loop, Fd fd, const Address& bind, DatagramHandler& ha
       family_(Family::of(bind)),
       handler_(&handler),
       counters_(counters),
-      in_(std::make_unique<Incoming>(datagram_bytes_max)),
-      out_(std::make_unique_for_overwrite<Outgoing>()) {}
+      datagram_bytes_max_(datagram_bytes_max) {
+  CHECK(kBatch * datagram_bytes_max <= ReadBuffer::kBytes);
+}
 
 Udp::~Udp() = default;
 
@@ -203,7 +162,7 @@ std::size_t Udp::drain(std::size_t datagrams_max) {
   while (taken < datagrams_max && receive_batch(taken)) {
   }
   draining_ = false;
-  if (out_->count != 0) flush();
+  if (!queued_.empty()) flush();
   return taken;
 }
 
@@ -227,54 +186,51 @@ bool Udp::hear_returned() {
 // False: nothing is left, or the socket was closed meanwhile.
 bool Udp::receive_batch(std::size_t& taken) {
   if (closed_) return false;
-  in_->reset();
+  const ReadBuffer buffer;
+  std::array<mmsghdr, kBatch> headers;
+  std::array<iovec, kBatch> parts;
+  std::array<sockaddr_storage, kBatch> senders;
+  std::array<Control, kBatch> controls;
+  for (std::size_t i = 0; i < kBatch; ++i) {
+    parts[i] = {buffer.data() + i * datagram_bytes_max_, datagram_bytes_max_};
+    headers[i] = header_of(parts[i], &senders[i], sizeof senders[i]);
+    headers[i].msg_hdr.msg_control = controls[i].bytes.data();
+    headers[i].msg_hdr.msg_controllen = kControlBytes;
+  }
   int got = -1;
   for (int attempt = 0; got < 0; ++attempt) {
     if (attempt == kAttempts) {
       ++counters_.receive_errors;
       return false;
     }
-    got = ::recvmmsg(socket_.native_handle(), in_->headers.data(), kBatch, MSG_DONTWAIT, nullptr);
+    got = ::recvmmsg(socket_.native_handle(), headers.data(), kBatch, MSG_DONTWAIT, nullptr);
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return false;
   }
   const auto count = static_cast<std::size_t>(got);
   taken += count;
   for (std::size_t i = 0; i < count && !closed_; ++i) {
-    msghdr& header = in_->headers[i].msg_hdr;
+    msghdr& header = headers[i].msg_hdr;
     if ((header.msg_flags & MSG_TRUNC) != 0) {
       ++counters_.datagrams_truncated;
       continue;
     }
-    const auto* begin = in_->bytes.get() + i * in_->each;
-    handler_->on_datagram(own_address_of(header), from_system(in_->senders[i]), {begin, in_->headers[i].msg_len});
+    const auto* begin = buffer.data() + i * datagram_bytes_max_;
+    handler_->on_datagram(own_address_of(header), from_system(senders[i]), {begin, headers[i].msg_len});
   }
   return count == kBatch && !closed_;
 }
 
 void Udp::send(const Address& from, const Address& to, ByteView bytes) {
   if (closed_) return;
-  Outgoing& out = *out_;
-  const SystemAddress receiver = to_system(to, family_);
-  if (receiver.bytes == 0 || bytes.size() > Outgoing::kBytes) {
+  if (to_system(to, family_).bytes == 0 || bytes.size() > kDatagramBytesMax) {
     ++counters_.datagrams_unsent;
-    out.refused.push_back({{from, to}, NetFault::own});
+    refused_.push_back({from, to, NetFault::own});
     request_flush();
     return;
   }
-  if (out.count == kBatch || out.used + bytes.size() > Outgoing::kBytes) transmit();
-  const std::size_t i = out.count++;
-  if (!bytes.empty()) std::memcpy(out.bytes.data() + out.used, bytes.data(), bytes.size());
-  out.parts[i] = {out.bytes.data() + out.used, bytes.size()};
-  out.used += bytes.size();
-  out.receivers[i] = receiver;
-  out.ends[i] = {from, to};
-  msghdr& header = out.headers[i].msg_hdr;
-  header = {};
-  header.msg_iov = &out.parts[i];
-  header.msg_iovlen = 1;
-  header.msg_name = out.receivers[i].get();
-  header.msg_namelen = receiver.bytes;
-  if (from.valid()) set_source(header, out.controls[i], to_system(from, family_));
+  if (queued_.size() == kBatch) transmit();
+  queued_.push_back({from, to, bytes.size()});
+  queued_bytes_.insert(queued_bytes_.end(), bytes.begin(), bytes.end());
   if (!draining_) request_flush();
 }
 
@@ -291,20 +247,29 @@ void Udp::flush() {
   if (closed_) return;
   transmit();
   // Reporting a failure may cause more sends. They and their failures wait for the next turn of the loop.
-  const std::vector<Outgoing::Unsent> refused = std::exchange(out_->refused, {});
-  for (const auto& [ends, fault] : refused) {
+  for (const Unsent& unsent : std::exchange(refused_, {})) {
     if (closed_) return;
-    handler_->on_send_failed(ends.from, ends.to, fault);
+    handler_->on_send_failed(unsent.from, unsent.to, unsent.fault);
   }
 }
 
 void Udp::transmit() {
-  Outgoing& out = *out_;
+  std::array<mmsghdr, kBatch> headers;
+  std::array<iovec, kBatch> parts;
+  std::array<SystemAddress, kBatch> receivers;
+  std::array<Control, kBatch> controls;
+  std::uint8_t* next = queued_bytes_.data();
+  for (std::size_t i = 0; i < queued_.size(); next += queued_[i++].bytes) {
+    parts[i] = {next, queued_[i].bytes};
+    receivers[i] = to_system(queued_[i].to, family_);
+    headers[i] = header_of(parts[i], receivers[i].get(), receivers[i].bytes);
+    if (queued_[i].from.valid()) set_source(headers[i].msg_hdr, controls[i], to_system(queued_[i].from, family_));
+  }
   std::size_t sent = 0;
   int attempts = 0;  // for the first unsent datagram
-  while (sent < out.count) {
-    const int done = ::sendmmsg(socket_.native_handle(), &out.headers[sent],
-                                static_cast<unsigned>(out.count - sent), MSG_DONTWAIT | MSG_NOSIGNAL);
+  while (sent < queued_.size()) {
+    const int done = ::sendmmsg(socket_.native_handle(), &headers[sent],
+                                static_cast<unsigned>(queued_.size() - sent), MSG_DONTWAIT | MSG_NOSIGNAL);
     if (done > 0) {
       sent += static_cast<std::size_t>(done);
       attempts = 0;
@@ -315,12 +280,13 @@ void Udp::transmit() {
     // The error belongs to the first unsent datagram. A full send buffer counts as loss, which the protocol
     // tolerates. A queue here would only delay its probes.
     ++counters_.datagrams_unsent;
-    out.refused.push_back({out.ends[sent++], fault_of(error, Said::at_once)});
+    refused_.push_back({queued_[sent].from, queued_[sent].to, fault_of(error, Said::at_once)});
+    ++sent;
     attempts = 0;
   }
-  out.count = 0;
-  out.used = 0;
-  if (!out.refused.empty()) request_flush();
+  queued_.clear();
+  base::recycle(queued_bytes_);
+  if (!refused_.empty()) request_flush();
 }
 
 }  // namespace hearsay::net

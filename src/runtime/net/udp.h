@@ -1,6 +1,6 @@
 // One UDP socket, read and written in batches, shared by any number of nodes.
 //
-// System calls cost more than handling a packet, so one call reads up to 64 datagrams, and one sends as many. That
+// System calls cost more than handling a packet, so one call reads up to 16 datagrams, and one sends as many. That
 // only pays if nodes share a socket: many nodes of one process have their own addresses (127.x.y.z, or any address
 // routed to this machine) behind one socket on 0.0.0.0. IP_PKTINFO tells which node a datagram is for, and sets the
 // sender's address.
@@ -17,6 +17,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
+#include <vector>
 
 #include "hearsay/bytes.h"
 #include "hearsay/node.h"
@@ -40,7 +41,7 @@ class DatagramHandler {
 // Belongs to the thread of its loop. Lives until its last handler has run. After close() it makes no calls.
 class Udp : public std::enable_shared_from_this<Udp> {
  public:
-  static constexpr std::size_t kBatch = 64;
+  static constexpr std::size_t kBatch = 16;
   // No UDP payload is larger.
   static constexpr std::size_t kDatagramBytesMax = 65536;
   // Datagrams read per wake-up, before the loop may do other things.
@@ -67,8 +68,14 @@ class Udp : public std::enable_shared_from_this<Udp> {
   void close();
 
  private:
-  struct Incoming;
-  struct Outgoing;
+  struct Queued {
+    Address from, to;
+    std::size_t bytes = 0;
+  };
+  struct Unsent {
+    Address from, to;
+    NetFault fault;
+  };
   void wait();
   void wait_after_error();
   bool receive_batch(std::size_t& taken);
@@ -84,8 +91,10 @@ class Udp : public std::enable_shared_from_this<Udp> {
   DatagramHandler* handler_;
   SocketCounters& counters_;
   Backoff backoff_;
-  std::unique_ptr<Incoming> in_;
-  std::unique_ptr<Outgoing> out_;
+  const std::size_t datagram_bytes_max_;
+  std::vector<Queued> queued_;
+  Bytes queued_bytes_;           // one datagram after another
+  std::vector<Unsent> refused_;  // to be reported by flush()
   bool draining_ = false;
   bool flush_requested_ = false;
   bool closed_ = false;
