@@ -57,7 +57,7 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
       const auto self = weak.lock();
       if (!self) return;
       self->publish_again = later(self->clock.now().steady, kPublishAgainAfter);
-      self->alarm->set(self->publish_again);
+      self->alarm->set(Time{});  // settle() finds the next deadline
     });
     table.on_machine(machine.checks());
   }

@@ -1,7 +1,6 @@
 #include "runtime/net/alarm.h"
 
 #include <sys/timerfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <boost/system/system_error.hpp>
@@ -25,14 +24,16 @@ Alarm::Alarm(asio::io_context& loop, std::function<void()> ring)
 void Alarm::start() { wait(); }
 
 void Alarm::set(Time at) {
-  if (closed_ || at >= set_to_) return;
+  if (closed_ || (at == set_to_ && !has_rung_)) return;
   set_to_ = at;
-  // Zero would disarm the timer.
-  const auto since_boot = std::max(at.time_since_epoch(), Duration(1));
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(since_boot);
-  itimerspec spec{};
-  spec.it_value.tv_sec = seconds.count();
-  spec.it_value.tv_nsec = (since_boot - seconds).count();
+  has_rung_ = false;
+  itimerspec spec{};  // zero disarms the timer
+  if (at != kNever) {
+    const auto since_boot = std::max(at.time_since_epoch(), Duration(1));
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(since_boot);
+    spec.it_value.tv_sec = seconds.count();
+    spec.it_value.tv_nsec = (since_boot - seconds).count();
+  }
   ::timerfd_settime(timer_.native_handle(), TFD_TIMER_ABSTIME, &spec, nullptr);
 }
 
@@ -47,11 +48,9 @@ void Alarm::wait() {
   timer_.async_wait(asio::posix::stream_descriptor::wait_read,
                     [self = shared_from_this()](const boost::system::error_code& error) {
                       if (self->closed_ || error) return;
-                      std::uint64_t times = 0;
-                      if (::read(self->timer_.native_handle(), &times, sizeof times) > 0) {
-                        self->set_to_ = kNever;
-                        self->ring_();
-                      }
+                      self->has_rung_ = true;
+                      self->ring_();
+                      if (self->has_rung_) self->set(kNever);
                       self->wait();
                     });
 }

@@ -22,8 +22,8 @@ class Alarm : public std::enable_shared_from_this<Alarm> {
   // Throws boost::system::system_error if the system has no descriptor left.
   Alarm(asio::io_context& loop, std::function<void()> ring);
   void start();
-  // Calls `ring` once, at this time, or at once if it has passed. A later time does not replace an earlier one,
-  // which saves a system call. So `ring` may be called early, and must look at the clock.
+  // Calls `ring` once, at this time, or at once if it has passed. Replaces the time set before; kNever: none. If
+  // that one has just come, `ring` is called early, so it must look at the clock.
   void set(Time at);
   void close();
 
@@ -33,6 +33,7 @@ class Alarm : public std::enable_shared_from_this<Alarm> {
   asio::posix::stream_descriptor timer_;
   std::function<void()> ring_;
   Time set_to_ = kNever;
+  bool has_rung_ = false;  // the descriptor stays readable until the timer is set again
   bool closed_ = false;
 };
 

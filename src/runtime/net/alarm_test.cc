@@ -48,6 +48,21 @@ TEST(alarm, an_earlier_time_replaces_a_later_one) {
   alarm->close();
 }
 
+TEST(alarm, a_later_time_replaces_an_earlier_one_and_a_ring_is_not_repeated) {
+  asio::io_context loop;
+  int rings = 0;
+  const auto alarm = std::make_shared<Alarm>(loop, [&] { ++rings; });
+  alarm->start();
+  alarm->set(Time{});
+  EXPECT_TRUE(run_until(loop, [&] { return rings == 1; }));
+  loop.run_for(milliseconds(20));
+  alarm->set(SystemClock().now().steady + milliseconds(200));
+  alarm->set(SystemClock().now().steady + std::chrono::hours(1));
+  loop.run_for(milliseconds(250));
+  EXPECT_EQ(rings, 1);
+  alarm->close();
+}
+
 TEST(alarm, closed_in_its_own_ring_it_leaves_the_loop) {
   asio::io_context loop;
   std::shared_ptr<Alarm> alarm;

@@ -311,32 +311,50 @@ void Pool::schedule(PooledNode& pooled) {
     entry.key().first = pooled.deadline_ = deadline;
     schedule_.insert(std::move(entry));
   }
-  alarm_->set(next_ring(schedule_.begin()->first.first));
+  if (!ringing_) alarm_->set(next_ring(schedule_.begin()->first.first));
 }
 
-void Pool::ring() {
-  // Reads everything that has arrived before it runs the timers. After a pause, acks wait in the socket while every
-  // timer is due, and members would be suspected wrongly.
-  const auto udp = udp_;
-  const auto listener = listener_;
-  // Nodes of one pool may answer each other here. The next round then delivers their answers.
-  for (int round = 0; round < kDrainRounds && udp->drain(Udp::kDrainMax) != 0; ++round) {
-  }
-  listener->drain();
+void Pool::list_due() {
   due_.clear();
   const Time at = clock_.now().steady;
   for (const auto& [key, pooled] : schedule_) {
     if (key.first > at) break;
     due_.push_back(pooled->self_);
   }
+}
+
+bool Pool::has_input() {
+  polled_ = {{udp_->fd(), POLLIN, 0}, {listener_->fd(), POLLIN, 0}};
+  for (const auto& pooled : due_) pooled.lock()->streams_->list(polled_);
+  return ::poll(polled_.data(), polled_.size(), 0) != 0;
+}
+
+void Pool::ring() {
+  const auto udp = udp_;
+  const auto listener = listener_;
+  ringing_ = true;
+  list_due();
+  // Reads everything that has arrived before it runs the timers. After a pause, acks wait in the socket while every
+  // timer is due, and members would be suspected wrongly.
+  const bool reads = has_input();
+  if (reads) {
+    // Nodes of one pool may answer each other here. The next round then delivers their answers.
+    for (int round = 0; round < kDrainRounds && udp->drain(Udp::kDrainMax) != 0; ++round) {
+    }
+    listener->drain();
+    list_due();
+  }
   // Calls each node once. A node that is due again at once waits for the next call, so that packets which arrive
   // meanwhile are read first.
-  for (const auto& weak : due_) {
-    const auto pooled = weak.lock();
-    if (pooled == nullptr || pooled->pool_ == nullptr) continue;
-    pooled->streams_->drain();
-    pooled->input([](Node& node, Now now) { node.on_time(now); });
-  }
+  udp->send_after([&] {
+    for (const auto& weak : due_) {
+      const auto pooled = weak.lock();
+      if (pooled == nullptr || pooled->pool_ == nullptr) continue;
+      if (reads) pooled->streams_->drain();
+      pooled->input([](Node& node, Now now) { node.on_time(now); });
+    }
+  });
+  ringing_ = false;
   if (alarm_ != nullptr && !schedule_.empty()) alarm_->set(next_ring(schedule_.begin()->first.first));
 }
 

@@ -139,6 +139,9 @@ class Pool final : DatagramHandler, AcceptHandler {
   void on_accept_error(const std::string& why) override;
   void schedule(PooledNode& pooled);
   void ring();
+  void list_due();
+  // False if nothing has arrived for the nodes that are due. One system call.
+  bool has_input();
   // The node with this address, otherwise the one that gets the rest; null if there is neither.
   PooledNode* find(Address own) const;
 
@@ -160,6 +163,8 @@ class Pool final : DatagramHandler, AcceptHandler {
   PooledNode* rest_ = nullptr;  // gets everything that is for no other node
   std::map<std::pair<Time, std::uint64_t>, PooledNode*> schedule_;
   std::vector<std::weak_ptr<PooledNode>> due_;
+  std::vector<pollfd> polled_;  // reused buffer
+  bool ringing_ = false;
   std::uint64_t next_number_ = 0;
   bool started_ = false;
 };

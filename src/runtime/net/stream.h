@@ -74,6 +74,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   StreamId id() const { return id_; }
   const Address& peer() const { return peer_; }
+  int fd() { return socket_.native_handle(); }  // -1: gone
   State state() const { return state_; }
   // Bytes that were written, but not yet taken by the system.
   std::size_t queued_bytes() const { return queue_.size() - pushed_; }

@@ -165,6 +165,13 @@ void Streams::drain() {
   for (const auto& stream : present) stream->read_available();
 }
 
+void Streams::list(std::vector<pollfd>& sockets) const {
+  for (const auto& [id, stream] : streams_) {
+    const short wanted = stream->state() == Stream::State::connecting ? POLLOUT : POLLIN;
+    sockets.push_back({stream->fd(), wanted, 0});
+  }
+}
+
 void Streams::on_opened(Stream& stream) { handler_.on_stream(StreamOpened{stream.id(), stream.peer(), false}); }
 
 void Streams::on_failed(Stream& stream, std::string why, NetFault fault) {

@@ -7,6 +7,8 @@
 // 1 s).
 #pragma once
 
+#include <poll.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -47,6 +49,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   // Accepts waiting connections, at most kAcceptsPerWake.
   void drain();
   void close();
+  int fd() { return socket_.native_handle(); }
 
  private:
   void wait();
@@ -94,6 +97,8 @@ class Streams final : StreamOwner {
   void set_divert(Divert divert) { divert_ = std::move(divert); }
   // Reads what has arrived on all streams.
   void drain();
+  // Appends what drain() would look at.
+  void list(std::vector<pollfd>& sockets) const;
 
   std::size_t count() const { return streams_.size() + closing_.size(); }
 

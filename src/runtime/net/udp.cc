@@ -156,10 +156,13 @@ void Udp::wait_after_error() {
 std::size_t Udp::drain(std::size_t datagrams_max) {
   if (closed_ || draining_) return 0;
   draining_ = true;
-  for (std::size_t i = 0; i < kReturnedMax && hear_returned(); ++i) {
-  }
   std::size_t taken = 0;
   while (taken < datagrams_max && receive_batch(taken)) {
+  }
+  // A returned datagram fails one call, and wakes the loop until it is read.
+  if (std::exchange(call_failed_, false) || taken == 0) {
+    for (std::size_t i = 0; i < kReturnedMax && hear_returned(); ++i) {
+    }
   }
   draining_ = false;
   if (!queued_.empty()) flush();
@@ -205,6 +208,7 @@ bool Udp::receive_batch(std::size_t& taken) {
     }
     got = ::recvmmsg(socket_.native_handle(), headers.data(), kBatch, MSG_DONTWAIT, nullptr);
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return false;
+    call_failed_ |= got < 0;
   }
   const auto count = static_cast<std::size_t>(got);
   taken += count;
@@ -276,6 +280,7 @@ void Udp::transmit() {
       continue;
     }
     const int error = errno;
+    call_failed_ = true;
     if (error != EAGAIN && error != EWOULDBLOCK && ++attempts < kAttempts) continue;
     // The error belongs to the first unsent datagram. A full send buffer counts as loss, which the protocol
     // tolerates. A queue here would only delay its probes.

@@ -17,6 +17,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "hearsay/bytes.h"
@@ -63,6 +64,15 @@ class Udp : public std::enable_shared_from_this<Udp> {
   // Handles what has arrived, at most `datagrams_max` (rounded up to a batch), then sends what that caused. Returns
   // the number of datagrams.
   std::size_t drain(std::size_t datagrams_max);
+  // Calls `work`, and then sends what it has queued, without another turn of the loop.
+  template <class Work>
+  void send_after(Work work) {
+    const bool before = std::exchange(draining_, true);
+    work();
+    draining_ = before;
+    if (!queued_.empty()) flush();
+  }
+  int fd() { return socket_.native_handle(); }
   // Queues a copy. Invalid `from`: the system chooses the source address.
   void send(const Address& from, const Address& to, ByteView bytes);
   void close();
@@ -96,6 +106,7 @@ class Udp : public std::enable_shared_from_this<Udp> {
   Bytes queued_bytes_;           // one datagram after another
   std::vector<Unsent> refused_;  // to be reported by flush()
   bool draining_ = false;
+  bool call_failed_ = false;  // since returned datagrams were last looked for
   bool flush_requested_ = false;
   bool closed_ = false;
 };
