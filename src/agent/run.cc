@@ -1,4 +1,5 @@
 // The process around an agent: signals, the loop, and the exit status.
+#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -22,6 +23,9 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::seconds kStopLimit{5};
+// Free memory is returned to the system after the start and the join, and then at intervals.
+constexpr std::chrono::seconds kTrimFirst{5};
+constexpr std::chrono::seconds kTrimInterval{300};
 
 // Makes one line of the banner, in which runs of spaces become one.
 std::string one_line(std::string_view banner) {
@@ -57,6 +61,7 @@ class Process {
     say_hello(warnings);
     wait_for_signal();
     take_signals();
+    trim_after(kTrimFirst);
     systemd_.start(*agent_);
     loop_.run();
     systemd_.stop();
@@ -91,6 +96,18 @@ class Process {
       wait_for_signal();
       on_signal(signal);
     });
+  }
+
+  // glibc keeps the pages of freed blocks that lie between used ones.
+  void trim_after([[maybe_unused]] std::chrono::seconds pause) {
+#ifdef __GLIBC__
+    trim_.expires_after(pause);
+    trim_.async_wait([this](const boost::system::error_code& cancelled) {
+      if (cancelled) return;
+      ::malloc_trim(0);
+      trim_after(kTrimInterval);
+    });
+#endif
   }
 
   void reopen_log() {
@@ -161,6 +178,7 @@ class Process {
   asio::io_context loop_{1};
   asio::signal_set signals_;
   asio::steady_timer limit_;
+  asio::steady_timer trim_{loop_};
   Systemd systemd_;
   const std::string log_path_ = log_file_path();
   net::Aside<Result<void>> log_opener_{loop_};

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
+#include <memory>
 
 #include "agent/version.h"
 #include "cli/command_line.h"
@@ -53,7 +54,9 @@ int run(int count, const char* const* words, Terminal& terminal) {
     terminal.colour = false;
     if (place.rank > 0) terminal.out = terminal.err = [](std::string_view) {};
   }
-  CLI::App app("The gossip layer for a cluster: who is there, who has crashed, who is leaving.", "hearsay");
+  auto parser = std::make_unique<CLI::App>(
+      "The gossip layer for a cluster: who is there, who has crashed, who is leaving.", "hearsay");
+  CLI::App& app = *parser;
   app.set_help_flag("-h,--help", "Print this help and end");
   app.set_version_flag("--version", "hearsay " + std::string(agent::version()), "Print the version and end");
   app.require_subcommand(0, 1);  // otherwise "hearsay help join" would run join
@@ -99,7 +102,12 @@ int run(int count, const char* const* words, Terminal& terminal) {
   if (no_color != nullptr && no_color->count() > 0 && no_color->as<bool>()) terminal.colour = false;
   terminal.typed = "hearsay";
   for (int i = 1; i < count; ++i) terminal.typed += " " + shell_quoted(words[i]);
-  return commands.at(chosen)(terminal);
+  const Run command = commands.at(chosen);
+  if (chosen->get_name() == "agent") {  // it runs for years, and the parser has half a megabyte
+    commands.clear();
+    parser.reset();
+  }
+  return command(terminal);
 }
 
 }  // namespace hearsay::cli
