@@ -57,6 +57,7 @@ class Outcomes {
   explicit Outcomes(std::size_t max) : max_(max) {}
   bool full() const { return entries_.size() >= max_; }
   void push(Claim claim, const Outcome& outcome) { entries_.push_back({std::move(claim), outcome}); }
+  void reserve(std::size_t more) { entries_.reserve(std::min(entries_.size() + more, max_)); }
   bool empty() const { return next_ == entries_.size(); }
   // There is nothing at all to offer.
   bool idle() const { return empty() && !report_; }

@@ -57,7 +57,10 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
     void operator()(const wire::Suspect& suspect) const {
       protocol.gossip_round_.on_message(context, origin, suspect);
     }
-    void operator()(const wire::Alive& alive) const { protocol.gossip_round_.on_message(context, origin, alive); }
+    void operator()(const wire::Alive& alive) const {
+      if (!protocol.push_pull_.leaves_to_seed(context, alive.node))
+        protocol.gossip_round_.on_message(context, origin, alive);
+    }
     void operator()(const wire::Dead& dead) const { protocol.gossip_round_.on_message(context, origin, dead); }
     void operator()(const wire::User& user) const { protocol.route_user(context, origin, user.payload); }
   };
@@ -92,7 +95,7 @@ bool SwimProtocol::route_user(Context& context, const Origin& origin, ByteView p
     return false;
   }
   if (const auto* join = std::get_if<wire::JoinIntent>(&*decoded)) {
-    intents_.on_message(context, origin, *join);
+    if (!push_pull_.leaves_to_seed(context, join->node)) intents_.on_message(context, origin, *join);
   } else if (const auto* leave = std::get_if<wire::LeaveIntent>(&*decoded)) {
     intents_.on_message(context, origin, *leave);
   } else {

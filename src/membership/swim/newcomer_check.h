@@ -23,7 +23,7 @@
 namespace hearsay::swim {
 
 // Newcomers whose answer we wait for. If there are too many, the oldest is dropped.
-inline constexpr std::size_t kNewcomersMax = 512;
+inline constexpr std::size_t kNewcomersMax = 2048;
 // How many of them are pinged over TCP as well.
 inline constexpr std::size_t kNewcomersByStreamMax = 16;
 // How many newcomers one source may announce: in a burst, and then per second.

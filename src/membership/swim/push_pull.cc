@@ -22,6 +22,7 @@ constexpr unsigned kCatchUpsMax = 16;
 constexpr Duration kCatchUpLeast = std::chrono::milliseconds(500);
 // So many new members in one table, or more, have joined at the same time as we.
 constexpr std::size_t kCrowd = 16;
+constexpr Duration kNewFor = std::chrono::seconds(10);
 constexpr Duration kHurryPause = std::chrono::seconds(1);
 // News of a newcomer reaches every member well within this time.
 constexpr Duration kUnknownFor = std::chrono::seconds(30);
@@ -152,9 +153,10 @@ void PushPull::on_time(Context& context) {
   }
   if (context.now.steady >= ask_seed_) {
     ask_seed_ = kNever;
-    if (up) ask_seed(context);
+    if (up && asking_seed_.value == 0) ask_seed(context);
   }
-  shared_.on_time(context.now.steady);
+  for_joins_.on_time(context.now.steady);
+  for_newcomers_.on_time(context.now.steady);
   if (context.now.steady >= catch_up_) {
     catch_up_ = kNever;
     if (const MemberId peer = up ? anyone(context) : MemberId{}; peer.valid()) exchange_with(context, peer);
@@ -260,8 +262,15 @@ void PushPull::send_table(Context& context, const Address& peer) {
   pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
 }
 
+// Each would be checked by a ping and passed on, by every one of a thousand newcomers.
+bool PushPull::leaves_to_seed(const Context& context, std::string_view member) {
+  return awaits_seed() && !context.members.find(member).valid() && ++unknown_heard_ > kCrowd;
+}
+
 void PushPull::ask_seed(Context& context) {
-  wire::PushPull own = make_push_pull(context, false, {});
+  Bytes state;
+  user_state_->write(context, state);
+  wire::PushPull own = make_push_pull(context, false, state);
   std::erase_if(own.nodes, [&](const auto& node) { return node.name != context.config.name; });
   asking_seed_ = context.out.request(seed_, context.after(context.config.swim.stream_timeout), own);
   pending_.push_back(asking_seed_);
@@ -273,13 +282,35 @@ void PushPull::answer(Context& context, StreamId stream, bool join) {
   context.out.answer(stream, make_push_pull(context, join, state));
 }
 
-void PushPull::answer_newcomer(Context& context, StreamId stream) {
-  context.out.answer_encoded(stream, shared_.get(context, [&](Bytes& out) {
+void PushPull::answer_request(Context& context, StreamId stream, const wire::PushPull& request) {
+  if (request.nodes.size() != 1 || context.members.size() < kCrowd) return answer(context, stream, request.join);
+  const auto write = [&](Bytes& out) {
     Bytes state;
     user_state_->write(context, state);
     base::ByteWriter writer(out);
-    wire::encode(writer, make_push_pull(context, false, state));
-  }));
+    wire::encode(writer, make_push_pull(context, request.join, state));
+  };
+  // A node that joins must get the latest word about its own last run. Later it only looks for new members.
+  context.out.answer_encoded(stream, request.join ? for_joins_.get(context, context.members.version(), write)
+                                                  : for_newcomers_.get(context, context.members.size(), write));
+}
+
+bool PushPull::meet_crowd(Context& context, const Origin& origin, const wire::PushPull& table, Role role,
+                          bool asked) {
+  const auto& members = context.members;
+  const bool is_first = role == Role::join_answer ? members.up() <= 1 : role == Role::answer && members.size() == 1;
+  if (is_first) {
+    seed_ = origin.from;
+    unknown_heard_ = 0;
+  } else {
+    // A join of another peer may connect two clusters, and then its members are news to all.
+    const bool is_our_cluster = role == Role::request || asked || same_place(origin.from, seed_);
+    if (!is_our_cluster || context.now.steady >= new_until_ || table.nodes.size() < members.size() + kCrowd)
+      return false;
+  }
+  new_until_ = context.after(kNewFor);
+  if (ask_seed_ == kNever) ask_seed_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
+  return true;
 }
 
 void PushPull::plan_catch_up(Context& context, bool news) {
@@ -289,29 +320,23 @@ void PushPull::plan_catch_up(Context& context, bool news) {
 }
 
 void PushPull::on_message(Context& context, const Origin& origin, const wire::PushPull& table, Role role) {
-  std::erase(pending_, origin.stream);
+  const bool asked = std::erase(pending_, origin.stream) > 0;
+  if (origin.stream == asking_seed_) asking_seed_ = {};
   if (role == Role::request) {
     if (const std::string why = refusal_of_sender(context, origin, table); !why.empty()) {
       context.out.answer(origin.stream, wire::ErrorReply{why});
       return;
     }
-    if (table.join || !table.user_state.empty() || table.nodes.size() > 1 || context.members.size() < kCrowd) {
-      answer(context, origin.stream, table.join);
-    } else {
-      answer_newcomer(context, origin.stream);
-    }
+    answer_request(context, origin.stream, table);
     if (!answered_) hurry(context);
   }
-  // A joining node that knew nobody does not gossip what it learns: all whom it could tell know it already. If
-  // hundreds join at once, such echoes would crowd out real news.
-  const bool is_first = role == Role::join_answer && context.members.up() <= 1;
-  const bool is_seeds = role == Role::answer && origin.stream == asking_seed_;
-  const bool brings_crowd = is_seeds && table.nodes.size() >= context.members.size() + kCrowd;
-  if (is_first) seed_ = origin.from;
-  if (is_first || brings_crowd) ask_seed_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
+  // If hundreds join at once and gossip what they learn, such echoes crowd out real news.
+  const bool is_alone = context.members.up() <= 1;
+  const bool is_old = meet_crowd(context, origin, table, role, asked);
+  if (is_old) context.outcomes.reserve(2 * table.nodes.size());  // each with its intent
   bool news = false;
   for (const auto& node : table.nodes) {
-    const bool known = is_first || (brings_crowd && !context.members.find(node.name).valid());
+    const bool known = is_old && (is_alone || !context.members.find(node.name).valid());
     news = merge(context, origin, node, known) || news;
   }
   if (!table.user_state.empty())
@@ -319,11 +344,6 @@ void PushPull::on_message(Context& context, const Origin& origin, const wire::Pu
                        returned_since(context, table));
   if (role == Role::answer) look_for_self(context, origin, table);
   context.counters.add(Count::push_pulls);
-  // Others know less than the seed while the crowd arrives.
-  if (is_seeds) {
-    if (brings_crowd) plan_catch_up(context, true);
-    return;
-  }
   finish(context, role, news);
 }
 
@@ -345,10 +365,11 @@ void PushPull::look_for_self(Context& context, const Origin& origin, const wire:
 
 void PushPull::finish(Context& context, Role role, bool news) {
   if (role != Role::request) answered_ = true;
-  if (role == Role::join_answer) {
+  // Others know less than the seed, so they are asked after it.
+  if (role == Role::join_answer || awaits_seed()) {
     nothing_new_ = 0;
-    catch_ups_ = 0;
-    plan_catch_up(context, true);
+    catch_ups_ = awaits_seed() ? 1 : 0;
+    if (!awaits_seed()) plan_catch_up(context, true);
   } else if (role == Role::answer && catch_ups_ > 0 && catch_up_ == kNever && nothing_new_ < kCaughtUp) {
     plan_catch_up(context, news);
   }
@@ -377,6 +398,10 @@ std::string PushPull::refusal_of_sender(Context& context, const Origin& origin, 
 }
 
 void PushPull::on_stream_end(Context& context, StreamId stream) {
+  if (stream == asking_seed_) {
+    asking_seed_ = {};
+    plan_catch_up(context, true);
+  }
   if (std::erase(pending_, stream) + std::erase(comparing_, stream) > 0)
     context.counters.add(Count::push_pull_failures);
 }

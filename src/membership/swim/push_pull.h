@@ -60,6 +60,8 @@ class PushPull final : public component::Introduction, public component::Recepti
   Compared on_message(component::Context& context, const component::Origin& origin, const wire::Ack& ack);
   void on_stream_end(component::Context& context, StreamId stream);
   void exchange_with(component::Context& context, MemberId member);
+  // True if gossip about this member can be dropped: it is one of many unknown ones, and the seed will tell of all.
+  bool leaves_to_seed(const component::Context& context, std::string_view member);
   // Members have answered us for some time, but none of them has this node in its table.
   bool is_unseen() const { return is_unseen_; }
   // Exchanges tables with a random member now, or within a second if that was just done. Use it when others know
@@ -68,12 +70,15 @@ class PushPull final : public component::Introduction, public component::Recepti
   // Starts or stops the periodic exchange if its interval was, or is now, zero.
   void on_reconfigured(component::Context& context);
   void on_time(component::Context& context);
-  Time next_deadline() const { return first_of(tick_, catch_up_, ask_seed_, shared_.next_deadline()); }
+  Time next_deadline() const {
+    return first_of(tick_, catch_up_, ask_seed_, for_joins_.next_deadline(), for_newcomers_.next_deadline());
+  }
 
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, tick_, catch_up_, asked_, answered_, nothing_new_, catch_ups_, unknown_since_, pending_,
-            comparing_, compared_, seed_, ask_seed_, asking_seed_, shared_);
+            comparing_, compared_, seed_, ask_seed_, asking_seed_, unknown_heard_, new_until_, for_joins_,
+            for_newcomers_);
   }
 
  private:
@@ -87,6 +92,7 @@ class PushPull final : public component::Introduction, public component::Recepti
   void send_table(component::Context& context, const Address& peer);
   // Sends only our own row, and gets the table.
   void ask_seed(component::Context& context);
+  bool awaits_seed() const { return ask_seed_ != kNever || asking_seed_.value != 0; }
   void compare_with(component::Context& context, MemberId member);
   // None while a member is suspect, because an accusation by another node counts; or if too many have failed.
   std::optional<wire::TableSummary> summarize(const component::Context& context) const;
@@ -95,8 +101,11 @@ class PushPull final : public component::Introduction, public component::Recepti
   // A peer has the same table as we have.
   void on_equal(component::Context& context, Role role);
   void answer(component::Context& context, StreamId stream, bool join);
-  // Answers ask_seed().
-  void answer_newcomer(component::Context& context, StreamId stream);
+  void answer_request(component::Context& context, StreamId stream, const wire::PushPull& request);
+  // Plans to ask the seed if this table is our first one, or brings a crowd. True: all whom we could tell of its
+  // new members know them already. `asked`: it answers an exchange that this component began.
+  bool meet_crowd(component::Context& context, const component::Origin& origin, const wire::PushPull& table,
+                  Role role, bool asked);
   // Warns if members have answered for some time, but none of them has this node in its table.
   void look_for_self(component::Context& context, const component::Origin& origin, const wire::PushPull& table);
   void finish(component::Context& context, Role role, bool news);
@@ -116,7 +125,10 @@ class PushPull final : public component::Introduction, public component::Recepti
   Address seed_;                // answered our join, when we knew nobody
   Time ask_seed_ = kNever;
   StreamId asking_seed_;
-  SharedAnswer shared_;
+  std::size_t unknown_heard_ = 0;  // messages about unknown members since the first table
+  Time new_until_{};               // so long, many unknown members in a table have joined together with us
+  SharedAnswer for_joins_;
+  SharedAnswer for_newcomers_;  // answers ask_seed()
   std::vector<StreamId> pending_;
   std::vector<StreamId> comparing_;
   std::vector<MemberId> picked_;  // scratch

@@ -1,5 +1,5 @@
-// One compressed table for all who ask for it within a moment. When a thousand nodes have joined one member, all
-// of them ask it again, and making the table costs a hundred times as much as sending it.
+// One compressed table for all who ask for it within a moment. A thousand nodes may join one member at once, and
+// making the table costs much more than sending it.
 #pragma once
 
 #include "membership/component/context.h"
@@ -11,12 +11,12 @@ class SharedAnswer {
  public:
   static constexpr Duration kKept = std::chrono::milliseconds(250);
 
-  // `write` appends the encoded table. It is called only if there is no recent one with as many members.
+  // `write` appends the encoded table. It is called only if there is no recent one with the same key.
   template <class Write>
-  ByteView get(const component::Context& context, Write write) {
-    if (until_ != kNever && context.now.steady < until_ && members_ == context.members.size()) return message_;
+  ByteView get(const component::Context& context, std::uint64_t key, Write write) {
+    if (until_ != kNever && context.now.steady < until_ && key_ == key) return message_;
     until_ = context.after(kKept);
-    members_ = context.members.size();
+    key_ = key;
     message_.clear();
     write(message_);
     if (context.config.compression) {
@@ -33,12 +33,12 @@ class SharedAnswer {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(message_, members_, until_);
+    archive(message_, key_, until_);
   }
 
  private:
   Bytes message_;
-  std::uint32_t members_ = 0;
+  std::uint64_t key_ = 0;
   Time until_ = kNever;
 };
 

@@ -13,7 +13,7 @@
 namespace hearsay::net {
 namespace {
 
-constexpr int kListenBacklog = 512;
+constexpr int kListenBacklog = 4096;   // a thousand nodes may join at once
 constexpr int kBufferBytes = 2 << 20;  // memberlist udpRecvBufSize
 constexpr int kBufferBytesMin = 64 << 10;
 constexpr int kPortAttempts = 64;

@@ -40,7 +40,7 @@ class AcceptHandler {
 // Belongs to the thread of its loop. Lives until its last handler has run. After close() it makes no calls.
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
-  static constexpr std::size_t kAcceptsPerWake = 64;
+  static constexpr std::size_t kAcceptsPerWake = 256;
   static constexpr std::chrono::minutes kQuiet{1};
 
   // Takes a socket made by open_listener.
