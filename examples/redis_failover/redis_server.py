@@ -12,7 +12,7 @@ import json
 import re
 import socket
 from collections.abc import Callable
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 ANSWER_SECONDS = 1.0
@@ -64,7 +64,7 @@ class View:
 
     @property
     def has_offset(self) -> bool:
-        """A server that has loaded an append-only file says 0, however new its data is."""
+        """A server that has loaded an append-only file has 0, however new its data is."""
         return self.is_whole or self.offset > 0 or not self.mark.epoch
 
     @property
@@ -147,11 +147,14 @@ class Server:
             *first, ("INFO", "server", "persistence", "replication", "keyspace"), ("FCALL_RO", "hearsay_mark", 0),
             ("CONFIG", "GET", "replica-priority"), ("CONFIG", "GET", "min-replicas-to-write"), harmless="Function not found")
         info = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
-        return View(self.name, self.ip, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
+        view = View(self.name, self.ip, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
                     int(info["master_repl_offset"]), sum(map(int, re.findall(r":keys=(\d+)", text))), int(priority[1]),
                     (info["master_host"], int(info["master_port"])) if "master_host" in info else None,
                     int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None,
                     info["rdb_last_bgsave_status"] == info["aof_last_write_status"] == "ok", int(wait[1]))
+        # Redis 8 makes up an offset from the size of its append-only file. It is true only after a synchronisation.
+        is_made_up = not view.is_whole and info["aof_enabled"] == "1" and info["repl_backlog_active"] == "0"
+        return replace(view, offset=0) if is_made_up else view
 
     def detach(self) -> View:
         """From now on it neither takes nor confirms a write, so its position stands still."""
