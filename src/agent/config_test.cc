@@ -311,7 +311,8 @@ TEST(AgentConfig, names_that_dns_cannot_carry_are_faults_before_the_start) {
 
 TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is for script/lint
   // One value for each key that differs from its default; what does not change the printed text is not wired.
-  const std::string before = print_config(load("").config);
+  const AgentConfig defaults = load("").config;
+  const std::string before = print_config(defaults);
   const std::vector<Entry> rule{{{"action", {"admit"}}}};
   const std::vector<Entry> handler{{{"event", {"deploy"}}, {"run", {"/bin/true"}}}};
   const std::vector<Entry> election{{{"name", {"db"}}, {"etcd", {"10.0.0.1"}}}};
@@ -342,7 +343,7 @@ TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is
                                                        handler,
                                                        election,
                                                        Tags{{"dc", "eu"}}}) {
-      AgentConfig config = load("").config;
+      AgentConfig config = defaults;
       if (setting.read(config, {std::string(setting.key), "test", value})) continue;
       changed = changed || print_config(config) != before || !secret_of(setting, config).empty();
     }
