@@ -80,8 +80,8 @@ class Pod:
         kubelet.starts.append(name)
 
     def exec(self, command):
-        return run(*self.machine.enter, "nsenter", f"--target={self.process.pid}", "--mount", "--uts", *self.confined,
-                   *command, check=False, timeout=60)
+        return run(*self.machine.enter, "nsenter", f"--target={self.process.pid}", "--mount", "--uts", "--root",
+                   *self.confined, *command, check=False, timeout=60)
 
     def passes(self, probe):
         return self.exec(CONTAINER[probe]["exec"]["command"]).returncode == 0
