@@ -275,7 +275,7 @@ TEST_F(States, an_owner_whose_generation_nobody_believes_is_told_why_and_the_cur
   EXPECT_NE(warnings_[0].second.find("hearsay repair-generation"), std::string::npos);
 }
 
-// 95 % are known to hold a version after at most twice the time that it takes to reach them.
+// 95 % are known to hold a version after at most twice the time that it takes to reach them, and a gossip interval.
 TEST_F(States, a_member_that_waits_learns_soon_whom_a_version_has_reached) {
   for (const auto& [nodes, family] : {std::pair{Place{100}, Family::swim}, std::pair{Place{100}, Family::heartbeat},
                                       std::pair{Place{1000}, Family::swim}}) {
@@ -286,7 +286,7 @@ TEST_F(States, a_member_that_waits_learns_soon_whom_a_version_has_reached) {
     EXPECT_GE(holders_->held, nodes * 95 / 100);
     EXPECT_EQ(holders_->members, nodes);
     EXPECT_EQ(holders_->others, 0u);
-    EXPECT_LE(holders_->took, 2 * held);
+    EXPECT_LE(holders_->took, 2 * held + milliseconds(200));
     EXPECT_LE(holders_->questions, 2u);
     EXPECT_LE(holders_->answer_bytes, nodes * 32);
     std::printf(
