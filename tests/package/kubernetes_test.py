@@ -1,10 +1,12 @@
 """The container and the manifests. No engine runs here: the test does what the kubelet and the cluster's DNS would do
 with these files."""
 import json
+import os
 import re
 import shutil
 import signal
 import subprocess
+from pathlib import Path
 
 import kubernetes.client
 import pytest
@@ -130,6 +132,10 @@ class Kubelet:
         self.dns.send_signal(signal.SIGHUP)
 
     def close(self):
+        # A process that has changed its user no longer dies with its parent.
+        for parent in (pod.process.pid for pod in self.pods if pod.process.poll() is None):
+            for child in Path(f"/proc/{parent}/task/{parent}/children").read_text().split():
+                os.kill(int(child), signal.SIGKILL)
         for process in (self.dns, *(pod.process for pod in self.pods)):
             process.kill()
             process.wait()
