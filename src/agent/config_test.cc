@@ -319,33 +319,34 @@ TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is
   for (const Setting& setting : settings()) {
     if (setting.key == "encrypt") continue;
     bool changed = false;
-    for (const auto& value :
-         std::initializer_list<decltype(Given::value)>{std::string("7s"),
-                                                       std::int64_t{600},
-                                                       std::int64_t{7},
-                                                       true,
-                                                       false,
-                                                       std::string("json"),
-                                                       std::string("stop"),
-                                                       std::string("wan"),
-                                                       std::string("heartbeat"),
-                                                       std::string("push"),
-                                                       std::string("timeout"),
-                                                       std::string("exponential"),
-                                                       std::string("majority"),
-                                                       std::string("sketch"),
-                                                       std::string("5MB"),
-                                                       std::string("1.2.3.4:5"),
-                                                       std::string("error"),
-                                                       std::vector<std::string>{"10.0.0.0/8"},
-                                                       std::vector<std::string>{R"({"name":"a"})"},
-                                                       rule,
-                                                       handler,
-                                                       election,
-                                                       Tags{{"dc", "eu"}}}) {
+    for (const auto& value : std::initializer_list<decltype(Given::value)>{
+             std::string("1.2.3.4:5"),  // first, so that no name is looked up
+             std::string("7s"),
+             std::int64_t{600},
+             std::int64_t{7},
+             true,
+             false,
+             std::string("json"),
+             std::string("stop"),
+             std::string("wan"),
+             std::string("heartbeat"),
+             std::string("push"),
+             std::string("timeout"),
+             std::string("exponential"),
+             std::string("majority"),
+             std::string("sketch"),
+             std::string("5MB"),
+             std::string("error"),
+             std::vector<std::string>{"10.0.0.0/8"},
+             std::vector<std::string>{R"({"name":"a"})"},
+             rule,
+             handler,
+             election,
+             Tags{{"dc", "eu"}}}) {
       AgentConfig config = defaults;
       if (setting.read(config, {std::string(setting.key), "test", value})) continue;
-      changed = changed || print_config(config) != before || !secret_of(setting, config).empty();
+      changed = print_config(config) != before || !secret_of(setting, config).empty();
+      if (changed) break;
     }
     EXPECT_TRUE(changed) << setting.key;
   }
