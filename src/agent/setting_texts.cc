@@ -126,7 +126,7 @@ constexpr Meaning kMeanings[] = {
      "lost."},
     {"compression", "Compress gossip that becomes smaller by it, and streams."},
     {"coordinates",
-     "Learn how far members are from each other, and tell others, for `hearsay rtt` and `serf rtt`: 45 bytes in "
+     "Learn how far members are from each other, and tell others, for `hearsay rtt` and `serf rtt`: 23 bytes in "
      "each answer to a probe, 130 for Serf. Without effect in the heartbeat family, which has no probes."},
     {"log_level", "The least important records that are logged."},
     {"log_format",
