@@ -6,7 +6,16 @@ namespace hearsay::services {
 
 using component::Context;
 
+bool Delivery::coalesces(Time now, const std::string& name) const {
+  const auto ended = ended_.find(name);
+  return bursts_.contains(name) || (ended != ended_.end() && now < ended->second.until);
+}
+
 void Delivery::take(Context& context, UserEvent event) {
+  if (const auto ended = ended_.find(event.name); event.coalesce && ended != ended_.end()) {
+    if (context.now.steady < ended->second.until && event.time < ended->second.newest) return;
+    ended_.erase(ended);
+  }
   const auto known = event.coalesce ? bursts_.find(event.name) : bursts_.end();
   if (!event.coalesce || (known == bursts_.end() && bursts_.size() >= kBurstsMax))
     return queue(context, std::move(event));
@@ -50,6 +59,8 @@ void Delivery::on_time(Context& context) {
       burst.at_latest = context.after(kBurstMax);
       ++at;
     } else {
+      std::erase_if(ended_, [&](const auto& ended) { return context.now.steady >= ended.second.until; });
+      if (ended_.size() < kBurstsMax) ended_[at->first] = {burst.newest, context.after(kBurstRemembered)};
       at = bursts_.erase(at);
     }
   }

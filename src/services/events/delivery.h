@@ -17,6 +17,8 @@ namespace hearsay::services {
 // Serf's user-quiescent-period and user-coalesce-period.
 inline constexpr Duration kBurstPause = std::chrono::seconds(1);
 inline constexpr Duration kBurstMax = std::chrono::seconds(3);
+// For so long after a burst, its stragglers are still dropped.
+inline constexpr Duration kBurstRemembered = std::chrono::minutes(1);
 // Limits for names with a burst, and for events that wait for earlier ones. Above them, events are delivered at
 // once.
 inline constexpr std::size_t kBurstsMax = 256;
@@ -25,6 +27,8 @@ inline constexpr std::size_t kTurnsMax = 1024;
 class Delivery {
  public:
   void take(component::Context& context, UserEvent event);
+  // True if events of this name have allowed coalescing lately.
+  bool coalesces(Time now, const std::string& name) const;
   void on_time(component::Context& context);
   Time next_deadline() const { return due_; }
 
@@ -44,10 +48,15 @@ class Delivery {
     UserEvent event;
     Time due{};
   };
+  struct Ended {
+    LamportTime newest{};
+    Time until{};  // when it is forgotten
+  };
   void queue(component::Context& context, UserEvent event);
   void tell(component::Context& context, UserEvent event);
 
   std::map<std::string, Burst> bursts_;
+  std::map<std::string, Ended> ended_;
   std::multimap<LamportTime, Turn> turns_;
   LamportTime told_{};  // the latest time that was delivered
   Time due_ = kNever;   // next time to check

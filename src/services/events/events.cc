@@ -286,7 +286,9 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
                          });
   for (const auto& slot : events) {
     for (const auto& event : slot.events) {
-      const wire::UserEvent one{slot.time, event.name, event.payload, false};
+      // Serf's list does not say which events allow coalescing.
+      const wire::UserEvent one{slot.time, event.name, event.payload,
+                                delivery_.coalesces(context.now.steady, std::string(event.name))};
       if (clock_.witness(context.now.steady, one.time) && take(context, one)) hear(context, one, from_afar);
     }
   }

@@ -389,6 +389,18 @@ TEST_F(DeliveryTest, of_a_burst_the_first_and_the_last_are_told) {
   EXPECT_EQ(told_within(Duration{}), "6 ");
 }
 
+TEST_F(DeliveryTest, a_straggler_of_a_burst_does_not_replace_its_last_event) {
+  take(9, "9", true);
+  EXPECT_EQ(told_within(5 * kBurstPause), "9 ");
+  EXPECT_TRUE(delivery.coalesces(steady, "deploy"));
+  take(3, "3", true);
+  take(4, "plain", false);
+  EXPECT_EQ(told_within(kBurstRemembered), "plain ");
+  EXPECT_FALSE(delivery.coalesces(steady, "deploy"));
+  take(5, "5", true);
+  EXPECT_EQ(told_within(Duration{}), "5 ");
+}
+
 TEST_F(DeliveryTest, a_burst_without_end_is_told_of_now_and_then) {
   std::string told;
   for (std::uint64_t i = 1; i <= 70; ++i) {
