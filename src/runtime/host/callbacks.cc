@@ -25,7 +25,16 @@ void Callbacks::take(Work work) {
     notices_waiting_ += work.notice ? 1 : 0;
     waiting_.push_back(std::move(work));
   }
-  guarded("HostOptions::deliver", [this] { deliver_([self = shared_from_this()] { self->run_next(); }); });
+  // If `deliver` throws, the callback runs with the next one. Otherwise all later ones would be one behind.
+  const std::size_t count = undelivered_.exchange(0) + 1;
+  bool delivered = false;
+  guarded("HostOptions::deliver", [&] {
+    deliver_([self = shared_from_this(), count] {
+      for (std::size_t i = 0; i < count; ++i) self->run_next();
+    });
+    delivered = true;
+  });
+  if (!delivered) undelivered_ += count;
 }
 
 // Called on the embedder's loop.

@@ -6,6 +6,7 @@
 // One runs at a time. After close() none runs, and waiting ones are dropped.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -54,6 +55,7 @@ class Callbacks : public std::enable_shared_from_this<Callbacks> {
 
   const Deliver deliver_;
   const LogSink log_;
+  std::atomic<std::size_t> undelivered_ = 0;
   std::recursive_mutex running_;  // held while one runs, which may end the host, or run its own loop
   std::mutex mutex_;              // guards the members below; never held while a callback runs
   std::deque<Work> waiting_;
