@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/system/system_error.hpp>
 #include <deque>
 #include <future>
 #include <mutex>
@@ -100,11 +101,16 @@ struct Host::Impl {
       persistence = std::move(*opened);
     }
     const auto impl = std::make_shared<Impl>();
-    if (loop == nullptr) {
-      impl->own_loop = std::make_shared<asio::io_context>(1);
-      loop = impl->own_loop.get();
+    try {
+      if (loop == nullptr) {
+        impl->own_loop = std::make_shared<asio::io_context>(1);
+        loop = impl->own_loop.get();
+      }
+      impl->core = std::make_shared<Core>(*loop, options);
+    } catch (const boost::system::system_error& error) {
+      return fail(Errc::io, std::string("no event loop for the host: ") + error.what(),
+                  "raise the limit of open files ('ulimit -n')");
     }
-    impl->core = std::make_shared<Core>(*loop, options);
     if (auto error = impl->core->open(options, std::move(persistence))) return Failure(*std::move(error));
 
     asio::post(*loop, [core = impl->core] { core->begin(); });
@@ -112,7 +118,8 @@ struct Host::Impl {
       try {
         impl->thread = net::start_thread("hearsay", [own = impl->own_loop] { own->run(); });
       } catch (const std::system_error& error) {
-        return fail(Errc::io, std::string("no thread for the host: ") + error.what(), "raise the limit of threads");
+        return fail(Errc::io, std::string("no thread for the host: ") + error.what(),
+                    "raise the limit of threads ('ulimit -u'), or of virtual memory ('ulimit -v')");
       }
     }
     return std::unique_ptr<Host>(new Host(impl));

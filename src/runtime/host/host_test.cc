@@ -656,6 +656,15 @@ TEST(host, it_may_be_destroyed_by_a_callback_on_the_loop_of_its_embedder) {
   EXPECT_TRUE(loop.run_until([&] { return a == nullptr; }));
 }
 
+TEST(host, without_descriptors_its_start_returns_an_error) {
+  const auto host = [] {
+    const net::NoDescriptors none;
+    return Host::start(quick("a"));
+  }();
+  ASSERT_FALSE(host);
+  EXPECT_NE(host.error().cure.find("ulimit -n"), std::string::npos);
+}
+
 // ---- on a Boost.Asio loop ----
 
 std::unique_ptr<Host> started_on(boost::asio::io_context& loop, HostOptions options) {

@@ -346,21 +346,6 @@ TEST(tcp, a_peer_that_takes_bytes_one_at_a_time_cannot_hold_a_closed_stream) {
   EXPECT_EQ(server.counters.streams_stalled, 1u);
 }
 
-// While it exists, this process cannot open descriptors.
-class NoDescriptors {
- public:
-  NoDescriptors() {
-    EXPECT_EQ(::getrlimit(RLIMIT_NOFILE, &before_), 0);
-    rlimit none = before_;
-    none.rlim_cur = 3;
-    EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
-  }
-  ~NoDescriptors() { ::setrlimit(RLIMIT_NOFILE, &before_); }
-
- private:
-  rlimit before_{};
-};
-
 TEST(tcp, without_descriptors_it_is_our_own_fault_that_a_connection_fails) {
   asio::io_context loop;
   Party server(loop), client(loop);
