@@ -491,7 +491,9 @@ void MemberTable::heard_extension(MemberId id, bool tells_evidence, bool keeps_s
 }
 
 void MemberTable::heard_no_extension(MemberId id) {
-  if (!contains(id) || rows_[id.index].speaks_hearsay) return;
+  if (!contains(id)) return;
+  // Serf may have taken its place at the same incarnation.
+  rows_[id.index].speaks_hearsay = rows_[id.index].tells_evidence = rows_[id.index].keeps_state = false;
   rows_[id.index].is_plain = true;
   if (!rows_[id.index].was_plain) ++version_;
   rows_[id.index].was_plain = true;

@@ -257,6 +257,16 @@ TEST_F(MemberTableTest, of_those_who_do_not_tell_of_restarts_no_life_is_known) {
   EXPECT_EQ(table->describe(id).life, std::nullopt) << "nobody watches";
 }
 
+TEST_F(MemberTableTest, a_member_that_answers_as_serf_no_longer_speaks_hearsay) {
+  say(alive("n1", 1));
+  const MemberId id = table->find("n1");
+  table->heard_extension(id, true, true);
+  table->heard_no_extension(id);
+  EXPECT_FALSE(table->row(id).speaks_hearsay);
+  EXPECT_FALSE(table->row(id).keeps_state);
+  EXPECT_TRUE(table->row(id).is_plain);
+}
+
 TEST_F(MemberTableTest, a_member_that_was_found_dead_and_had_left_has_left) {
   say(alive("n1", 3));
   say(dead("n1", 3));
