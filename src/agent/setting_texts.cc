@@ -236,7 +236,8 @@ constexpr Meaning kMeanings[] = {
     {"serf.leave_propagate_delay", "How long a leaving node stays after that."},
     {"serf.recent_intent_timeout", "News that an unknown member joins or leaves is remembered for this long."},
     {"serf.forget_after", "Failed members are forgotten after this."},
-    {"serf.tombstone_timeout", "Members that left are forgotten after this. Below a minute, late gossip may bring one back, and it fails."},
+    {"serf.tombstone_timeout",
+     "Members that left are forgotten after this. Below a minute, late gossip may bring one back, and it fails."},
 
     {"contact",
      "Staying in contact. The peers of `join`, and those that answered a `hearsay join`, are the seeds: while "
