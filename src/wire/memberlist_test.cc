@@ -141,7 +141,8 @@ TEST(Memberlist, types_that_do_not_belong_there_are_unexpected) {
     const bool in_datagram = type <= 5 || type == 8 || type == 11;
     const auto datagram = decode_datagram_message(bytes);
     EXPECT_EQ(datagram.has_value(), in_datagram) << type;
-    EXPECT_EQ(datagram ? Fault::unexpected : datagram.error(), Fault::unexpected) << type;
+    const Fault fault = type == 0xe1 || type == 0xe2 ? Fault::truncated : Fault::unexpected;  // short probes
+    EXPECT_EQ(datagram ? fault : datagram.error(), fault) << type;
     const bool in_stream = type == 0 || type == 2 || type == 6 || type == 8 || type == 13;
     const auto stream = decode_stream(bytes);
     EXPECT_EQ(stream.has_value(), in_stream) << type;

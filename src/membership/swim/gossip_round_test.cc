@@ -137,7 +137,13 @@ TEST_F(GossipRoundTest, without_news_the_ticks_sleep_and_go_on_in_their_rhythm) 
   hear(wire::Suspect{{1}, "n2", "n3"});
   auto news = context();
   gossip_round.maybe_wake(news);
-  EXPECT_EQ(gossip_round.next_deadline(), first + milliseconds(800));
+  EXPECT_EQ(gossip_round.next_deadline(), steady) << "news is sent at once";
+  gossip_round.on_time(news);
+  EXPECT_EQ(out->items().size(), 1u);
+  hear(wire::Suspect{{1}, "n2", "n4"});
+  hear(alive_message("n2", 2, 2));
+  gossip_round.maybe_wake(news);
+  EXPECT_EQ(gossip_round.next_deadline(), first + milliseconds(800)) << "but only once in an interval";
   steady += milliseconds(500);
   auto late = context();
   gossip_round.maybe_wake(late);

@@ -14,7 +14,7 @@ class StateWatchTest : public tests::ComponentFixture {
     for (std::uint8_t last = 2; last <= 5; ++last) add(last);
     table->heard_extension(id("n2"), true, true);
     table->heard_extension(id("n3"), true, true);
-    for (const char* met : {"n2", "n4"}) table->heard_no_extension(id(met));  // does not change n2's
+    table->heard_no_extension(id("n4"));
     publish("dc", "eu");
   }
   void publish(std::string key, std::string value) {
