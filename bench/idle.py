@@ -15,7 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests"))
-from support.cluster import Agent, Cluster  # noqa: E402
+from support.cluster import Agent, Cluster, HearsayAgent, SerfAgent  # noqa: E402
 
 SETTLE_SECONDS = 10
 
@@ -30,7 +30,7 @@ def cpu_ms(agent: Agent) -> float:
     return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e6
 
 
-def start(cluster: Cluster, kind: str, name: str) -> Agent:
+def start(cluster: Cluster, kind: str, name: str) -> HearsayAgent | SerfAgent:
     if kind == "serf":
         return cluster.serf(name, profile="lan").start()
     agent = cluster.hearsay(name, "--data-dir", cluster.directory / name, profile="lan")
