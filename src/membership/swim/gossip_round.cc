@@ -107,29 +107,39 @@ void GossipRound::maybe_wake(const Context& context) {
 }
 
 void GossipRound::on_time(Context& context) {
-  const auto& swim = context.config.swim;
-  if (context.now.steady >= at_once_) {
-    at_once_ = kNever;
-    next_at_once_ = context.after(swim.gossip_interval);
-    // At least half of the transmissions are left for the rounds, which outlast a short outage.
-    send(context, std::min<std::size_t>(std::size_t{2} * swim.gossip_fanout,
-                                        component::transmit_limit(context.config, context.members) / 2));
-  }
+  if (context.now.steady >= at_once_) send_at_once(context);
   if (asleep_ || context.now.steady < tick_) return;
-  tick_ = context.after(swim.gossip_interval);
+  tick_ = context.after(context.config.swim.gossip_interval);
   asleep_ = context.rumors.empty();
-  if (!asleep_) send(context, swim.gossip_fanout);
+  if (!asleep_) send_round(context);
+  told_at_once_.clear();
 }
 
-void GossipRound::send(Context& context, std::size_t peers) {
-  broadcast::pick_peers(
-      context.members, rng_, peers,
-      [&](MemberId, const table::Row& row) {
-        if (table::is_up(row.verdict)) return !row.refuses;
-        return row.verdict == Verdict::dead &&
-               context.now.steady - row.verdict_since <= context.config.swim.gossip_to_the_dead;
-      },
-      picked_);
+void GossipRound::send_at_once(Context& context) {
+  const auto& swim = context.config.swim;
+  at_once_ = kNever;
+  next_at_once_ = context.after(swim.gossip_interval);
+  // At least half of the transmissions are left for the rounds, which outlast a short outage.
+  const std::size_t peers = std::min<std::size_t>(std::size_t{2} * swim.gossip_fanout,
+                                                  component::transmit_limit(context.config, context.members) / 2);
+  const auto listens = [](MemberId, const table::Row& row) { return table::is_up(row.verdict) && !row.refuses; };
+  broadcast::pick_peers(context.members, rng_, peers, listens, told_at_once_);
+  for (const MemberId peer : told_at_once_) context.out.send_rumors(component::peer_of(context.members, peer));
+}
+
+void GossipRound::send_round(Context& context) {
+  const auto& swim = context.config.swim;
+  const auto may_listen = [&](MemberId, const table::Row& row) {
+    if (table::is_up(row.verdict)) return !row.refuses;
+    return row.verdict == Verdict::dead && context.now.steady - row.verdict_since <= swim.gossip_to_the_dead;
+  };
+  // In a small cluster a rumor may be sent only twice. It must not go to the same peer both times.
+  const auto is_untold = [&](MemberId id, const table::Row& row) {
+    return may_listen(id, row) && std::ranges::find(told_at_once_, id) == told_at_once_.end();
+  };
+  broadcast::pick_peers(context.members, rng_, swim.gossip_fanout, is_untold, picked_);
+  if (picked_.empty() && !told_at_once_.empty())
+    broadcast::pick_peers(context.members, rng_, swim.gossip_fanout, may_listen, picked_);
   for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer));
 }
 

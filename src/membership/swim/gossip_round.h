@@ -29,20 +29,22 @@ class GossipRound {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, tick_, asleep_, queued_, at_once_, next_at_once_);
+    archive(rng_, tick_, asleep_, queued_, at_once_, next_at_once_, told_at_once_);
   }
 
  private:
-  void send(component::Context& context, std::size_t peers);
+  void send_at_once(component::Context& context);
+  void send_round(component::Context& context);
 
   base::Rng rng_;
   Time tick_ = kNever;
   bool asleep_ = false;
   std::uint64_t queued_ = 0;  // RumorQueue::queued() after the last input
   Time at_once_ = kNever;
-  Time next_at_once_{};           // the earliest time
-  std::vector<MemberId> picked_;  // scratch
-  Bytes encoded_;                 // scratch
+  Time next_at_once_{};                 // the earliest time
+  std::vector<MemberId> told_at_once_;  // since the last round
+  std::vector<MemberId> picked_;        // scratch
+  Bytes encoded_;                       // scratch
 };
 
 }  // namespace hearsay::swim

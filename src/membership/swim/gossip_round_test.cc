@@ -150,6 +150,33 @@ TEST_F(GossipRoundTest, without_news_the_ticks_sleep_and_go_on_in_their_rhythm) 
   EXPECT_EQ(gossip_round.next_deadline(), first + milliseconds(800)) << "who is late is not asleep";
 }
 
+TEST_F(GossipRoundTest, news_goes_at_once_to_a_living_peer_and_in_the_next_round_to_the_others) {
+  config.swim.retransmit_mult = 2;
+  for (std::uint8_t last = 2; last <= 4; ++last) add(last);
+  submit(table::DeadClaim{"n4", {1}, "n9"});
+  auto now_context = context();
+  gossip_round.start(now_context);
+  steady = gossip_round.next_deadline();
+  const auto run = [&] {
+    auto tick = context();
+    gossip_round.maybe_wake(tick);
+    gossip_round.on_time(tick);
+    return sent();
+  };
+  run();
+  for (std::uint32_t incarnation = 2; incarnation < 30; ++incarnation) {
+    steady += milliseconds(1);
+    hear(alive_message("n2", incarnation, 2));
+    const auto at_once = run();
+    ASSERT_EQ(at_once.size(), 1u);
+    EXPECT_FALSE(at_once[0].starts_with("10.0.0.4:"));
+    steady = gossip_round.next_deadline();
+    const auto round = run();
+    EXPECT_EQ(round.size(), 2u);
+    EXPECT_EQ(std::ranges::count(round, at_once[0]), 0);
+  }
+}
+
 TEST_F(GossipRoundTest, an_echo_is_no_claim) {
   hear(alive_message("n2", 3, 2));
   auto now_context = context();
