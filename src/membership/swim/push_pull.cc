@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <bit>
 
-#include "base/hash.h"
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/own_facts.h"
+#include "membership/swim/table_summary.h"
 #include "membership/table/precedence.h"
 
 namespace hearsay::swim {
@@ -29,12 +29,6 @@ constexpr Duration kUnknownFor = std::chrono::seconds(30);
 
 table::AliveClaim alive_claim(const Context& context, const wire::PushNode& node) {
   return {node.name, node.incarnation, node.addr, component::port_or_own(context, node.port), node.meta, node.vsn};
-}
-
-std::uint32_t short_hash(std::string_view name) {
-  base::Hasher hash;
-  hash.add(name);
-  return static_cast<std::uint32_t>(hash.value());
 }
 
 // The other members that are down in this table, and up at a higher incarnation in ours; sorted.
@@ -174,48 +168,13 @@ MemberId PushPull::anyone(const Context& context) {
   return picked_.empty() ? MemberId{} : picked_[0];
 }
 
-std::optional<wire::TableSummary> PushPull::summarize(const Context& context) const {
-  const auto& members = context.members;
-  wire::TableSummary summary;
-  base::Hasher hash;
-  hash.add(user_state_->hash(context));
-  for (const MemberId id : members.order()) {
-    const auto& row = members.row(id);
-    if (row.verdict == Verdict::suspect) return std::nullopt;
-    if (table::status_of(row) == Status::failed) summary.failed.push_back(short_hash(members.name(id)));
-    // Nodes forget members that are down at different times, and newcomers never learn of them.
-    if (row.verdict != Verdict::alive || (row.incarnation == 0 && !members.is_unreachable(id))) continue;
-    hash.add(members.name(id));
-    hash.add(members.addr(id));
-    hash.add(members.meta(id));
-    hash.add(std::uint64_t{row.incarnation} << 32 | std::uint64_t{row.port} << 1 | members.is_unreachable(id));
-  }
-  if (summary.failed.size() > wire::kSummaryFailedMax) return std::nullopt;
-  summary.hash = hash.value();
-  return summary;
-}
-
-std::optional<wire::TableSummary> PushPull::agree(Context& context, ByteView summary) const {
-  auto theirs = wire::decode_table_summary(summary);
-  if (component::readable(context, theirs) == nullptr) return std::nullopt;
-  auto ours = summarize(context);
-  if (!ours || ours->hash != theirs->hash) return std::nullopt;
-  std::ranges::sort(theirs->failed);
-  const auto missed_its_leave = [&](MemberId id) {
-    return table::status_of(context.members.row(id)) == Status::left &&
-           std::ranges::binary_search(theirs->failed, short_hash(context.members.name(id)));
-  };
-  if (std::ranges::any_of(context.members.order(), missed_its_leave)) return std::nullopt;
-  return ours;
-}
-
 void PushPull::compare_with(Context& context, MemberId member) {
   // Among N members, every Nth time the tables travel anyway, for the little that no summary covers. On average
   // that costs the same at every N.
   if (++compared_ >= context.members.up()) compared_ = 0;
   const auto& row = context.members.row(member);
   const bool compares = compared_ > 0 && !row.is_plain && row.versions[1] >= component::kStreamPingProtocol;
-  const auto summary = compares ? summarize(context) : std::nullopt;
+  const auto summary = compares ? summarize(context, *user_state_) : std::nullopt;
   if (!summary) return exchange_with(context, member);
   const Bytes greeting = wire::greeting(context.extension, context.config.cluster, *summary);
   // Without names, as a table: any node at the address answers, and takes it for no member's sign of life.
@@ -226,7 +185,7 @@ void PushPull::compare_with(Context& context, MemberId member) {
 
 void PushPull::on_summary(Context& context, const Origin& origin, SeqNo seq, ByteView summary) {
   Bytes payload;
-  if (const auto ours = agree(context, summary)) {
+  if (const auto ours = agree(context, *user_state_, summary)) {
     base::ByteWriter writer(payload);
     wire::encode(writer, *ours);
     on_equal(context, Role::request);
@@ -236,7 +195,7 @@ void PushPull::on_summary(Context& context, const Origin& origin, SeqNo seq, Byt
 
 PushPull::Compared PushPull::on_message(Context& context, const Origin& origin, const wire::Ack& ack) {
   if (std::erase(comparing_, origin.stream) == 0) return Compared::not_ours;
-  if (!ack.payload.empty() && agree(context, ack.payload)) {
+  if (!ack.payload.empty() && agree(context, *user_state_, ack.payload)) {
     on_equal(context, Role::answer);
     return Compared::equal;
   }

@@ -94,10 +94,6 @@ class PushPull final : public component::Introduction, public component::Recepti
   void ask_seed(component::Context& context);
   bool awaits_seed() const { return ask_seed_ != kNever || asking_seed_.value != 0; }
   void compare_with(component::Context& context, MemberId member);
-  // None while a member is suspect, because an accusation by another node counts; or if too many have failed.
-  std::optional<wire::TableSummary> summarize(const component::Context& context) const;
-  // Our own summary, if the encoded one shows that an exchange would bring its sender nothing.
-  std::optional<wire::TableSummary> agree(component::Context& context, ByteView summary) const;
   // A peer has the same table as we have.
   void on_equal(component::Context& context, Role role);
   void answer(component::Context& context, StreamId stream, bool join);
