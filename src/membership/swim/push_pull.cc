@@ -1,7 +1,6 @@
 #include "membership/swim/push_pull.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/own_facts.h"
@@ -15,15 +14,6 @@ using component::Origin;
 using table::Verdict;
 
 namespace {
-// After a join, tables are exchanged until kCaughtUp exchanges in a row bring nothing new, but at most
-// kCatchUpsMax times. The pause between two is one to two times kCatchUpLeast, and longer in large clusters.
-constexpr unsigned kCaughtUp = 2;
-constexpr unsigned kCatchUpsMax = 16;
-constexpr Duration kCatchUpLeast = std::chrono::milliseconds(500);
-// So many new members in one table, or more, have joined at the same time as we.
-constexpr std::size_t kCrowd = 16;
-constexpr Duration kNewFor = std::chrono::seconds(10);
-constexpr Duration kHurryPause = std::chrono::seconds(1);
 // News of a newcomer reaches every member well within this time.
 constexpr Duration kUnknownFor = std::chrono::seconds(30);
 
@@ -61,14 +51,6 @@ std::optional<table::AliveClaim> newcomer_in(const Context& context, const wire:
   }
   if (found->state != wire::NodeState::alive) return std::nullopt;
   return alive_claim(context, *found);
-}
-
-Duration push_pull_period(Duration interval, std::uint32_t nodes) {
-  constexpr std::uint32_t kUnscaled = 32;
-  if (nodes <= kUnscaled) return interval;
-  // ceil(log2 n) is the width of n - 1.
-  const auto ceiling = static_cast<int>(std::bit_width(nodes - 1));
-  return interval * (ceiling - 5 + 1);
 }
 
 wire::PushPull make_push_pull(const Context& context, bool join, ByteView user_state) {
@@ -145,20 +127,12 @@ void PushPull::on_time(Context& context) {
     tick_ = context.after(push_pull_period(context.config.swim.push_pull_interval, context.members.up()));
     if (const MemberId peer = up ? anyone(context) : MemberId{}; peer.valid()) compare_with(context, peer);
   }
-  if (context.now.steady >= ask_seed_) {
-    ask_seed_ = kNever;
-    if (up && asking_seed_.value == 0) ask_seed(context);
-  }
+  if (const auto seed = catch_up_.take_due_seed(context.now.steady); seed && up) ask_seed(context, *seed);
   for_joins_.on_time(context.now.steady);
   for_newcomers_.on_time(context.now.steady);
-  if (context.now.steady >= catch_up_) {
-    catch_up_ = kNever;
+  if (catch_up_.take_due_exchange(context.now.steady)) {
     if (const MemberId peer = up ? anyone(context) : MemberId{}; peer.valid()) exchange_with(context, peer);
   }
-}
-
-void PushPull::hurry(Context& context) {
-  catch_up_ = std::min(catch_up_, std::max(context.now.steady, asked_ + kHurryPause));
 }
 
 MemberId PushPull::anyone(const Context& context) {
@@ -206,7 +180,7 @@ PushPull::Compared PushPull::on_message(Context& context, const Origin& origin, 
 void PushPull::on_equal(Context& context, Role role) {
   unknown_since_ = {};
   is_unseen_ = false;
-  finish(context, role, false);
+  catch_up_.on_exchanged(context, role, false);
 }
 
 void PushPull::exchange_with(Context& context, MemberId member) {
@@ -215,24 +189,19 @@ void PushPull::exchange_with(Context& context, MemberId member) {
 
 void PushPull::send_table(Context& context, const Address& peer) {
   const Time deadline = context.after(context.config.swim.stream_timeout);
-  asked_ = context.now.steady;
+  catch_up_.on_exchange_begun(context);
   Bytes state;
   user_state_->write(context, state);
   pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
 }
 
-// Each would be checked by a ping and passed on, by every one of a thousand newcomers.
-bool PushPull::leaves_to_seed(const Context& context, std::string_view member) {
-  return awaits_seed() && !context.members.find(member).valid() && ++unknown_heard_ > kCrowd;
-}
-
-void PushPull::ask_seed(Context& context) {
+void PushPull::ask_seed(Context& context, const Address& seed) {
   Bytes state;
   user_state_->write(context, state);
   wire::PushPull own = make_push_pull(context, false, state);
   std::erase_if(own.nodes, [&](const auto& node) { return node.name != context.config.name; });
-  asking_seed_ = context.out.request(seed_, context.after(context.config.swim.stream_timeout), own);
-  pending_.push_back(asking_seed_);
+  pending_.push_back(context.out.request(seed, context.after(context.config.swim.stream_timeout), own));
+  catch_up_.on_seed_asked(pending_.back());
 }
 
 void PushPull::answer(Context& context, StreamId stream, bool join) {
@@ -254,44 +223,19 @@ void PushPull::answer_request(Context& context, StreamId stream, const wire::Pus
                                                   : for_newcomers_.get(context, context.members.size(), write));
 }
 
-bool PushPull::meet_crowd(Context& context, const Origin& origin, const wire::PushPull& table, Role role,
-                          bool asked) {
-  const auto& members = context.members;
-  const bool is_first = role == Role::join_answer ? members.up() <= 1 : role == Role::answer && members.size() == 1;
-  if (is_first) {
-    seed_ = origin.from;
-    unknown_heard_ = 0;
-  } else {
-    // A join of another peer may connect two clusters, and then its members are news to all.
-    const bool is_our_cluster = role == Role::request || asked || same_place(origin.from, seed_);
-    if (!is_our_cluster || context.now.steady >= new_until_ || table.nodes.size() < members.size() + kCrowd)
-      return false;
-  }
-  new_until_ = context.after(kNewFor);
-  if (ask_seed_ == kNever) ask_seed_ = context.after(kCatchUpLeast + rng_.within(kCatchUpLeast));
-  return true;
-}
-
-void PushPull::plan_catch_up(Context& context, bool news) {
-  nothing_new_ = news ? 0 : nothing_new_ + 1;
-  if (nothing_new_ >= kCaughtUp || ++catch_ups_ > kCatchUpsMax) return;
-  catch_up_ = context.after(push_pull_period(kCatchUpLeast + rng_.within(kCatchUpLeast), context.members.up()));
-}
-
 void PushPull::on_message(Context& context, const Origin& origin, const wire::PushPull& table, Role role) {
   const bool asked = std::erase(pending_, origin.stream) > 0;
-  if (origin.stream == asking_seed_) asking_seed_ = {};
   if (role == Role::request) {
     if (const std::string why = refusal_of_sender(context, origin, table); !why.empty()) {
       context.out.answer(origin.stream, wire::ErrorReply{why});
       return;
     }
     answer_request(context, origin.stream, table);
-    if (!answered_) hurry(context);
+    if (!catch_up_.is_answered()) hurry(context);
   }
   // If hundreds join at once and gossip what they learn, such echoes crowd out real news.
   const bool is_alone = context.members.up() <= 1;
-  const bool is_old = meet_crowd(context, origin, table, role, asked);
+  const bool is_old = catch_up_.meet_crowd(context, origin, table, role, asked);
   if (is_old) context.outcomes.reserve(2 * table.nodes.size());  // each with its intent
   bool news = false;
   for (const auto& node : table.nodes) {
@@ -303,7 +247,7 @@ void PushPull::on_message(Context& context, const Origin& origin, const wire::Pu
                        returned_since(context, table));
   if (role == Role::answer) look_for_self(context, origin, table);
   context.counters.add(Count::push_pulls);
-  finish(context, role, news);
+  catch_up_.on_exchanged(context, role, news);
 }
 
 void PushPull::look_for_self(Context& context, const Origin& origin, const wire::PushPull& table) {
@@ -320,18 +264,6 @@ void PushPull::look_for_self(Context& context, const Origin& origin, const wire:
                                            " answers, but does not know this node: others may not reach it at " +
                                            to_string(context.config.advertise) +
                                            "; check the address that it advertises, and the firewalls"}});
-}
-
-void PushPull::finish(Context& context, Role role, bool news) {
-  if (role != Role::request) answered_ = true;
-  // Others know less than the seed, so they are asked after it.
-  if (role == Role::join_answer || awaits_seed()) {
-    nothing_new_ = 0;
-    catch_ups_ = awaits_seed() ? 1 : 0;
-    if (!awaits_seed()) plan_catch_up(context, true);
-  } else if (role == Role::answer && catch_ups_ > 0 && catch_up_ == kNever && nothing_new_ < kCaughtUp) {
-    plan_catch_up(context, news);
-  }
 }
 
 // A table does not name its sender. If all its members at the address it came from are refused, the sender is one
@@ -357,10 +289,7 @@ std::string PushPull::refusal_of_sender(Context& context, const Origin& origin, 
 }
 
 void PushPull::on_stream_end(Context& context, StreamId stream) {
-  if (stream == asking_seed_) {
-    asking_seed_ = {};
-    plan_catch_up(context, true);
-  }
+  catch_up_.on_stream_end(context, stream);
   if (std::erase(pending_, stream) + std::erase(comparing_, stream) > 0)
     context.counters.add(Count::push_pull_failures);
 }

@@ -8,8 +8,7 @@
 // agrees with it answers with its own, and no table travels. Serf agents and earlier releases answer with an empty
 // ack, so they get the table.
 //
-// A newcomer catches up with those who joined at the same time. It first asks the member that it joined, because
-// they asked that one, too. Then it exchanges tables with random members.
+// A newcomer exchanges tables more often (catch_up.h).
 #pragma once
 
 #include <algorithm>
@@ -19,13 +18,11 @@
 
 #include "base/rng.h"
 #include "membership/component/context.h"
+#include "membership/swim/catch_up.h"
 #include "membership/swim/shared_answer.h"
 #include "wire/extension.h"
 
 namespace hearsay::swim {
-
-// `interval` for up to 32 nodes; above that, times ceil(log2 nodes - 5) + 1 (memberlist util.go pushPullScale).
-Duration push_pull_period(Duration interval, std::uint32_t nodes);
 
 // Our table as a message; valid until the table changes. `user_state` must outlive it. Members that left more than
 // `gossip_to_the_dead` ago are omitted: memberlist peers may have forgotten them, and would take the entry for news
@@ -38,7 +35,8 @@ std::optional<table::AliveClaim> newcomer_in(const component::Context& context, 
 
 class PushPull final : public component::Introduction, public component::Reception {
  public:
-  PushPull(base::Rng rng, component::UserState& user_state) : rng_(rng), user_state_(&user_state) {}
+  PushPull(base::Rng rng, component::UserState& user_state)
+      : rng_(rng), user_state_(&user_state), catch_up_(rng.fork("catch_up")) {}
 
   void start(component::Context& context);
   // Sends a ping that only `node` answers, and only if it is in our cluster. Serf agents ignore the cluster.
@@ -49,8 +47,7 @@ class PushPull final : public component::Introduction, public component::Recepti
                    Time deadline) override;
   void readmit(component::Context& context, const table::AliveClaim& newcomer, Incarnation held) override;
   void welcome(component::Context& context, StreamId stream, std::string_view newcomer) override;
-  // A request, an answer to one of our requests, or the answer to our join.
-  enum class Role : std::uint8_t { request, answer, join_answer };
+  using Role = TableRole;
   void on_message(component::Context& context, const component::Origin& origin, const wire::PushPull& table,
                   Role role);
   // A ping on a stream has brought the summary of a peer's table.
@@ -60,25 +57,24 @@ class PushPull final : public component::Introduction, public component::Recepti
   Compared on_message(component::Context& context, const component::Origin& origin, const wire::Ack& ack);
   void on_stream_end(component::Context& context, StreamId stream);
   void exchange_with(component::Context& context, MemberId member);
-  // True if gossip about this member can be dropped: it is one of many unknown ones, and the seed will tell of all.
-  bool leaves_to_seed(const component::Context& context, std::string_view member);
+  bool leaves_to_seed(const component::Context& context, std::string_view member) {
+    return catch_up_.leaves_to_seed(context, member);
+  }
   // Members have answered us for some time, but none of them has this node in its table.
   bool is_unseen() const { return is_unseen_; }
   // Exchanges tables with a random member now, or within a second if that was just done. Use it when others know
   // something that gossip does not bring.
-  void hurry(component::Context& context);
+  void hurry(const component::Context& context) { catch_up_.hurry(context); }
   // Starts or stops the periodic exchange if its interval was, or is now, zero.
   void on_reconfigured(component::Context& context);
   void on_time(component::Context& context);
   Time next_deadline() const {
-    return first_of(tick_, catch_up_, ask_seed_, for_joins_.next_deadline(), for_newcomers_.next_deadline());
+    return first_of(tick_, catch_up_.next_deadline(), for_joins_.next_deadline(), for_newcomers_.next_deadline());
   }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, tick_, catch_up_, asked_, answered_, nothing_new_, catch_ups_, unknown_since_, pending_,
-            comparing_, compared_, seed_, ask_seed_, asking_seed_, unknown_heard_, new_until_, for_joins_,
-            for_newcomers_);
+    archive(rng_, tick_, catch_up_, unknown_since_, pending_, comparing_, compared_, for_joins_, for_newcomers_);
   }
 
  private:
@@ -91,38 +87,22 @@ class PushPull final : public component::Introduction, public component::Recepti
   MemberId anyone(const component::Context& context);
   void send_table(component::Context& context, const Address& peer);
   // Sends only our own row, and gets the table.
-  void ask_seed(component::Context& context);
-  bool awaits_seed() const { return ask_seed_ != kNever || asking_seed_.value != 0; }
+  void ask_seed(component::Context& context, const Address& seed);
   void compare_with(component::Context& context, MemberId member);
   // A peer has the same table as we have.
   void on_equal(component::Context& context, Role role);
   void answer(component::Context& context, StreamId stream, bool join);
   void answer_request(component::Context& context, StreamId stream, const wire::PushPull& request);
-  // Plans to ask the seed if this table is our first one, or brings a crowd. True: all whom we could tell of its
-  // new members know them already. `asked`: it answers an exchange that this component began.
-  bool meet_crowd(component::Context& context, const component::Origin& origin, const wire::PushPull& table,
-                  Role role, bool asked);
   // Warns if members have answered for some time, but none of them has this node in its table.
   void look_for_self(component::Context& context, const component::Origin& origin, const wire::PushPull& table);
-  void finish(component::Context& context, Role role, bool news);
-  void plan_catch_up(component::Context& context, bool news);
 
   base::Rng rng_;
   component::UserState* user_state_;
   Time tick_ = kNever;
-  Time catch_up_ = kNever;      // after a join: the next exchange, until two in a row bring nothing new
-  Time asked_{};                // when we last started an exchange
-  bool answered_ = false;       // somebody has answered since our start; before that our table may be outdated
-  unsigned nothing_new_ = 0;    // exchanges in a row without news since the join
-  unsigned catch_ups_ = 0;      // exchanges since the join
+  CatchUp catch_up_;
   Time unknown_since_{};        // to the members that answer us; Time{}: the latest one knows us
   bool is_unseen_ = false;      // ... and we have warned about it
   std::uint32_t compared_ = 0;  // comparisons since the last periodic exchange without one
-  Address seed_;                // answered our join, when we knew nobody
-  Time ask_seed_ = kNever;
-  StreamId asking_seed_;
-  std::size_t unknown_heard_ = 0;  // messages about unknown members since the first table
-  Time new_until_{};               // so long, many unknown members in a table have joined together with us
   SharedAnswer for_joins_;
   SharedAnswer for_newcomers_;  // answers ask_seed()
   std::vector<StreamId> pending_;
