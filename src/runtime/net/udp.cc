@@ -154,8 +154,8 @@ void Udp::wait_after_error() {
 }
 
 std::size_t Udp::drain(std::size_t datagrams_max) {
-  if (closed_ || draining_) return 0;
-  draining_ = true;
+  if (closed_ || will_flush_) return 0;
+  will_flush_ = true;
   std::size_t taken = 0;
   while (taken < datagrams_max && receive_batch(taken)) {
   }
@@ -164,7 +164,7 @@ std::size_t Udp::drain(std::size_t datagrams_max) {
     for (std::size_t i = 0; i < kReturnedMax && hear_returned(); ++i) {
     }
   }
-  draining_ = false;
+  will_flush_ = false;
   if (!queued_.empty()) flush();
   return taken;
 }
@@ -235,7 +235,7 @@ void Udp::send(const Address& from, const Address& to, ByteView bytes) {
   if (queued_.size() == kBatch) transmit();
   queued_.push_back({from, to, bytes.size()});
   queued_bytes_.insert(queued_bytes_.end(), bytes.begin(), bytes.end());
-  if (!draining_) request_flush();
+  if (!will_flush_) request_flush();
 }
 
 void Udp::request_flush() {

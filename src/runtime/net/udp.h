@@ -67,9 +67,9 @@ class Udp : public std::enable_shared_from_this<Udp> {
   // Calls `work`, and then sends what it has queued, without another turn of the loop.
   template <class Work>
   void send_after(Work work) {
-    const bool before = std::exchange(draining_, true);
+    const bool before = std::exchange(will_flush_, true);
     work();
-    draining_ = before;
+    will_flush_ = before;
     if (!queued_.empty()) flush();
   }
   int fd() { return socket_.native_handle(); }
@@ -105,8 +105,8 @@ class Udp : public std::enable_shared_from_this<Udp> {
   std::vector<Queued> queued_;
   Bytes queued_bytes_;           // one datagram after another
   std::vector<Unsent> refused_;  // to be reported by flush()
-  bool draining_ = false;
-  bool call_failed_ = false;  // since returned datagrams were last looked for
+  bool will_flush_ = false;      // within drain() or send_after()
+  bool call_failed_ = false;     // since returned datagrams were last looked for
   bool flush_requested_ = false;
   bool closed_ = false;
 };
