@@ -201,7 +201,7 @@ def test_a_joiner_with_the_wrong_key_is_told_so(cluster, theirs, ours, expected)
 def test_a_joiner_with_the_wrong_label_is_told_where_to_look(cluster):
     first = cluster.hearsay("first", "--label", "blue").start()
     second = cluster.hearsay("second", "--label", "green").start()
-    refused(second.ask("join", first.address, check=False), first.address, "label")
+    refused(second.ask("join", first.address, check=False), first.address, "has just ended", "label")
     assert first.info()["counters"]["dropped_label"] > 0
 
 

@@ -25,8 +25,10 @@ const char* cure_of(std::string_view failure) {
   if (says("it is encrypted"))
     return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it again";
   if (says("it is not encrypted")) return "give that node the keyring of this one, and start it again";
-  if (says("another label") || says("reset") || says("closed the stream"))  // as a node does that has another label
-    return "look whether both have the same label; `hearsay info` on that node says what it drops";
+  if (says("another label")) return "give both the same label";
+  if (says("reset") || says("closed the stream"))
+    return "that node has just ended, or has another label or name than expected; `hearsay info` there says what "
+           "it drops";
   return "check that a node runs there, its gossip port, and firewalls for TCP and UDP";
 }
 
