@@ -6,6 +6,20 @@
 
 namespace hearsay::services {
 
+Coordinate Coordinates::Peer::coordinate() const {
+  Coordinate at{{}, height, adjustment, error};
+  std::ranges::copy(position, at.position.begin());
+  return at;
+}
+
+void Coordinates::Peer::set(const Coordinate& at) {
+  const auto narrow = [](double number) { return static_cast<float>(number); };
+  std::ranges::transform(at.position, position.begin(), narrow);
+  height = narrow(at.height);
+  adjustment = narrow(at.adjustment);
+  error = narrow(at.error);
+}
+
 Coordinates::Coordinates(const Config& config, base::Rng rng) : self_(config.name), vivaldi_(rng) {
   told_.reserve(wire::kCoordinateBytes + wire::kShortCoordinateBytes);
   write_own();
@@ -33,46 +47,42 @@ void Coordinates::on_probe(Context& context, const component::ProbeReport& repor
   if (readable(context, theirs) == nullptr) return;
   const Duration taken = report.ended - report.began;
   if (!is_possible(*theirs) || taken > kRoundTripMax) return context.counters.add(Count::dropped_coordinates);
-  const std::string_view name = context.members.name(report.member);
-  auto peer = peers_.find(name);
-  if (peer == peers_.end()) peer = peers_.emplace(name, Peer{}).first;
-  peer->second.at = *theirs;
-  vivaldi_.update(*theirs, peer->second.latency.add(taken));
+  members_ = &context.members;
+  auto peer = std::ranges::lower_bound(peers_, report.member, {}, &Peer::member);
+  if (peer == peers_.end() || peer->member != report.member) peer = peers_.insert(peer, Peer{report.member});
+  peer->set(*theirs);
+  vivaldi_.update(*theirs, peer->latency.add(taken));
   write_own();
 }
 
 void Coordinates::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (context.members.zones().is_on()) zoned_ = &context.members;
-  if (!outcome.accepted() || peers_.empty()) return;
-  if (const auto* forgotten = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
-    peers_.erase(forgotten->name);
-  } else if (context.members.contains(outcome.member) && context.members.is_far(outcome.member)) {
-    peers_.erase(std::string(context.members.name(outcome.member)));  // it may have been near before
-  } else if (outcome.before != outcome.after && context.members.contains(outcome.member)) {
-    const auto peer = peers_.find(context.members.name(outcome.member));
-    if (peer != peers_.end()) peer->second.up = table::is_up(outcome.verdict);
-  }
+  members_ = &context.members;
+  if (!outcome.accepted() || (members_->contains(outcome.member) && !members_->is_far(outcome.member))) return;
+  // It is forgotten, or it may have been near before.
+  const auto peer = std::ranges::lower_bound(peers_, outcome.member, {}, &Peer::member);
+  if (peer != peers_.end() && peer->member == outcome.member) peers_.erase(peer);
 }
 
 // ---- answering ----
 
-const Coordinate* Coordinates::find(const std::string& member) const {
-  if (member.empty() || member == self_) return &vivaldi_.own();
-  const auto peer = peers_.find(member);
-  return peer == peers_.end() ? nullptr : &peer->second.at;
+std::optional<Coordinate> Coordinates::find(const std::string& member) const {
+  if (member.empty() || member == self_) return vivaldi_.own();
+  if (peers_.empty()) return std::nullopt;
+  const MemberId id = members_->find(member);
+  const auto peer = std::ranges::lower_bound(peers_, id, {}, &Peer::member);
+  return peer != peers_.end() && peer->member == id ? std::optional(peer->coordinate()) : std::nullopt;
 }
 
 std::optional<Coordinate> Coordinates::read(const ReadCoordinate& question, Time /*now*/) const {
-  const Coordinate* known = find(question.member);
-  return known == nullptr ? std::nullopt : std::optional(*known);
+  return find(question.member);
 }
 
 std::optional<Duration> Coordinates::read(const ReadRoundTrip& question, Time /*now*/) const {
-  const Coordinate* from = find(question.from);
-  const Coordinate* to = find(question.to);
-  if (from != nullptr && to != nullptr) return round_trip(*from, *to);
-  if (zoned_ == nullptr || (from == nullptr && to == nullptr)) return std::nullopt;
-  const auto* zone = zoned_->zones().of(zoned_->find(from == nullptr ? question.from : question.to));
+  const auto from = find(question.from);
+  const auto to = find(question.to);
+  if (from && to) return round_trip(*from, *to);
+  if (!has_zones() || (!from && !to)) return std::nullopt;
+  const auto* zone = members_->zones().of(members_->find(from ? question.to : question.from));
   return zone == nullptr ? std::nullopt : zone->round_trip;
 }
 
@@ -81,31 +91,35 @@ std::optional<Duration> Coordinates::read(const ReadRoundTrip& question, Time /*
 void Coordinates::add_by_zones(std::vector<Distance>& all) const {
   Duration at_home{};
   for (const Distance& one : all) {
-    if (zoned_->zones().is_own(zoned_->find(one.member))) at_home = std::max(at_home, one.round_trip);
+    if (members_->zones().is_own(members_->find(one.member))) at_home = std::max(at_home, one.round_trip);
   }
-  for (const MemberId id : zoned_->order()) {
-    const auto* zone = zoned_->zones().of(id);
-    const std::string name(zoned_->name(id));
-    if (zone == nullptr || zone->cut_off_since || !table::is_up(zoned_->row(id).verdict) || find(name) != nullptr)
-      continue;
-    if (const auto distance = zoned_->is_far(id) ? zone->round_trip : at_home) all.push_back({name, *distance});
+  for (const MemberId id : members_->order()) {
+    const auto* zone = members_->zones().of(id);
+    const std::string name(members_->name(id));
+    if (zone == nullptr || zone->cut_off_since || !table::is_up(members_->row(id).verdict) || find(name)) continue;
+    if (const auto distance = members_->is_far(id) ? zone->round_trip : at_home) all.push_back({name, *distance});
   }
 }
 
 std::vector<Distance> Coordinates::read(const ReadNearest& question, Time /*now*/) const {
   std::vector<Distance> all;
-  const Coordinate* from = find(question.from);
-  if (from == nullptr) return all;
-  if (from != &vivaldi_.own()) all.push_back({self_, round_trip(*from, vivaldi_.own())});
-  for (const auto& [name, peer] : peers_) {
-    if (peer.up && from != &peer.at) all.push_back({name, round_trip(*from, peer.at)});
+  const auto from = find(question.from);
+  if (!from) return all;
+  for (const Peer& peer : peers_) {
+    if (!members_->contains(peer.member) || !table::is_up(members_->row(peer.member).verdict)) continue;
+    const std::string_view name = members_->name(peer.member);
+    if (name != question.from) all.push_back({std::string(name), round_trip(*from, peer.coordinate())});
   }
-  if (zoned_ != nullptr) add_by_zones(all);
+  std::ranges::sort(all, {}, &Distance::member);
+  if (!question.from.empty() && question.from != self_)
+    all.insert(all.begin(), {self_, round_trip(*from, vivaldi_.own())});
+  if (has_zones()) add_by_zones(all);
   std::ranges::stable_sort(all, {}, &Distance::round_trip);
   // Young coordinates can be wrong by more than the distance between two zones.
-  if (zoned_ != nullptr)
-    std::stable_partition(all.begin(), all.end(),
-                          [&](const Distance& one) { return zoned_->zones().is_own(zoned_->find(one.member)); });
+  if (has_zones())
+    std::stable_partition(all.begin(), all.end(), [&](const Distance& one) {
+      return members_->zones().is_own(members_->find(one.member));
+    });
   return all;
 }
 

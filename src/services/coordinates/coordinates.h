@@ -2,7 +2,8 @@
 // the acks to our probes bring the coordinates of others, together with the round trip.
 #pragma once
 
-#include <map>
+#include <array>
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,25 +30,34 @@ class Coordinates final : public Service {
   void hash(component::HashArchive& archive) override;
 
  private:
+  // Kept small, because in the end there is one for each member. A float is exact to 8 ns in 100 ms.
   struct Peer {
-    Coordinate at;
-    LatencyFilter latency;
-    bool up = true;
+    MemberId member;
+    std::array<float, Coordinate::kDimensions> position{};
+    float height = 0;
+    float adjustment = 0;
+    float error = 0;
+    LatencyFilter latency{};
+
+    Coordinate coordinate() const;
+    void set(const Coordinate& at);
     template <class Archive>
     void fields(Archive& archive) {
-      archive(at.position, at.height, at.adjustment, at.error, latency, up);
+      Coordinate at = coordinate();
+      archive(member, at.position, at.height, at.adjustment, at.error, latency);
     }
   };
-  // Null: unknown. An empty name stands for this node.
-  const Coordinate* find(const std::string& member) const;
+  // An empty name stands for this node.
+  std::optional<Coordinate> find(const std::string& member) const;
+  bool has_zones() const { return members_ != nullptr && members_->zones().is_on(); }
   void write_own();
   void add_by_zones(std::vector<Distance>& all) const;
 
-  const table::MemberTable* zoned_ = nullptr;  // the members, if this node has a zone
+  const table::MemberTable* members_ = nullptr;  // since the first probe or outcome
   std::string self_;
   Vivaldi vivaldi_;
-  Bytes told_;                                      // our own coordinate in both forms; never moves
-  std::map<std::string, Peer, std::less<>> peers_;  // only members of the table
+  Bytes told_;              // our own coordinate in both forms; never moves
+  std::deque<Peer> peers_;  // sorted by id; only members of the table
 };
 
 }  // namespace hearsay::services

@@ -53,7 +53,10 @@ TEST_F(CoordinatesTest, an_answer_tells_where_its_sender_is_and_moves_us) {
   EXPECT_FALSE(read(ReadCoordinate{"n2"}));
   EXPECT_FALSE(read(ReadRoundTrip{{}, "n2"}));
   for (int i = 0; i < 50; ++i) answer(2, milliseconds(80), at(0.02));
-  EXPECT_EQ(read(ReadCoordinate{"n2"}), at(0.02));
+  const Coordinate kept = read(ReadCoordinate{"n2"}).value();
+  EXPECT_NEAR(kept.position[0], 0.02, 1e-9);
+  EXPECT_NEAR(kept.height, Coordinate::kHeightMin, 1e-9);
+  EXPECT_NEAR(kept.error, 0.1, 1e-8);
   const auto estimate = read(ReadRoundTrip{"self", "n2"});
   ASSERT_TRUE(estimate);
   EXPECT_NEAR(static_cast<double>(estimate->count()), 80e6, 2e6);
@@ -90,6 +93,11 @@ TEST_F(CoordinatesTest, members_are_listed_by_distance_while_they_are_up) {
   offer(submit(table::DeadClaim{"n4", {2}, "n3"}));
   offer(submit(table::ForgetClaim{"n4"}));
   EXPECT_FALSE(read(ReadCoordinate{"n4"}));
+  NodeInfo info;
+  coordinates.fill(info);
+  EXPECT_EQ(info.of<CoordinateFigures>().known, 2u);
+  add(6);
+  EXPECT_FALSE(read(ReadCoordinate{"n6"})) << "it has the row of n4";
 }
 
 TEST_F(CoordinatesTest, what_cannot_be_or_came_by_a_detour_changes_nothing) {
