@@ -47,14 +47,11 @@ struct OpenSslAead::Context {
   }
 };
 
-OpenSslAead::OpenSslAead() : library_(OSSL_LIB_CTX_new()), provider_(OSSL_PROVIDER_load(library_, "default")) {
-  CHECK(library_ != nullptr && provider_ != nullptr);
-  contexts_.reserve(kContextsMax);
-}
+OpenSslAead::OpenSslAead() = default;
 
 OpenSslAead::~OpenSslAead() {
   contexts_.clear();
-  OSSL_PROVIDER_unload(provider_);
+  if (provider_ != nullptr) OSSL_PROVIDER_unload(provider_);
   OSSL_LIB_CTX_free(library_);
 }
 
@@ -68,6 +65,9 @@ EVP_CIPHER_CTX* OpenSslAead::context_for(ByteView key, Direction direction) {
     return context.evp;
   }
 
+  if (library_ == nullptr) library_ = OSSL_LIB_CTX_new();
+  if (library_ != nullptr && provider_ == nullptr) provider_ = OSSL_PROVIDER_load(library_, "default");
+  if (provider_ == nullptr) return nullptr;
   const char* name = key.size() == 16 ? "AES-128-GCM" : key.size() == 24 ? "AES-192-GCM" : "AES-256-GCM";
   const std::unique_ptr<EVP_CIPHER, decltype(&EVP_CIPHER_free)> cipher(EVP_CIPHER_fetch(library_, name, nullptr),
                                                                        &EVP_CIPHER_free);

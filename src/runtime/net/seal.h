@@ -40,8 +40,8 @@ class OpenSslAead final : public Aead {
   EVP_CIPHER_CTX* context_for(ByteView key, Direction direction);
   static bool add_aad(EVP_CIPHER_CTX* context, Direction direction, ByteView aad);
 
-  OSSL_LIB_CTX* library_;
-  OSSL_PROVIDER* provider_;
+  OSSL_LIB_CTX* library_ = nullptr;  // made for the first key
+  OSSL_PROVIDER* provider_ = nullptr;
   std::vector<Context> contexts_;
   std::uint64_t uses_ = 0;
 };
