@@ -22,6 +22,10 @@ Time next_ring(Time deadline) {
   return Time((since + kRingStep - Duration(1)) / kRingStep * kRingStep);
 }
 
+// The loop reports descriptors in the order in which they became ready. So if the alarm is no later than this, all
+// that arrived before the deadline has been read.
+constexpr Duration kOnTime = 2 * kRingStep;
+
 // At most this many host names are remembered with their addresses.
 constexpr std::size_t kResolvedMax = 64;
 
@@ -336,7 +340,8 @@ void Pool::ring() {
   list_due();
   // Reads everything that has arrived before it runs the timers. After a pause, acks wait in the socket while every
   // timer is due, and members would be suspected wrongly.
-  const bool reads = has_input();
+  const bool is_late = !due_.empty() && clock_.now().steady - schedule_.begin()->first.first > kOnTime;
+  const bool reads = is_late && has_input();
   if (reads) {
     // Nodes of one pool may answer each other here. The next round then delivers their answers.
     for (int round = 0; round < kDrainRounds && udp->drain(Udp::kDrainMax) != 0; ++round) {

@@ -4,7 +4,7 @@
 // and one listener, and all share the interner, the encryption contexts, the nonces and the resolver.
 //
 //   wake-up: datagrams, stream bytes --> node.on_*(now, input); perform(node.actions())
-//   alarm:   read everything that has arrived (bounded), then node.on_time(now) for all nodes that are due
+//   alarm:   if late, read what has arrived (bounded); then node.on_time(now) for all nodes that are due
 //
 // Invariants: a node gets no input while its own actions are performed. After close(), only handlers remain that
 // find the pool closed and do nothing. A started pool belongs to the thread of its loop; another thread may make
