@@ -17,7 +17,7 @@ TEST(TraceHash, of_a_plain_cluster) {
   plan.network.loss = 0.05;
   plan.network.jitter = std::chrono::milliseconds(2);
   plan.faults = {{.what = Fault::What::crash, .at = std::chrono::seconds(10), .place = 3}};
-  EXPECT_EQ(hash_of(plan), 18298085361693864415u);
+  EXPECT_EQ(hash_of(plan), 11900194538151601976u);
 }
 
 TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
@@ -27,13 +27,13 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
   plan.network.duplicate = 0.1;
   plan.network.reorder = 0.1;
   plan.network.bandwidth = 100'000;
-  EXPECT_EQ(hash_of(plan), 8208409450203123504u);
+  EXPECT_EQ(hash_of(plan), 10319004342368505219u);
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 13416293330953063805u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 17943787154365859812u);
-  EXPECT_EQ(hash_of(swarm_plan(27)), 7269134461070883846u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 10257043939152595390u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 499874040055317358u);
+  EXPECT_EQ(hash_of(swarm_plan(27)), 8572977233520058768u);
 }
 
 }  // namespace
