@@ -1,8 +1,11 @@
 # Shared by the scripts, which source it. Moves to the root of the repository, and sets up the compiler's cache.
 # shellcheck shell=bash
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@" # started with sh
 set -euo pipefail
+unset CDPATH
+this_script=$(readlink -f "$0")
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-cd "$root"
+cd "$root" || exit
 
 jobs=$(nproc 2>/dev/null || echo 2)
 
@@ -17,8 +20,17 @@ die() {
   exit 1
 }
 
+[[ -x script/bootstrap ]] ||
+  die "the scripts are not executable, as after unpacking a ZIP file. Get the sources with git clone, or as a tar file"
+
+make_build_folder() {
+  mkdir -p build 2>/dev/null || true
+  [[ -d build && -w build ]] ||
+    die "you may not write to $root/build. If root has built there, use sudo again; or make a clone of your own"
+}
+
 # The comment at the head of the calling script is its manual.
-manual() { sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"; }
+manual() { sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$this_script"; }
 help_wanted() { [[ ${1:-} == -h || ${1:-} == --help ]]; }
 bad_usage() {
   manual >&2
@@ -27,8 +39,11 @@ bad_usage() {
 
 # configure <preset>: quiet unless it fails.
 configure() {
-  mkdir -p build
-  cmake --preset "$1" >"build/$1.configure.log" 2>&1 || {
+  local cache=build/$1/CMakeCache.txt fresh=()
+  make_build_folder
+  # The checkout may have been moved or copied.
+  [[ ! -e $cache || $(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache") -ef $root ]] || fresh=(--fresh)
+  cmake --preset "$1" "${fresh[@]}" >"build/$1.configure.log" 2>&1 || {
     cat "build/$1.configure.log" >&2
     return 1
   }

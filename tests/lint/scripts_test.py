@@ -1,0 +1,84 @@
+"""The scripts, started in the ways that people start them. Each test has a checkout with nothing else in it."""
+import fcntl
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parent.parent.parent
+SCRIPTS = sorted(path.name for path in (ROOT / "script").iterdir() if os.access(path, os.X_OK) and path.is_file()
+                 and path.read_text().startswith("#!/usr/bin/env bash"))
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    shutil.copytree(ROOT / "script", tmp_path / "a checkout/script")
+    return tmp_path / "a checkout"
+
+
+def run(*command, cwd, **variables):
+    return subprocess.run(command, cwd=cwd, env=dict(os.environ, HEARSAY_BOOTSTRAP="off", **variables),
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_a_script_finds_its_checkout_however_it_is_started(checkout, tmp_path, name):
+    (tmp_path / "link").symlink_to(checkout / "script" / name)
+    for done in (run("./link", "--help", cwd=tmp_path), run(f"./{name}", "--help", cwd=checkout / "script"),
+                 run("sh", f"script/{name}", "--help", cwd=checkout),
+                 run(f"script/{name}", "--help", cwd=checkout, CDPATH=".:/tmp")):
+        assert done.returncode == 0 and f"script/{name}" in done.stdout, done
+
+
+@pytest.mark.parametrize("name, folder", [("demo", "demo"), ("test", "results")])
+def test_a_script_that_was_copied_elsewhere_deletes_nothing(tmp_path, name, folder):
+    precious = tmp_path / "build" / folder / "precious"
+    precious.parent.mkdir(parents=True)
+    precious.touch()
+    shutil.copy(ROOT / "script" / name, tmp_path)
+    assert run(f"./{name}", cwd=tmp_path).returncode != 0
+    assert precious.exists()
+
+
+def test_scripts_from_a_zip_file_name_the_cure(checkout):
+    for path in (checkout / "script").iterdir():
+        path.chmod(0o644)
+    assert "git clone" in run("bash", "script/demo", cwd=checkout).stdout
+
+
+@pytest.mark.parametrize("name", ["demo", "test", "build"])
+def test_a_build_folder_that_cannot_be_made_is_named(checkout, name):
+    (checkout / "build").touch()
+    done = run(f"script/{name}", cwd=checkout)
+    assert done.returncode == 1 and "may not write" in done.stdout, done
+
+
+def test_a_checkout_builds_after_it_was_moved(checkout, tmp_path):
+    shutil.copy(ROOT / "CMakePresets.json", checkout)
+    (checkout / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(empty NONE)\n")
+    assert run("script/build", "quick", "all", cwd=checkout).returncode == 0
+    done = run("script/build", "quick", "all", cwd=checkout.rename(tmp_path / "moved"))
+    assert done.returncode == 0, done
+
+
+def test_a_second_demo_is_refused(checkout):
+    (checkout / "build").mkdir()
+    with open(checkout / "build/demo.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert "another demo" in run("script/demo", cwd=checkout).stdout
+
+
+def test_stopping_the_demo_ends_only_its_agents(checkout):
+    (checkout / "build/demo").mkdir(parents=True)
+    waits = ["sh", "-c", "echo; read line", "--data-dir"]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([*waits, "build/demo/ada"], **pipes) as agent, subprocess.Popen(waits, **pipes) as other:
+        for name, process in (("ada", agent), ("bob", other)):
+            process.stdout.readline()
+            (checkout / f"build/demo/{name}.pid").write_text(f"{process.pid}\n")
+        assert run("script/demo", "--stop", cwd=checkout).returncode == 0
+        assert agent.wait(timeout=60) < 0
+        other.communicate(b"\n")
+        assert other.returncode == 0
