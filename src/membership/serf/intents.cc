@@ -26,6 +26,18 @@ void tell(Context& context, const Message& message) {
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, message.node, packed);
 }
 
+// Gossip may miss a member, and no table repairs a prune. One datagram for each is a fraction of what gossip costs.
+void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
+  Bytes payload;
+  base::ByteWriter writer(payload);
+  wire::encode(writer, intent);
+  const auto& members = context.members;
+  for (const MemberId id : members.nearby()) {
+    if (!members.is_self(id) && table::is_up(members.row(id).verdict))
+      context.out.send_bare(component::peer_of(members, id), wire::User{payload});
+  }
+}
+
 void tell_on(Context& context, const Origin& origin, std::string_view subject) {
   if (origin.verbatim.empty()) return;
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, subject, origin.verbatim);
@@ -140,6 +152,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
   claim.evidence.source = Evidence::Source::command;
   context.submit(std::move(claim));
   tell(context, wire::LeaveIntent{time, name, prune});
+  if (prune) tell_everybody(context, {time, name, prune});
   return std::nullopt;
 }
 

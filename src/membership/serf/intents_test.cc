@@ -139,6 +139,16 @@ TEST_F(IntentsTest, a_pruned_member_is_forgotten_whether_it_failed_or_left) {
   }
 }
 
+TEST_F(IntentsTest, a_prune_is_sent_to_every_member_that_is_up) {
+  for (std::uint8_t last = 2; last <= 5; ++last) appear(last);
+  submit(table::DeadClaim{"n2", {1}, "n3"});
+  submit(table::DeadClaim{"n4", {1}, "n3"});
+  auto now_context = context();
+  EXPECT_FALSE(intents.force_leave(now_context, "n2", true));
+  EXPECT_EQ(sent(), (std::vector<std::string>{"10.0.0.3:7946 user leave n2 time=1 prune crc",
+                                              "10.0.0.5:7946 user leave n2 time=1 prune crc"}));
+}
+
 TEST_F(IntentsTest, a_prune_is_told_although_an_earlier_leave_still_goes_round) {
   appear(2);
   submit(table::DeadClaim{"n2", {1}, "n3"});
