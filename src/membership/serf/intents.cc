@@ -167,6 +167,7 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   if (found == kept_.end()) return;
   const auto kept = kept_.extract(found);
   expire_.cancel(kept.key());
+  if (kept.mapped().intent == Intent::none) return;  // see prune()
   // It was pruned during a cut, and is back. It would never hear of this leave, and so could not refute it.
   if (context.members.is_far(outcome.member) && kept.mapped().intent == Intent::leaving) return;
   table::Claim claim{IntentClaim{context.members.name(outcome.member), kept.mapped().time, kept.mapped().intent},
@@ -180,8 +181,10 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
 void Intents::prune(Context& context, const Outcome& outcome) {
   if (outcome.after != Status::left) return;
   // An earlier leave may still be gossiped. Without this entry, we would take it for news about an unknown member,
-  // and it would replace this leave among the rumors.
-  keep(context, std::get<IntentClaim>(outcome.claim->body));
+  // and it would replace this leave among the rumors. Only its time is kept: a member that takes the name is not
+  // leaving.
+  const auto& leave = std::get<IntentClaim>(outcome.claim->body);
+  keep(context, {leave.name, leave.time, Intent::none});
   table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member))}, {}};
   forget.evidence = outcome.claim->evidence;
   context.submit(std::move(forget));

@@ -149,6 +149,15 @@ TEST_F(IntentsTest, a_prune_is_sent_to_every_member_that_is_up) {
                                               "10.0.0.5:7946 user leave n2 time=1 prune crc"}));
 }
 
+TEST_F(IntentsTest, a_member_that_takes_a_pruned_name_is_not_leaving) {
+  appear(2);
+  submit(table::DeadClaim{"n2", {1}, "n3"});
+  for (int copies = 0; copies < 2; ++copies) hear(wire::LeaveIntent{{5}, "n2", true});
+  ASSERT_FALSE(id("n2").valid());
+  appear(2);
+  EXPECT_EQ(status("n2"), Status::alive);
+}
+
 TEST_F(IntentsTest, a_prune_is_told_although_an_earlier_leave_still_goes_round) {
   appear(2);
   submit(table::DeadClaim{"n2", {1}, "n3"});
