@@ -25,6 +25,7 @@ const char* cure_of(std::string_view failure) {
   if (says("it is encrypted"))
     return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it again";
   if (says("it is not encrypted")) return "give that node the keyring of this one, and start it again";
+  if (says("Too many open files")) return "raise the limit of open files of this process (ulimit -n)";
   if (says("another label")) return "give both the same label";
   if (says("reset") || says("closed the stream"))
     return "that node has just ended, or has another label or name than expected; `hearsay info` there says what "

@@ -99,6 +99,13 @@ TEST_F(JoinTest, when_nobody_answers_the_last_failure_is_told) {
                                      "one tried, 10.0.0.3:7946: no answer in time"});
 }
 
+TEST_F(JoinTest, a_lack_of_descriptors_is_not_blamed_on_the_peer) {
+  join({"10.0.0.2"});
+  end(2, "no socket: Too many open files");
+  const auto& done = std::get<CommandDone>(std::get<Notice>(out->items().back()).body);
+  EXPECT_NE(done.error.value().cure.find("ulimit -n"), std::string::npos);
+}
+
 TEST_F(JoinTest, names_are_resolved_and_every_address_is_tried) {
   join({"seed.example:8000"});
   EXPECT_EQ(sent(), std::vector<std::string>{"resolve seed.example:8000"});
