@@ -38,6 +38,17 @@ void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
   }
 }
 
+// The prune of `time` came while the member was up. It is submitted again, because a member must not be forgotten
+// before all components have seen that it is down.
+void prune_if_down(Context& context, const Outcome& outcome, LamportTime time) {
+  const auto& row = context.members.row(outcome.member);
+  if (table::status_of(row) != Status::left || row.intent_time != time) return;
+  const LamportTime again{time.value + 1};
+  table::Claim claim{IntentClaim{context.members.name(outcome.member), again, Intent::leaving, true}, {}};
+  claim.evidence = outcome.claim->evidence;
+  context.submit(std::move(claim));
+}
+
 void tell_on(Context& context, const Origin& origin, std::string_view subject) {
   if (origin.verbatim.empty()) return;
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, subject, origin.verbatim);
@@ -162,9 +173,10 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
     if (intent->prune && !context.members.is_self(outcome.member)) prune(context, outcome);
     return;
   }
-  if (!outcome.appeared) return;
-  const auto found = kept_.find(std::get<table::AliveClaim>(outcome.claim->body).name);
+  if (kept_.empty() || !context.members.contains(outcome.member)) return;
+  const auto found = kept_.find(context.members.name(outcome.member));
   if (found == kept_.end()) return;
+  if (!outcome.appeared) return prune_if_down(context, outcome, found->second.time);
   const auto kept = kept_.extract(found);
   expire_.cancel(kept.key());
   if (kept.mapped().intent == Intent::none) return;  // see prune()
@@ -177,14 +189,14 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
 }
 
 // Serf removes a pruned member in any state. A member that is up would return with its next message, so we keep it
-// until it is down.
+// until it is down (prune_if_down).
 void Intents::prune(Context& context, const Outcome& outcome) {
-  if (outcome.after != Status::left) return;
   // An earlier leave may still be gossiped. Without this entry, we would take it for news about an unknown member,
   // and it would replace this leave among the rumors. Only its time is kept: a member that takes the name is not
   // leaving.
   const auto& leave = std::get<IntentClaim>(outcome.claim->body);
   keep(context, {leave.name, leave.time, Intent::none});
+  if (outcome.after != Status::left) return;
   table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member))}, {}};
   forget.evidence = outcome.claim->evidence;
   context.submit(std::move(forget));

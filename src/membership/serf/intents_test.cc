@@ -158,6 +158,20 @@ TEST_F(IntentsTest, a_member_that_takes_a_pruned_name_is_not_leaving) {
   EXPECT_EQ(status("n2"), Status::alive);
 }
 
+TEST_F(IntentsTest, a_prune_that_comes_before_the_death_counts_unless_it_was_refuted) {
+  for (const std::uint8_t last : {std::uint8_t{2}, std::uint8_t{3}}) appear(last);
+  hear(wire::LeaveIntent{{5}, "n2", true});
+  hear(wire::LeaveIntent{{6}, "n3", true});
+  hear(wire::JoinIntent{{7}, "n3"});
+  for (const auto* name : {"n2", "n3"}) {
+    auto now_context = context();
+    intents.on_outcome(now_context, submit(table::DeadClaim{name, {1}, name}));
+    offer();
+  }
+  EXPECT_FALSE(id("n2").valid());
+  EXPECT_EQ(status("n3"), Status::left);
+}
+
 TEST_F(IntentsTest, a_prune_is_told_although_an_earlier_leave_still_goes_round) {
   appear(2);
   submit(table::DeadClaim{"n2", {1}, "n3"});
