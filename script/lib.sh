@@ -49,12 +49,12 @@ configure() {
   }
 }
 
-# build <preset> <target>...
+# build <preset> <target>...: waits if another script builds this preset.
 build() {
   local preset=$1
   shift
-  configure "$preset" || return 1
-  cmake --build --preset "$preset" -j "$jobs" --target "$@"
+  make_build_folder
+  { flock 9 && configure "$preset" && cmake --build --preset "$preset" -j "$jobs" --target "$@"; } 9>"build/$preset.lock"
 }
 
 # build_with_page <preset> <target>...: if npm is missing, installs it while the compiler works, and then adds the
