@@ -61,7 +61,8 @@ TEST(Program, it_inherits_none_of_our_files_and_no_ignored_signal) {
   const boost::asio::posix::stream_descriptor ours(loop,
                                                    ::dup(0));  // not close-on-exec, unlike Asio's sockets
   const auto before = ::signal(SIGPIPE, SIG_IGN);
-  EXPECT_EQ(run(shell("ls /proc/$$/fd | tr '\\n' ' '")).output, "0 1 2 ");
+  // No pipeline: the shell holds its pipe for a moment. "true" keeps the shell from becoming ls.
+  EXPECT_EQ(run(shell("ls /proc/$$/fd; true")).output, "0\n1\n2\n");
   const std::string ignored = run(shell("grep SigIgn /proc/self/status | cut -f 2")).output;
   EXPECT_EQ(std::stoull(ignored, nullptr, 16) >> (SIGPIPE - 1) & 1, 0u);
   ::signal(SIGPIPE, before);
