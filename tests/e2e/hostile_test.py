@@ -19,6 +19,7 @@ from support.cluster import HEARSAY, wait_until
 
 HOSTILE = HEARSAY.parent / "load" / "hostile"
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
+PLAIN_PUSH_PULL = b"\x06"  # the first byte of one, for which an agent with a key tells why it refuses
 ATTACK_SECONDS = 60
 HEARD_WITHIN = 90  # if a newcomer's pings are lost in the flood, the next push/pull brings it in
 # Limits for an agent's memory, and for its growth after the first third of the attack.
@@ -165,6 +166,10 @@ def test_silent_connections_from_everywhere_keep_nobody_out(cluster):
     silent.start()
     try:
         wait_until("all places are taken", lambda: agent.info()["counters"]["dropped_stream_limit"] > 0)
+        with socket.create_connection((host, int(port)), 10) as slow:
+            time.sleep(0.5)  # as on a busy machine, between connect and write
+            slow.sendall(PLAIN_PUSH_PULL)
+            assert slow.recv(1), "the agent answers"
         newcomers = [cluster.hearsay(f"n{i}", encrypt=KEY).start() for i in range(3)]
         for newcomer in newcomers:
             newcomer.join(agent)

@@ -181,6 +181,7 @@ Result<Address> Pool::open(const Address& bind) {
   CHECK(udp_ == nullptr);
   auto both = bind_both(bind);
   if (!both) return Failure(both.error());
+  accept_with_first_byte(both->listener.get());
   bound_ = both->address;
   family_ = Family::of(bound_);
   DatagramHandler& datagrams = *this;

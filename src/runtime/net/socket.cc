@@ -1,6 +1,7 @@
 #include "runtime/net/socket.h"
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +18,7 @@ constexpr int kListenBacklog = 4096;   // a thousand nodes may join at once
 constexpr int kBufferBytes = 2 << 20;  // memberlist udpRecvBufSize
 constexpr int kBufferBytesMin = 64 << 10;
 constexpr int kPortAttempts = 64;
+constexpr int kFirstByteSeconds = 3;
 
 bool set_option(int fd, int level, int name, int value) {
   return ::setsockopt(fd, level, name, &value, sizeof value) == 0;
@@ -207,6 +209,10 @@ Result<Fd> open_listener(const Address& bind) {
   if (const int error = bind_fd(fd->get(), bind); error != 0) return failed_bind(error, "TCP", bind);
   if (::listen(fd->get(), kListenBacklog) != 0) return failed_bind(errno, "TCP", bind);
   return fd;
+}
+
+void accept_with_first_byte(int listener) {
+  set_option(listener, IPPROTO_TCP, TCP_DEFER_ACCEPT, kFirstByteSeconds);
 }
 
 Result<Bound> bind_both(const Address& bind) {

@@ -76,6 +76,9 @@ struct Bound {
 };
 // Errors: io, with the address and the cure. Port 0: the system chooses a port that is free for both.
 Result<Bound> bind_both(const Address& bind);
+// The system keeps a new connection until its first byte comes, for three seconds at most. Otherwise a peer that is
+// slow between connect and write looks like a silent one, and a flood of those takes its place.
+void accept_with_first_byte(int listener);
 // Whether the system queues the network's error messages (ICMP) for this socket.
 void keep_messages(int fd, bool keep);
 // Opens a socket as udp needs it, with destination addresses and a large buffer. Public for tests.
