@@ -142,9 +142,14 @@ def test_append_only_files_have_no_offsets_so_the_last_primary_wins_or_a_person_
     stale, other = group.others(primary)
     for node in group.servers:
         node.call("CONFIG", "SET", "appendonly", "yes", "appendfsync", "always")
-        wait_until("it has its file", lambda: node.info()["aof_rewrite_in_progress"] == node.info()["aof_rewrite_scheduled"] == "0")
+
+    def has_its_file(node):
+        info = node.info()
+        return info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
 
     def stop_all_with_one_behind():
+        # A replica rewrites its file after each full copy. Until that ends, the file holds the epoch before.
+        wait_until("all have their files", lambda: all(map(has_its_file, group.servers)))
         stale.kill_server()
         counts_on(group)
         group.counter.stop()
