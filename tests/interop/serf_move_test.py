@@ -39,7 +39,13 @@ class Machine:
         self.kind = kind
         command = {"serf": [SERF, "agent", f"-config-file={self.config}"],
                    "hearsay": [HEARSAY, "agent", "--serf-config", self.config, "--http", ""]}[kind]
-        self.agent = Program(self.cluster, f"{self.name}-{kind}", *command).launch()
+        self.agent = Program(self.cluster, f"{self.name}-{kind}", *command)
+        self.agent.log.unlink(missing_ok=True)
+        self.agent.launch()
+
+    def has_joined(self):
+        """Others may reach a Serf agent before its own join ends. With that end it drops all earlier events."""
+        return self.kind != "serf" or "Join completed" in self.agent.log_text()
 
     def alive(self):
         return serf(self, "members", "-status=alive").stdout.count("role=web")
@@ -76,7 +82,7 @@ def test_seven_agents_move_under_their_clients_without_a_false_failure_or_a_lost
     first = machines[0]
     for machine in machines:
         machine.start("serf")
-    wait_until("all know all", lambda: all(machine.alive() == 7 for machine in machines))
+    wait_until("all know all", lambda: all(machine.has_joined() and machine.alive() == 7 for machine in machines))
 
     def heard():
         return (folder / "heard").read_text().splitlines()
@@ -111,7 +117,7 @@ def test_seven_agents_move_under_their_clients_without_a_false_failure_or_a_lost
         assert serf(machine, "leave").returncode == 0
         assert machine.agent.process.wait(timeout=30) == 0
         machine.start(kind)
-        wait_until("all know all", lambda: all(one.alive() == 7 for one in machines), 90)
+        wait_until("all know all", lambda: all(one.has_joined() and one.alive() == 7 for one in machines), 90)
         with ticks.lock:
             ticks.in_service.append(machine)
 
