@@ -132,6 +132,13 @@ class Node:
         end(self.agent.process)
 
     def call(self, *words):
+        """A failover closes the connections of all clients. Then it asks again, so the command must be safe to repeat."""
+        try:
+            return self.call_once(words)
+        except (ConnectionResetError, BrokenPipeError):
+            return self.call_once(words)
+
+    def call_once(self, words):
         with closing(Client(self.agent, self.group.password)) as client:
             return client.call(*words)
 
