@@ -65,7 +65,7 @@ def counts_on(group, writes=5):
 def test_a_killed_primary_returns_as_a_replica_with_old_data_with_none_and_at_a_new_address(make_group):
     group = make_group()
     first = group.start()
-    first.call("SAVE")
+    first.save()
     counts_on(group)
     first.kill_server()
     second = group.settled(group.others(first))
@@ -104,10 +104,10 @@ def test_after_a_power_cut_all_wait_for_the_newest_data_unless_a_loss_is_accepte
     stale, other = group.others(primary)
     # Before its first write it would save the offset 0, which says nothing about the age of its data.
     wait_until("the replica has a write", lambda: stale.call("EXISTS", "n") == 1)
-    stale.call("SAVE")
+    stale.save()
     counts_on(group)
     group.counter.stop()
-    primary.call("SAVE")
+    primary.save()
     for node in group.servers:
         node.kill()
     (other.directory / "dump.rdb").unlink(missing_ok=True)
@@ -120,7 +120,7 @@ def test_after_a_power_cut_all_wait_for_the_newest_data_unless_a_loss_is_accepte
 
     # Only one server comes back. It is promoted by hand, and the old primary does not overwrite it.
     for node in (stale, primary):
-        node.call("SAVE")
+        node.save()
     for node in group.servers:
         node.kill_server()
     stale.start_server()
@@ -200,7 +200,7 @@ def test_programs_that_are_set_up_wrongly_let_others_coordinate_and_a_replica_wi
     full.call("CONFIG", "SET", "replica-priority", 1)
     (full.directory / "dump.rdb").unlink(missing_ok=True)
     (full.directory / "dump.rdb").mkdir()
-    full.call("BGSAVE")
+    full.save("BGSAVE")
     group.says(c, f"{full.name} cannot save")
     primary.kill_server()
     wait_until("the healthy one is promoted", lambda: healthy.info()["role"] == "master")

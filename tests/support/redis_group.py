@@ -142,6 +142,10 @@ class Node:
         with closing(Client(self.agent, self.group.password)) as client:
             return client.call(*words)
 
+    def save(self, command="SAVE"):
+        """Redis refuses while the process that copied its data to a replica has not been reaped."""
+        wait_until(f"{self.name} takes {command}", lambda: self.call(command))
+
     def info(self):
         return dict(line.split(":", 1) for line in self.call("INFO").splitlines() if ":" in line)
 
