@@ -17,7 +17,6 @@
 #include <utility>
 
 #include "base/base64.h"
-#include "hearsay/keys.h"
 #include "hearsay/state.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
@@ -139,20 +138,6 @@ Result<SavedKeys> decode_keys(std::string_view text) {
 }
 
 }  // namespace
-
-SavedKeys with_keys(SavedKeys before, const std::vector<Bytes>& keys) {
-  std::vector<std::string>& removed = before.removed;
-  for (const auto* had : {&before.configured, &before.keys}) {
-    for (const Bytes& key : *had) {
-      std::erase(removed, key_fingerprint(key));
-      removed.push_back(key_fingerprint(key));
-    }
-  }
-  for (const Bytes& key : keys) std::erase(removed, key_fingerprint(key));
-  if (removed.size() > kRemovedKeysMax) removed.erase(removed.begin(), removed.end() - kRemovedKeysMax);
-  before.keys = keys;
-  return before;
-}
 
 std::string encode_state(const SavedState& state) {
   boost::json::array peers;

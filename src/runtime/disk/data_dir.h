@@ -1,5 +1,5 @@
-// What a node keeps across restarts: its incarnation, its Lamport clocks, the peers that it knew, and the tags and
-// keys that were changed at run time. The shared configuration is in a file of its own (disk/kv_file).
+// The files with what a node keeps across restarts (saving/saved.h). The shared configuration is in a file of its
+// own (disk/kv_file).
 //
 // A file is replaced, never changed: a new one is written beside it, synced, and renamed over it, and the directory
 // is synced. So a crash leaves either the old or the new state. If a disk damages the file nevertheless, it is
@@ -17,58 +17,19 @@
 #include <thread>
 #include <vector>
 
-#include "hearsay/bytes.h"
-#include "hearsay/ids.h"
-#include "hearsay/member.h"
 #include "hearsay/result.h"
 #include "runtime/disk/kv_file.h"
 #include "runtime/net/socket.h"
+#include "saving/saved.h"
 
 namespace hearsay::disk {
 
-struct SavedPeer {
-  std::string name;
-  std::string address;  // "10.0.0.1:7946"
-  std::string zone{};   // empty: none, or written by an earlier version
-  Bytes meta{};         // only of members of other zones
-  bool operator==(const SavedPeer&) const = default;
-};
-
-// Tags that were changed at run time, and the configured ones of that time. Ignored once the configuration changes.
-struct SavedTags {
-  Tags tags;
-  Tags configured;
-  bool operator==(const SavedTags&) const = default;
-};
-
-struct SavedState {
-  std::string name;
-  Incarnation incarnation{1};
-  LamportTime lamport{1};
-  std::uint32_t generation = 0;  // the last one used; 0: none
-  bool left = false;             // it left on purpose, so it does not rejoin by itself
-  std::vector<SavedPeer> peers;
-  std::optional<SavedTags> tags{};
-  LamportTime event_time{1};
-  LamportTime query_time{1};
-  bool operator==(const SavedState&) const = default;
-};
-
-// Keys that were changed at run time, and the configured ones of that time. Ignored once the configuration changes.
-struct SavedKeys {
-  std::vector<Bytes> keys;  // the first one encrypts
-  std::vector<Bytes> configured;
-  std::vector<std::string> removed{};  // fingerprints of keys that this node had before, the latest last
-  bool operator==(const SavedKeys&) const = default;
-};
-
-inline constexpr std::size_t kRemovedKeysMax = 64;
-// What to save when a node's keys change to these.
-SavedKeys with_keys(SavedKeys before, const std::vector<Bytes>& keys);
-
-inline constexpr std::size_t kSavedPeersMax = 256;
-// Members of other zones come on top, because nobody else may know them after a restart during a cut.
-inline constexpr std::size_t kSavedFarPeersMax = 2048;
+using saving::kSavedFarPeersMax;
+using saving::kSavedPeersMax;
+using saving::SavedKeys;
+using saving::SavedPeer;
+using saving::SavedState;
+using saving::SavedTags;
 
 std::string encode_state(const SavedState& state);
 // Errors: invalid_argument, saying what is wrong with the text.

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/listed.h"
-#include "hearsay/events.h"
 #include "runtime/disk/keyring_file.h"
 #include "runtime/net/interfaces.h"
 #include "runtime/net/signature.h"
@@ -23,8 +22,6 @@ constexpr auto kAddressLook = std::chrono::seconds(1);
 constexpr unsigned kMissedLooks = 3;
 // How long after an answer the advertised host name is looked up again.
 constexpr auto kHostLook = std::chrono::seconds(30);
-// How many members of the previous run are asked to join at the start. Each answers with its whole table.
-constexpr std::ptrdiff_t kRememberedAtStart = 3;
 // How many peers are used to find out from which of our addresses the system reaches the cluster.
 constexpr std::size_t kPeersAsked = 8;
 
@@ -114,7 +111,8 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
   add_remembered(seat.config);
   if (persistence_ != nullptr) {
     const auto& peers = persistence_->peers();
-    seeds_.insert(seeds_.end(), peers.begin(), peers.begin() + std::min(std::ssize(peers), kRememberedAtStart));
+    seeds_.insert(seeds_.end(), peers.begin(),
+                  peers.begin() + static_cast<std::ptrdiff_t>(std::min(peers.size(), saving::kContactsJoined)));
   }
   if (persistence_ != nullptr) seat.former = persistence_->former();
   seat.seed = options.seed != 0 ? options.seed : net::random_seed();
@@ -147,14 +145,12 @@ void Core::begin() {
         "this machine has no address yet that others can reach: as soon as it has one, it is advertised");
   }
   if (persistence_ != nullptr) {
-    persistence_->begin(loop_, pooled_->node(), [callbacks = callbacks_](LogLevel level, std::string_view line) {
+    const auto log = [callbacks = callbacks_](LogLevel level, std::string_view line) {
       callbacks->log(level, line);
-    });
+    };
+    for (const Command& first : persistence_->begin(loop_, pooled_->node(), log)) pooled_->command(first);
   }
   restore_kv();
-  // Another agent may have run on this machine meanwhile, and handled them.
-  if (persistence_ != nullptr && persistence_->ended_by_leave())
-    pooled_->command(Ask(CommandId{}, SkipMissedEvents{}));
   pool_.start();
   look_for_seeds();
   if (!pool_.bound().is_loopback()) watch_addresses();

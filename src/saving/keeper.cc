@@ -1,0 +1,166 @@
+#include "saving/keeper.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "hearsay/events.h"
+#include "hearsay/queries.h"
+#include "hearsay/state.h"
+
+namespace hearsay::saving {
+namespace {
+
+constexpr std::uint32_t kReserve = 16;
+constexpr std::uint32_t kReserveLow = 4;
+// How many peers of the previous run to look for. With this many, a cluster that was down as a whole becomes one
+// again.
+constexpr std::size_t kPeersMax = 16;
+// Of other zones, at least this many are added.
+constexpr std::size_t kFarPeersMin = 2;
+constexpr std::chrono::seconds kSaveDelay{1};
+constexpr std::chrono::seconds kSaveInterval{10};
+
+bool is_far(const SavedPeer& peer, const std::string& own_zone) {
+  return !own_zone.empty() && !peer.zone.empty() && peer.zone != own_zone;
+}
+
+}  // namespace
+
+Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base::Rng rng) {
+  const bool is_ours = last && last->name == config.name;
+  if (last) {
+    saved_ = *std::move(last);
+    if (!is_ours) {
+      saved_.incarnation = Incarnation{0};
+      saved_.generation = 0;
+      saved_.tags.reset();
+    }
+    config.first_incarnation.value = std::max(config.first_incarnation.value, saved_.incarnation.value + 1);
+    config.first_generation =
+        std::max(config.first_generation, std::min(saved_.generation, kFirstGenerationMax - 1) + 1);
+  }
+  config.first_lamport = std::max(config.first_lamport, saved_.lamport);
+  config.first_event_time = std::max(config.first_event_time, saved_.event_time);
+  config.first_query_time = std::max(config.first_query_time, saved_.query_time);
+  has_left_ = saved_.left;
+  if (!has_left_ && rejoin) remember_peers(config.zone, is_ours, rng);
+  saved_.name = config.name;
+  saved_.incarnation.value = config.first_incarnation.value + kReserve - 1;
+  saved_.lamport = config.first_lamport;
+  saved_.event_time = config.first_event_time;
+  saved_.query_time = config.first_query_time;
+  saved_.generation = config.first_generation;
+  tags_ = saved_.tags;
+}
+
+// Contacts have their names, so that another node at such an address is not joined. Those of our own zone come
+// first, because the others may be cut off.
+void Keeper::remember_peers(const std::string& own_zone, bool is_ours, base::Rng rng) {
+  std::vector<std::string> far_contacts;
+  for (const SavedPeer& peer : saved_.peers) {
+    const bool far = is_far(peer, own_zone);
+    (far ? far_contacts : contacts_).push_back(peer.name + "/" + peer.address);
+    const auto address = parse_address(peer.address);
+    // Without its meta, a member of another zone would be declared failed.
+    if (is_ours && address && !(far && peer.meta.empty()))
+      former_.push_back({peer.name, *address, far ? peer.meta : Bytes()});
+  }
+  const auto pick = [&](std::vector<std::string>& all, std::size_t most) {
+    rng.shuffle(std::span(all));
+    all.resize(std::min(all.size(), most));
+  };
+  pick(contacts_, kPeersMax);
+  pick(far_contacts, std::max(kFarPeersMin, kPeersMax - contacts_.size()));
+  contacts_.insert(contacts_.end(), far_contacts.begin(), far_contacts.end());
+}
+
+std::vector<Command> Keeper::begin(Time now) {
+  save_by(now + kSaveDelay);
+  std::vector<Command> commands;
+  // Another agent may have run on this machine meanwhile, and handled them.
+  if (has_left_) commands.emplace_back(Ask(CommandId{}, SkipMissedEvents{}));
+  return commands;
+}
+
+void Keeper::on_notice(Time now, const Notice& notice) {
+  if (const auto* change = notice.as<MemberChange>()) {
+    const std::string& name = change->member.name;
+    if (change->what == MemberChange::What::left || change->what == MemberChange::What::forgotten) {
+      gone_.insert(name);
+    } else {
+      gone_.erase(name);
+    }
+    const bool low =
+        change->member.is_self && change->member.incarnation.value + kReserveLow > saved_.incarnation.value;
+    save_by(low ? now : now + kSaveDelay);
+  }
+  if (notice.as<UserEvent>() != nullptr || notice.as<QueryAsked>() != nullptr) save_by(now + kSaveDelay);
+  const auto* changed = notice.as<StateChanged>();
+  if (changed != nullptr && changed->member == saved_.name && changed->generation > saved_.generation) save_by(now);
+}
+
+void Keeper::keep_tags(Time now, std::optional<SavedTags> tags) {
+  tags_ = std::move(tags);
+  save_by(now);
+}
+
+void Keeper::save_by(Time time) { due_ = std::min(due_, time); }
+
+std::vector<SavedPeer> Keeper::peers_to_keep(const NodeInfo& info, const std::vector<Member>& members) const {
+  std::vector<SavedPeer> peers;
+  std::vector<SavedPeer> far;
+  for (const Member& member : members) {
+    if (member.is_self || member.status == Status::left) continue;
+    SavedPeer peer{member.name, to_string(member.address), member.zone};
+    if (!is_far(peer, info.self.zone)) {
+      peers.push_back(std::move(peer));
+    } else if (member.status != Status::failed) {
+      peer.meta = member.meta;
+      far.push_back(std::move(peer));
+    }
+  }
+  std::set<std::string_view> missed_far;
+  for (const FormerMember& missed : info.missed) {
+    if (missed.meta.empty()) {
+      peers.push_back({missed.name, to_string(missed.address)});
+    } else {
+      missed_far.insert(missed.name);
+    }
+  }
+  std::ranges::copy_if(saved_.peers, std::back_inserter(far),
+                       [&](const SavedPeer& peer) { return missed_far.contains(peer.name); });
+  // The node is alone again, or has not joined yet. So it keeps the previous peers, except those that will not
+  // return.
+  if (peers.empty() && far.empty()) {
+    peers = saved_.peers;
+    std::erase_if(peers, [&](const SavedPeer& peer) { return gone_.contains(peer.name); });
+    return peers;
+  }
+  peers.resize(std::min(peers.size(), kSavedPeersMax));
+  far.resize(std::min(far.size(), kSavedFarPeersMax));
+  peers.insert(peers.end(), far.begin(), far.end());
+  return peers;
+}
+
+std::optional<SavedState> Keeper::take(Time now, const Node& node) {
+  due_ = now + kSaveInterval;
+  const NodeInfo info = node.info();
+  const std::vector<Member> members = node.members();
+  SavedState state = saved_;
+  if (info.self.incarnation.value + kReserveLow > state.incarnation.value)
+    state.incarnation.value = info.self.incarnation.value + kReserve;
+  state.lamport = info.lamport;
+  if (follows_events_) state.event_time = info.of<EventFigures>().time;
+  state.query_time = info.of<QueryFigures>().time;
+  state.generation = std::min(std::max(state.generation, info.of<StateFigures>().generation), kFirstGenerationMax);
+  if (members.size() > 1) has_left_ = false;
+  state.left = info.has_left || has_left_;
+  state.tags = tags_;
+  state.peers = peers_to_keep(info, members);
+  if (state == saved_) return std::nullopt;
+  saved_ = state;
+  return state;
+}
+
+}  // namespace hearsay::saving

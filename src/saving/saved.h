@@ -1,0 +1,66 @@
+// What a node keeps across restarts: its incarnation, its Lamport clocks, the peers that it knew, and the tags and
+// keys that were changed at run time. saving/keeper decides when it is saved.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "hearsay/bytes.h"
+#include "hearsay/ids.h"
+#include "hearsay/member.h"
+
+namespace hearsay::saving {
+
+struct SavedPeer {
+  std::string name;
+  std::string address;  // "10.0.0.1:7946"
+  std::string zone{};   // empty: none, or written by an earlier version
+  Bytes meta{};         // only of members of other zones
+  bool operator==(const SavedPeer&) const = default;
+};
+
+// Tags that were changed at run time, and the configured ones of that time. Ignored once the configuration changes.
+struct SavedTags {
+  Tags tags;
+  Tags configured;
+  bool operator==(const SavedTags&) const = default;
+};
+
+struct SavedState {
+  std::string name;
+  Incarnation incarnation{1};
+  LamportTime lamport{1};
+  std::uint32_t generation = 0;  // the last one used; 0: none
+  bool left = false;             // it left on purpose, so it does not rejoin by itself
+  std::vector<SavedPeer> peers;
+  std::optional<SavedTags> tags{};
+  LamportTime event_time{1};
+  LamportTime query_time{1};
+  bool operator==(const SavedState&) const = default;
+};
+
+// Keys that were changed at run time, and the configured ones of that time. Ignored once the configuration changes.
+struct SavedKeys {
+  std::vector<Bytes> keys;  // the first one encrypts
+  std::vector<Bytes> configured;
+  std::vector<std::string> removed{};  // fingerprints of keys that this node had before, the latest last
+  bool operator==(const SavedKeys&) const = default;
+};
+
+inline constexpr std::size_t kRemovedKeysMax = 64;
+// What to save when a node's keys change to these.
+SavedKeys with_keys(const std::optional<SavedKeys>& before, const std::vector<Bytes>& configured,
+                    const std::vector<Bytes>& keys);
+// Whether this node had the key, and has removed it.
+bool was_removed(const SavedKeys& saved, ByteView key);
+// The keys that a node starts with. A configured key that was removed from the cluster does not replace newer ones.
+// REQUIRES: some key is configured.
+std::vector<Bytes> keys_at_start(const SavedKeys& saved, const std::vector<Bytes>& configured);
+
+inline constexpr std::size_t kSavedPeersMax = 256;
+// Members of other zones come on top, because nobody else may know them after a restart during a cut.
+inline constexpr std::size_t kSavedFarPeersMax = 2048;
+
+}  // namespace hearsay::saving
