@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "membership/component/subject.h"
+
 namespace hearsay::services {
 
 namespace {
@@ -125,6 +127,7 @@ void Services::on_stream_end(Context& context, component::Owner owner, StreamId 
 }
 
 void Services::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (component::is_overtaken(context, outcome)) return;
   for (std::size_t i = 0; i < slots_.size(); ++i)
     let(context, i, [&](Service& service) { service.on_outcome(context, outcome); });
 }

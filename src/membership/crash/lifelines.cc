@@ -62,8 +62,9 @@ void Lifelines::hurry(const Context& context, MemberId member) {
 }
 
 void Lifelines::dial(Context& context, Line& line) {
-  const bool is_serf_now = context.members.contains(line.member) && context.members.row(line.member).is_plain;
-  if (is_serf_now) return dial_later(context, line);
+  // It may have been forgotten since the last review, or Serf has taken its place.
+  if (!context.members.contains(line.member) || context.members.row(line.member).is_plain)
+    return dial_later(context, line);
   line.dial = kNever;
   // After a loss we want to know soon whether it is gone. Otherwise there is time.
   const Duration patience = line.lost ? context.config.swim.probe_timeout : context.config.swim.stream_timeout;

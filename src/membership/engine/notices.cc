@@ -1,5 +1,6 @@
 #include "membership/engine/notices.h"
 
+#include "membership/component/subject.h"
 #include "membership/swim/suspicion.h"
 #include "wire/serf.h"
 
@@ -32,6 +33,7 @@ Member with_tags(Member member) {
 Member describe(const table::MemberTable& members, MemberId id) { return with_tags(members.describe(id)); }
 
 void Notices::on_outcome(Context& context, const Outcome& outcome) {
+  if (component::is_overtaken(context, outcome)) return;
   if (outcome.kind == Outcome::Kind::conflict && outcome.claim->is_name_conflict()) tell_conflict(context, outcome);
   if (outcome.accepted() && outcome.what == MemberChange::What::refuted)
     tell_shared_address(context, outcome.member);
@@ -43,13 +45,9 @@ void Notices::on_outcome(Context& context, const Outcome& outcome) {
   MemberChange change;
   change.what = confirms ? MemberChange::What::confirmed : *outcome.what;
   change.evidence = outcome.claim->evidence;
-  if (context.members.contains(outcome.member)) {
-    change.member = describe(context.members, outcome.member);
-  } else if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
-    change.member = with_tags(context.members.take_forgotten(forget->name));
-  } else {
-    return;  // forgotten by the same input, which is reported
-  }
+  const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
+  change.member = forget != nullptr ? with_tags(context.members.take_forgotten(forget->name))
+                                    : describe(context.members, outcome.member);
   history_.add(context.now, change);
   context.out.notify({context.now, std::move(change)});
 }

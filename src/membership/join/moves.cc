@@ -88,14 +88,14 @@ bool Moves::on_join(Context& context, const Origin& origin, const table::AliveCl
 }
 
 void Moves::on_outcome(Context& context, const Outcome& outcome) {
+  if (!context.members.contains(outcome.member)) return;
   if (outcome.accepted() && outcome.claim->evidence.source == Evidence::Source::moved) {
     const std::string_view name = context.members.name(outcome.member);
     const auto ended = std::ranges::find_if(ended_, [&](const Move& move) { return move.facts.name == name; });
     if (ended != ended_.end()) let_in(context, *ended, outcome.held);
     return;
   }
-  if (outcome.accepted() && context.members.contains(outcome.member) &&
-      context.members.shares_place(outcome.member))
+  if (outcome.accepted() && context.members.shares_place(outcome.member))
     return clear_place(context, outcome.member);
   if (outcome.kind != Outcome::Kind::conflict || outcome.claim->is_name_conflict()) return;
   const auto& alive = std::get<table::AliveClaim>(outcome.claim->body);

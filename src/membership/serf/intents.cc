@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "membership/component/errors.h"
+#include "membership/component/subject.h"
 
 namespace hearsay::serf {
 
@@ -168,6 +169,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
 }
 
 void Intents::on_outcome(Context& context, const Outcome& outcome) {
+  if (component::is_overtaken(context, outcome)) return;
   if (!outcome.accepted()) return;
   if (const auto* intent = std::get_if<IntentClaim>(&outcome.claim->body)) {
     if (intent->prune && !context.members.is_self(outcome.member)) prune(context, outcome);
@@ -196,7 +198,7 @@ void Intents::prune(Context& context, const Outcome& outcome) {
   // leaving.
   const auto& leave = std::get<IntentClaim>(outcome.claim->body);
   keep(context, {leave.name, leave.time, Intent::none});
-  if (outcome.after != Status::left) return;
+  if (table::status_of(context.members.row(outcome.member)) != Status::left) return;
   table::Claim forget{table::ForgetClaim{std::string(context.members.name(outcome.member))}, {}};
   forget.evidence = outcome.claim->evidence;
   context.submit(std::move(forget));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "membership/component/subject.h"
+
 namespace hearsay::swim {
 
 using component::Context;
@@ -15,6 +17,7 @@ constexpr std::size_t kAskedAtOnce = 4;
 }  // namespace
 
 void Correct::on_outcome(Context& context, const Outcome& outcome) {
+  if (component::is_overtaken(context, outcome)) return;
   if (context.members.is_self(outcome.member)) return ask_about_us(context, outcome);
   if (context.members.is_far(outcome.member)) return;  // its own zone corrects it
   if (outcome.absurd) return expect_hearing(context, outcome.member);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/subject.h"
 #include "membership/swim/suspicion.h"
 
 namespace hearsay::swim {
@@ -63,6 +64,7 @@ void GossipRound::on_message(Context& context, const Origin& origin, const wire:
 }
 
 void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
+  if (component::is_overtaken(context, outcome)) return;
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
       outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;

@@ -37,6 +37,7 @@ void MemberTable::reserve(std::size_t rows) {
 }
 
 MemberTable::~MemberTable() {
+  for (const auto& [name, member] : forgotten_) interner_->release(interner_->find(name));
   for (const MemberId id : order_) {
     drop_accusers(id);
     const Row& row = rows_[id.index];
@@ -349,6 +350,7 @@ Outcome MemberTable::apply(Now /*now*/, const Claim& claim, const ForgetClaim& f
   if (!id.valid() || id == self_) return outcome(Kind::refused, claim, id);
   Outcome result = outcome(Kind::accepted, claim, id);
   result.what = What::forgotten;
+  result.verdict = Verdict::left;  // also if it was up, so that nobody waits for it
   forgotten_.emplace(forget.name, describe(id));
   drop_accusers(id);
   Row& row = rows_[id.index];
@@ -359,7 +361,8 @@ Outcome MemberTable::apply(Now /*now*/, const Claim& claim, const ForgetClaim& f
   order_.erase(place_of(forget.name));
   by_name_[row.name] = 0;
   count_address(row, false);
-  for (const auto handle : {row.name, row.addr, row.meta}) interner_->release(handle);
+  // Claims that wait for their turn may still point to the name, so take_forgotten() releases it.
+  for (const auto handle : {row.addr, row.meta}) interner_->release(handle);
   lives_.erase(id.index);
   doubted_.erase(id.index);
   serving_.erase(id.index);
@@ -374,6 +377,7 @@ Outcome MemberTable::apply(Now /*now*/, const Claim& claim, const ForgetClaim& f
 Member MemberTable::take_forgotten(std::string_view name) {
   const auto found = forgotten_.lower_bound(name);
   CHECK(found != forgotten_.end() && found->first == name);
+  interner_->release(interner_->find(name));
   return std::move(forgotten_.extract(found).mapped());
 }
 

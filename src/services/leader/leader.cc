@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "membership/component/subject.h"
 
 namespace hearsay::services {
 
@@ -239,8 +240,8 @@ bool Leaders::on_message(Context& context, const Origin& origin, HearsayType typ
 }
 
 void Leaders::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (known_.empty() || !outcome.accepted() || !context.members.contains(outcome.member)) return;
-  const std::string_view member = context.members.name(outcome.member);
+  if (known_.empty() || !outcome.accepted()) return;
+  const std::string_view member = component::subject_of(context, outcome);
   const bool present = is_present(context, outcome.member);
   for (Line& line : known_) {
     if (line.second.member == member) set_present(context, line, present);

@@ -4,6 +4,7 @@
 
 #include "base/byte_io.h"
 #include "base/pattern.h"
+#include "membership/component/subject.h"
 #include "services/queries/queries.h"
 #include "wire/serf_query.h"
 #include "wire/state.h"
@@ -225,7 +226,7 @@ bool Rounds::on_response(Context& context, const Origin& origin, const wire::Que
 void Rounds::on_outcome(Context& context, const component::Outcome& outcome) {
   if (rounds_.empty() || !outcome.accepted() || table::is_up(outcome.verdict)) return;
   for (Round& round : rounds_) {
-    const auto member = round.members.find(context.members.name(outcome.member));
+    const auto member = round.members.find(component::subject_of(context, outcome));
     if (member != round.members.end() && member->second != Said::answer) round.said(member->second, Said::gone);
   }
   settle(context);
