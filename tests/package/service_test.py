@@ -123,18 +123,17 @@ def test_a_directory_that_the_unit_protects_is_named_with_the_cure(debian, packa
 
 
 def released_package(package, folder):
-    """The last release as a package. It made none, and does not speak to systemd; its libraries come along."""
+    """The last release as a package. It is the present package with the released program, whose libraries come along."""
     program = ROOT / "build/released/hearsay"
     assert program.exists(), "script/released builds the last release"
     version = run(program, "--version").stdout.split()[1]
     run("dpkg-deb", "--raw-extract", package, folder)
     shutil.copy(program, folder / "usr/bin/hearsay")
     (folder / "usr/lib/hearsay").mkdir(parents=True)
-    for library in re.findall(r"=> (\S+/lib(?:spdlog|fmt|toml)\S+)", run("ldd", program).stdout):
+    for library in re.findall(r"=> (\S+/lib(?:fmt|toml)\S+)", run("ldd", program).stdout):
         shutil.copy(library, folder / "usr/lib/hearsay")
     (service,) = folder.glob("**/hearsay.service")
-    text = service.read_text().replace("Type=notify", "Type=exec\nEnvironment=LD_LIBRARY_PATH=/usr/lib/hearsay")
-    service.write_text(re.sub(r"WatchdogSec=.*", "", text))
+    service.write_text(service.read_text().replace("Type=notify", "Type=notify\nEnvironment=LD_LIBRARY_PATH=/usr/lib/hearsay"))
     control = folder / "DEBIAN/control"
     control.write_text(control.read_text().replace(field(package, "Version"), version))
     (folder / "DEBIAN/md5sums").unlink()

@@ -9,6 +9,7 @@ from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT
 
 RELEASED = ROOT / "build/released/hearsay"
 RELEASES = re.findall(r"^Commit ([0-9a-f]{7,40})", (ROOT / "CHANGELOG.md").read_text(), re.M)
+KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 # Removed on purpose: our headers no longer use Boost. A program now passes its event loop with `deliver`.
 GONE = {("7f2e6b0", "own_loop.cc")}
 
@@ -66,10 +67,13 @@ def fields(value, place=""):
 def test_the_api_still_has_each_field_and_metric_of_the_release(cluster):
     seen = {}
     for name, program in (("old", RELEASED), ("new", HEARSAY)):
-        agent = cluster.hearsay(name, program=program, tags={"role": "db"}).start()
+        agent = cluster.hearsay(name, program=program, tags={"role": "db"}, encrypt=KEY).start()
+        agent.ask("kv", "put", "app/limit", "250")
+        agent.ask("service", "register", "web")
         agent.ask("state", "publish", "dc=eu")
         answers = {path: agent.api("GET", path) for path in ("/v1/info", "/v1/members", f"/v1/why/{name}", "/v1/settings",
-                                                             "/v1/health", f"/v1/state/{name}")}
+                                                             "/v1/health", f"/v1/state/{name}", "/v1/keys", "/v1/kv",
+                                                             "/v1/kv-status", "/v1/services/web", "/v1/instances", "/v1/summary")}
         with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=ANSWER_SECONDS) as answer:
             metrics = re.findall(r"^(hearsay_\w+)", answer.read().decode(), re.M)
         seen[name] = set(metrics) | {f"{path} {field}" for path, answer in answers.items() for field in fields(answer)}

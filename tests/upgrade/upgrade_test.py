@@ -152,12 +152,12 @@ def test_a_released_cluster_gets_zones_one_agent_at_a_time(sites, tmp_path):
     see(agents[::3], "b", "direct")
 
 
-def test_the_overview_shows_released_members_as_unable_and_runs_no_handler(cluster):
+def test_the_overview_works_between_both_programs_and_runs_no_handler(cluster):
     config = cluster.directory / "on.toml"
     asked = cluster.directory / "asked"
     config.write_text(f'[[on]]\nquery = "*"\nrun = ["/usr/bin/touch", "{asked}"]\n')
-    n1, n2, n3, n4 = mixed(cluster, "new", "old", "--config", config)
-    wait_until("the old ones cannot say", lambda: [member["answer"] for member in n1.json("reach")["members"]]
-               == ["answered", "unable", "answered", "unable"])
-    wait_until("n2 has no view", lambda: "older hearsay" in n1.ask("members", "--as-seen-by", "n2", check=False).stderr)
+    n1, n2, _, _ = mixed(cluster, "new", "old", "--config", config)
+    for agent, other in ((n1, n2), (n2, n1)):
+        wait_until(f"all answer {agent.name}", lambda: [member["answer"] for member in agent.json("reach")["members"]] == ["answered"] * 4)
+        wait_until(f"{other.name} sees the same", lambda: agent.json("members", "--as-seen-by", other.name)["differences"] == [])
     assert not asked.exists()
