@@ -1,12 +1,17 @@
 """The work of script/soak, whose --help is the manual."""
 import argparse
+import os
+import random
 import shutil
+import signal
 import sys
 import time
 
 from support.cluster import ROOT, Cluster
 from support.kv_crashes import KvCrashes
 from support.loss import UnderLoss
+from support.namespaces import NetworkCluster
+from support.soak_all import Soak
 
 
 def losses(text):
@@ -16,12 +21,24 @@ def losses(text):
 
 def arguments():
     parser = argparse.ArgumentParser(prog="script/soak")
-    parser.add_argument("what", nargs="?", choices=["loss", "kv"], default="loss")
+    parser.add_argument("what", nargs="?", choices=["loss", "kv", "all"], default="loss")
     parser.add_argument("--minutes", type=float, default=10)
-    parser.add_argument("--nodes", type=int, default=10)
+    parser.add_argument("--nodes", type=int)
     parser.add_argument("--loss", type=losses, action="append", metavar="UDP/TCP")
     parser.add_argument("--without-serf", action="store_true")
-    return parser.parse_args()
+    parser.add_argument("--seed", type=int)
+    parser.add_argument("--zones", action="store_true")
+    parser.add_argument("--family", choices=["swim", "heartbeat"])
+    options = parser.parse_args()
+    modes = {"nodes": ["loss", "all"], "loss": ["loss"], "without_serf": ["loss"], "seed": ["all"], "zones": ["all"], "family": ["all"]}
+    for name, where in modes.items():
+        if options.what not in where and getattr(options, name) is not parser.get_default(name):
+            parser.error(f"--{name.replace('_', '-')} has no meaning for \"{options.what}\"; leave it out")
+    if options.what == "all" and options.nodes is not None and not 7 <= options.nodes <= 200:
+        parser.error("\"all\" needs --nodes from 7 to 200")
+    if options.zones and options.family == "heartbeat":
+        parser.error("the heartbeat protocol has no zones; leave out --zones or --family")
+    return options
 
 
 def table(clusters):
@@ -53,10 +70,30 @@ def crash(directory, minutes):
         cluster.close()
 
 
+def everything(options):
+    """Each run has its own directory, so that several can run side by side."""
+    seed = random.randrange(1_000_000) if options.seed is None else options.seed
+    directory = ROOT / f"build/soak/all-{seed}-{os.getpid()}"
+    shutil.rmtree(directory, ignore_errors=True)
+    print(f"seed {seed}; the journal and the logs are in {directory}", flush=True)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("soak: terminated"))
+    cluster = NetworkCluster(directory)
+    try:
+        soak = Soak(cluster, seed, options.nodes or (9 if options.zones else 7), options.zones, options.family or "swim")
+        findings = soak.run(options.minutes * 60)
+    finally:
+        cluster.close()
+    soak.print_table()
+    print("\n".join(["soak: failed", *findings]) if findings else "soak: passed")
+    return 1 if findings else 0
+
+
 def main():
     options = arguments()
+    if options.what == "all":
+        return everything(options)
     wanted = options.loss or [(10, 0), (20, 0), (30, 0), (25, 25)]
-    directory = ROOT / "build/soak"
+    directory = ROOT / "build/soak" / options.what
     shutil.rmtree(directory, ignore_errors=True)
     if options.what == "kv":
         return crash(directory, options.minutes)
@@ -66,7 +103,7 @@ def main():
             # Serf is compared only if TCP packets are lost as well. If only datagrams are lost, neither may declare a
             # death.
             for kind in ["hearsay"] + (["serf"] if tcp and not options.without_serf else []):
-                clusters.append(UnderLoss(directory / f"{kind}-{udp}-{tcp}", kind, options.nodes, udp, tcp))
+                clusters.append(UnderLoss(directory / f"{kind}-{udp}-{tcp}", kind, options.nodes or 10, udp, tcp))
         for cluster in clusters:
             cluster.begin(options.minutes * 60)
         until = time.monotonic() + options.minutes * 60
