@@ -101,7 +101,9 @@ class Work:
         self.note("query", f"{member}: {answer and answer['line']}")
 
     def publish(self, member: Member, chance: random.Random) -> None:
-        change = self.wait(chance) | ({"delete": ["soak"]} if chance.random() < 0.2 else {"set": {"soak": self.unique(chance)}})
+        change = self.wait(chance) | {"set": {"soak": self.unique(chance)}}
+        if chance.random() < 0.2:
+            change = {"delete": ["soak"]}
         self.note("state", f"{member}: {change}: {bool(member.call('PATCH', '/v1/state', change))}")
 
     def offer_service(self, member: Member, chance: random.Random) -> None:
