@@ -17,13 +17,13 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
       plan.values.push_back({key, flag, value});
     });
   };
+  const auto add_switch = [&](const char* flag, const char* key, const char* help) {
+    const auto take = [&plan, flag, key] { plan.values.push_back({key, flag, "true"}); };
+    app.add_flag_callback(flag, take, help);
+  };
   add_key("--nodes", "cluster.nodes", "N", "how many nodes, 2 to 20000 (default: 10)");
-  app.add_flag_callback(
-      "--joined",
-      [&plan] {
-        plan.values.push_back({"cluster.joined", "--joined", "true"});
-      },
-      "begin with a cluster that has joined: all know all, and nothing is left to be told");
+  add_switch("--joined", "cluster.joined",
+             "begin with a cluster that has joined: all know all, and nothing is left to be told");
   add_key("--family", "family", "swim|heartbeat", "the protocol family (default: swim)");
   add_key("--profile", "profile", "local|lan|wan", "timings of all nodes (default: lan)");
   add_key("--for", "cluster.for", "TIME", "virtual time, after all have joined (default: 60s)");
@@ -33,12 +33,12 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_key("--link", "link", "FROM:TO PATH",
           "of one way between ranges of nodes: \"0-2:3-9 latency=80ms,loss=0.1\"");
   add_key("--zone", "zone", "NAME:NODES", "the next nodes form a zone: \"eu:100\"; repeatable");
-  app.add_flag_callback(
-      "--zoned",
-      [&plan] {
-        plan.values.push_back({"cluster.zoned", "--zoned", "true"});
-      },
-      "the nodes know their zones, as agents with the setting zone do");
+  add_switch("--zoned", "cluster.zoned", "the nodes know their zones, as agents with the setting zone do");
+  add_switch("--data-dirs", "cluster.data_dirs",
+             "the nodes keep data directories and handle events and queries, as agents do");
+  add_key("--voters", "cluster.voters", "N", "the first N nodes elect a leader: 1, or 3 to 9; implies --data-dirs");
+  add_key("--services", "cluster.services", "N",
+          "the first N nodes offer an instance of a service; implies --data-dirs");
   const auto add_fault = [&](const char* flag, const char* what, const char* type, const char* help) {
     const auto take = [&plan, flag, what](const std::string& value) {
       plan.values.push_back({"fault", flag, what + (" " + value)});
@@ -78,6 +78,20 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--event", "event", "NODE@TIME", "it fires a user event");
   add_fault("--query", "query", "NODE@TIME", "it asks all members something, or one of them");
   add_fault("--kv", "kv", "NODE@TIME", "it sets or deletes some keys of the shared configuration");
+  add_fault("--stop", "stop", "NODE@TIME+DOWN",
+            "it ends in order and comes back; this and the following faults imply --data-dirs");
+  add_fault("--crash-on-write", "crash-on-write", "NODE@TIME+DURATION",
+            "it crashes during a write to its disk in this time, and comes back at the end");
+  add_fault("--power-cut", "power-cut", "SHARE@TIME+DOWN/WINDOW",
+            "this share of all machines loses power at once; they come back within the window");
+  add_fault("--backup", "backup", "NODE@TIME", "its data directory is copied");
+  add_fault("--restore", "restore", "NODE@TIME+DOWN", "it crashes and comes back with the last copy");
+  add_fault("--force-leave", "force-leave", "AT:NODE@TIME", "an operator at one node forces another to leave");
+  add_fault("--prune", "prune", "AT:NODE@TIME", "an operator at one node prunes another");
+  add_fault("--reload", "reload", "NODE@TIME", "it changes some settings");
+  add_fault("--health", "health", "NODE@TIME", "the check of its service fails, or passes again");
+  add_fault("--keys", "keys", "NODE@TIME", "an operator there rotates, installs, uses or removes a key");
+  add_fault("--file", "file", "NODE@TIME", "it announces a file, or deletes one");
   add_key("--seed", "cluster.seed", "S", "everything random derives from it (default: 1)");
   add_each(app, "--set", "KEY=VALUE",
            "any key of a plan, or of the agent's configuration: swim.probe_interval=500ms; repeatable",

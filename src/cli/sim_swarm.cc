@@ -23,7 +23,7 @@ namespace {
 namespace json = boost::json;
 
 struct SwarmOptions : OutputOptions {
-  Family family = Family::swim;
+  std::optional<Family> family;
   std::uint64_t first = 1;
   std::uint64_t seeds = 100;
   std::string budget;  // empty: run all seeds
@@ -31,9 +31,12 @@ struct SwarmOptions : OutputOptions {
   bool shrink = false;
   bool kv = false;
   bool zoned = false;
+  bool all = false;
 
   sim::ClusterPlan plan(std::uint64_t seed) const {
-    const sim::ClusterPlan flat = kv ? sim::kv_swarm_plan(seed, family) : sim::swarm_plan(seed, family);
+    if (all) return sim::all_swarm_plan(seed);
+    const Family chosen = family.value_or(Family::swim);
+    const sim::ClusterPlan flat = kv ? sim::kv_swarm_plan(seed, chosen) : sim::swarm_plan(seed, chosen);
     return zoned ? sim::with_zones(flat) : flat;
   }
 };
@@ -57,6 +60,9 @@ void declare_sim_swarm(CLI::App& app, SwarmOptions& options) {
       "--kv", options.kv,
       "all write the shared configuration too, and some are away for longer than deletions are remembered");
   app.add_flag("--zoned", options.zoned, "the nodes are in zones, which are cut off from each other now and then");
+  app.add_flag(
+      "--all", options.all,
+      "the nodes are agents with data directories; each seed chooses its protocol, zones, features and faults");
   app.add_flag("--shrink", options.shrink,
                "take faults and nodes away from the first three that fail, while they do");
 }
@@ -67,7 +73,12 @@ struct FailedSeed {
 };
 
 int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
-  if (options.zoned && options.family != Family::swim) {
+  if (options.all && (options.kv || options.zoned || options.family)) {
+    terminal.err(
+        "hearsay sim swarm: with --all each seed chooses for itself; leave out --family, --kv and --zoned\n");
+    return kUsage;
+  }
+  if (options.zoned && options.family == Family::heartbeat) {
     terminal.err("hearsay sim swarm: the heartbeat family has no zones; leave out --zoned or --family\n");
     return kUsage;
   }
@@ -135,9 +146,9 @@ int run_sim_swarm(const SwarmOptions& options, Terminal& terminal) {
     for (const auto& what : failure.wrong) terminal.out("  " + printable(what) + "\n");
     terminal.out("  repeat: " + repeat + "\n");
     const std::string seed = "--swarm-seed " + std::to_string(failure.seed) +
-                             (options.family == Family::swim ? "" : " --family heartbeat");
-    terminal.out("  trace:  hearsay sim replay " + (shrunk || options.kv || options.zoned ? plan_text : seed) +
-                 "\n");
+                             (options.family == Family::heartbeat ? " --family heartbeat" : "");
+    terminal.out("  trace:  hearsay sim replay " +
+                 (shrunk || options.all || options.kv || options.zoned ? plan_text : seed) + "\n");
   }
   const std::uint64_t passed = done - failures.size();
   if (options.json) {

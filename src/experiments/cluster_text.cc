@@ -55,6 +55,7 @@ class TextPage {
     print_mistakes();
     print_quality();
     print_zones();
+    print_leader_and_services();
     print_traffic();
     print_simulation();
   }
@@ -173,6 +174,22 @@ class TextPage {
                {fixed(static_cast<double>(report_.zones.notices) / static_cast<double>(run_.plan.nodes), 1)}});
     if (const auto& at = report_.zones.last_cut_off) table.add({{"  last \"cut off\" at"}, {time_text(at) + " s"}});
     if (const auto& at = report_.zones.last_back) table.add({{"  last \"back\" at"}, {time_text(at) + " s"}});
+    terminal_.out(table.render(terminal_));
+  }
+
+  void print_leader_and_services() {
+    if (!report_.leaders && run_.plan.services == 0) return;
+    title(!report_.leaders ? "services" : run_.plan.services == 0 ? "leader" : "leader and services");
+    Table table({});
+    if (report_.leaders) {
+      table.add({{"  elections won"}, {std::to_string(report_.leaders->elections)}});
+      table.add({{"  longest time without a leader"}, {time_text(report_.leaders->gap_max) + " s"}});
+    }
+    if (run_.plan.services > 0) {
+      const auto& longest = report_.dead_instance_max;
+      table.add(
+          {{"  a dead instance was handed out"}, {longest ? "for up to " + time_text(longest) + " s" : "never"}});
+    }
     terminal_.out(table.render(terminal_));
   }
 

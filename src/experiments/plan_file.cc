@@ -32,6 +32,14 @@ const std::vector<Key>& keys() {
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.joined); }},
       {"cluster.zoned", "true or false",
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.zoned); }},
+      {"cluster.data_dirs", "true or false",
+       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.data_dirs); }},
+      {"cluster.disk_delay", kDurationKind,
+       [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.disk_delay); }},
+      {"cluster.voters", kCountKind,
+       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.voters); }},
+      {"cluster.services", kCountKind,
+       [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.services); }},
       {"cluster.seed", "a whole number",
        [](ClusterPlan& plan, const Given& given) { return read_count(given, plan.seed); }},
       {"cluster.for", kDurationKind,
@@ -87,9 +95,9 @@ const Key* find_key(std::string_view key) {
 
 // The keys of the agent's configuration that matter under virtual time.
 bool is_knob(std::string_view key) {
-  static constexpr std::string_view kSingles[] = {"family",        "profile",        "compression",
-                                                  "packet_bytes",  "cluster",        "label",
-                                                  "name_conflict", "zones.interval", "zones.timeout"};
+  static constexpr std::string_view kSingles[] = {
+      "family",        "profile",        "compression",   "packet_bytes",        "cluster",      "label",
+      "name_conflict", "zones.interval", "zones.timeout", "events.order_window", "events.replay"};
   static constexpr std::string_view kTables[] = {"swim.",  "heartbeat.", "serf.", "contact.",
                                                  "crash.", "state.",     "kv.",   "limits."};
   // What the agent itself publishes. Nodes do not read these.

@@ -32,6 +32,11 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   const sim::ClusterPlan usual_plan;
   if (plan.joined) words += " --joined";
   if (plan.zoned) words += " --zoned";
+  if (plan.data_dirs) words += " --data-dirs";
+  if (plan.voters > 0) words += " --voters " + std::to_string(plan.voters);
+  if (plan.services > 0) words += " --services " + std::to_string(plan.services);
+  if (plan.disk_delay != usual_plan.disk_delay)
+    words += " --set cluster.disk_delay=" + agent::duration_text(plan.disk_delay);
   for (const sim::Zone& zone : plan.zones)
     words += " --zone " + zone.name + ":" + std::to_string(zone.last - zone.first + 1);
   if (plan.settle_max != usual_plan.settle_max)

@@ -1,6 +1,7 @@
 #include "sim/cluster.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/hash.h"
 #include "sim/checkers/agreement.h"
@@ -29,6 +30,11 @@ class Run {
         cluster_(injector_.cluster()) {
     if (plan.zoned) checkers_.push_back(zones_judge_their_own(plan));
     if (plan.taped) cluster_.record(*plan.taped, &recorder_);
+    if (agents_ != nullptr) {
+      agents_->found = [this](Place place, const std::string& promise, const std::string& how) {
+        findings_.add(moment() + name_of(place) + ": " + promise + ": " + how);
+      };
+    }
     injector_.on_start = [this](Place place) {
       for (const auto& checker : checkers_) checker->on_start(place);
     };
@@ -54,6 +60,7 @@ class Run {
     };
     cluster_.on_notice = [this](Place place, const Notice& notice) { heard(place, notice); };
     cluster_.on_input = [this](Place observer) {
+      if (agents_ != nullptr) agents_->on_input(observer);
       if (measurements_.seeks_returned()) seek_returned(observer);
       if (measurements_.seeks_writes()) measurements_.seek_writes(observer, cluster_.elapsed());
     };
@@ -117,6 +124,7 @@ class Run {
     while (done < plan_.duration && !report_.interrupted) {
       const Duration next = std::min(plan_.duration, (done / kSecond + 1) * kSecond);
       injector_.run_until(next);
+      if (agents_ != nullptr) agents_->each_second();
       done = next;
       traffic_.sample(cluster_, done);
       if (done == plan_.count_from) {
@@ -148,6 +156,7 @@ class Run {
     look();
     if (plan_.taped && cluster_.is_up(*plan_.taped)) play_recording(*plan_.taped);
     if (judged_at_ != cluster_.elapsed()) judge_agreement();
+    if (agents_ != nullptr) agents_->fill(report_);
     report_.violations = findings_.all();
     report_.trace_hash = trace_.value();
   }
@@ -160,6 +169,7 @@ class Run {
       judge_agreement();
       if (report_.avoidable.empty()) return;
       injector_.run_until(injector_.clock() + kSecond);
+      if (agents_ != nullptr) agents_->each_second();
     }
   }
 
@@ -195,15 +205,35 @@ class Run {
             disagreement_of(place, cluster_.node(place).read(ReadState{claims[owner]->name}), states[owner]);
       }
     }
+    if (agents_ != nullptr && report_.avoidable.empty()) {
+      report_.avoidable = disagreement_of_features();
+      if (report_.disagreement.empty()) report_.disagreement = report_.avoidable;
+    }
     report_.agreed = report_.disagreement.empty();
+  }
+
+  std::string disagreement_of_features() {
+    std::map<Place, std::vector<Place>> islands;
+    for (Place place = 0; place < cluster_.size(); ++place) {
+      if (runs(place)) islands[first_on_island_of(place)].push_back(place);
+    }
+    for (const auto& [first, together] : islands) {
+      if (auto wrong = agents_->disagreement(together); !wrong.empty()) return wrong;
+    }
+    return {};
+  }
+
+  Place first_on_island_of(Place place) const {
+    Place first = 0;
+    while (first < place && !(runs(first) && islands_.share(first, place))) ++first;
+    return first;
   }
 
   // Compared with the first node on its island.
   std::string difference_to_first(Place place) const {
     const auto events_of = [this](Place who) { return cluster_.node(who).read(ReadEvents{}); };
     const auto entries_of = [this](Place who) { return cluster_.node(who).read(ListKv{.values = false}); };
-    Place first = 0;
-    while (first < place && !(runs(first) && islands_.share(first, place))) ++first;
+    const Place first = first_on_island_of(place);
     if (first == place) return {};
     const auto missing = disagreement_of(place, events_of(place), first, events_of(first));
     return missing.empty() ? disagreement_of(place, entries_of(place), first, entries_of(first)) : missing;
@@ -312,6 +342,7 @@ class Run {
   Measurements measurements_;
   FaultInjector injector_;
   SimulatedCluster& cluster_;
+  Agents* agents_ = injector_.agents();
   TrafficMeter traffic_;
   ZoneMeter zones_;
   base::Hasher trace_;

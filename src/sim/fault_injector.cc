@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "hearsay/events.h"
 #include "hearsay/queries.h"
@@ -41,6 +42,10 @@ void for_each_link(const Fault& fault, std::size_t nodes, Handle handle) {
 FaultInjector::FaultInjector(const ClusterPlan& plan, Measurements& measurements)
     : plan_(plan), measurements_(measurements), cluster_({plan.seed, plan.network}) {
   for (const Zone& zone : plan.zones) cluster_.network().add_zone(zone.first, zone.last);
+  if (has_data_dirs(plan)) {
+    agents_ = std::make_unique<Agents>(plan, cluster_, [this](Place place) { return runs(place); });
+    agents_->say = [this](Place place, const std::string& what) { say(place, what.c_str()); };
+  }
   base::Rng rng = base::Rng(plan.seed).fork("faults");
   for (const Fault& fault : plan.faults) {
     plan_fault(fault, rng);
@@ -60,12 +65,30 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
       return plan_crash(fault.at, place, {.for_ever = true, .takes = fault.amount});
     case Fault::What::power_off:
       plan_crash(fault.at, place, {.for_ever = !ends, .power = true});
-      if (ends) plan_at(end, [this, place] { restart(place, true); });
+      if (ends) plan_at(end, [this, place] { restart(place, Disk::kept); });
       return;
     case Fault::What::restart:
+      plan_crash(fault.at, place, {});
+      return plan_at(end, [this, place] { restart(place, Disk::kept); });
     case Fault::What::wipe:
       plan_crash(fault.at, place, {});
-      return plan_at(end, [this, place, disk = fault.what == Fault::What::restart] { restart(place, disk); });
+      return plan_at(end, [this, place] { restart(place, Disk::wiped); });
+    case Fault::What::restore:
+      plan_crash(fault.at, place, {});
+      return plan_at(end, [this, place] { restart(place, Disk::restored); });
+    case Fault::What::backup:
+      return plan_at(fault.at, [this, place] { agents_->back_up(place); });
+    case Fault::What::stop:
+      return plan_while(fault, [this, place](bool on) { on ? stop(place) : restart(place, Disk::kept); });
+    case Fault::What::crash_on_write:
+      plan_at(fault.at,
+              [this, place] { agents_->disk(place).crash_at_write([this, place] { crash(place, {}); }); });
+      return plan_at(end, [this, place] {
+        agents_->disk(place).crash_at_write(nullptr);
+        restart(place, Disk::kept);
+      });
+    case Fault::What::power_cut:
+      return plan_power_cut(fault, rng);
     case Fault::What::mass_restart:
       return plan_mass_restart(fault, rng);
     case Fault::What::lose_disk:
@@ -110,14 +133,25 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
     case Fault::What::tags:
       return plan_at(fault.at, [this, place] { change_tags(place); });
     case Fault::What::write:
-      return plan_at(fault.at, [this, place, rng] { write_state(place, rng); });
     case Fault::What::kv:
-      return plan_at(fault.at, [this, place, rng] { write_kv(place, rng); });
     case Fault::What::event:
-      return plan_at(fault.at, [this, place, rng] { fire_event(place, rng); });
     case Fault::What::query:
-      return plan_at(fault.at, [this, place, rng] { ask_query(place, rng); });
+    case Fault::What::force_leave:
+    case Fault::What::prune:
+    case Fault::What::reload:
+    case Fault::What::health:
+    case Fault::What::keys:
+    case Fault::What::file:
+      return plan_at(fault.at, [this, fault, rng] { act(fault, rng); });
   }
+}
+
+void FaultInjector::act(const Fault& fault, const base::Rng& rng) {
+  if (!runs(fault.place) || (agents_ && agents_->act(fault, rng))) return;
+  if (fault.what == Fault::What::write) write_state(fault.place, rng);
+  if (fault.what == Fault::What::kv) write_kv(fault.place, rng);
+  if (fault.what == Fault::What::event) fire_event(fault.place, rng);
+  if (fault.what == Fault::What::query) ask_query(fault.place, rng);
 }
 
 void FaultInjector::plan_while(const Fault& fault, const std::function<void(bool on)>& turn) {
@@ -135,19 +169,33 @@ void FaultInjector::plan_swizzle(const Fault& fault, base::Rng rng) {
   });
 }
 
-void FaultInjector::plan_mass_restart(const Fault& fault, base::Rng rng) {
+std::vector<Place> FaultInjector::pick_share(double share, base::Rng& rng) const {
   std::vector<Place> all(plan_.nodes);
   for (Place place = 0; place < all.size(); ++place) all[place] = place;
   rng.shuffle(std::span<Place>(all));
-  all.resize(static_cast<std::size_t>(fault.share * static_cast<double>(all.size()) + 0.5));
-  for (const Place place : all) {
+  all.resize(static_cast<std::size_t>(share * static_cast<double>(all.size()) + 0.5));
+  return all;
+}
+
+void FaultInjector::plan_power_cut(const Fault& fault, base::Rng rng) {
+  for (const Place place : pick_share(fault.share, rng)) {
+    plan_crash(fault.at, place, {.power = true});
+    plan_at(fault.at + fault.lasts + rng.within(fault.amount), [this, place] { restart(place, Disk::kept); });
+  }
+}
+
+void FaultInjector::plan_mass_restart(const Fault& fault, base::Rng rng) {
+  for (const Place place : pick_share(fault.share, rng)) {
     const Duration at = fault.at + rng.within(fault.amount);
-    // An orderly end, as when a new release is installed.
-    plan_at(at, [this, place] {
-      if (cluster_.is_up(place)) cluster_.command(place, Goodbye{});
-    });
-    plan_crash(at + kGoodbye, place, {});
-    plan_at(at + fault.lasts, [this, place] { restart(place, true); });
+    if (agents_) {
+      plan_at(at, [this, place] { stop(place); });
+    } else {
+      plan_at(at, [this, place] {
+        if (cluster_.is_up(place)) cluster_.command(place, Goodbye{});
+      });
+      plan_crash(at + kGoodbye, place, {});
+    }
+    plan_at(at + fault.lasts, [this, place] { restart(place, Disk::kept); });
   }
 }
 
@@ -195,6 +243,9 @@ void FaultInjector::join_anybody(Place place) {
 std::vector<Place> FaultInjector::contacts(Place place) const {
   std::vector<Place> all;
   if (place > 0) all.push_back(0);  // add_node
+  if (agents_) {
+    for (const FormerMember& former : agents_->keeper(place).former()) all.push_back(*place_of(former.name));
+  }
   const bool joins = join_again_.contains(place) ||
                      std::ranges::any_of(joins_, [place](const auto& join) { return join.second == place; });
   if (const auto anybody = joins ? anybody_but(place) : std::nullopt) all.push_back(*anybody);
@@ -220,7 +271,7 @@ void FaultInjector::run_until(Duration until) {
   for (Place place = 0; place < actors_.size(); ++place) {
     if (!actors_[place].has_left || !cluster_.is_up(place)) continue;
     save(place);
-    crash(place, {});
+    agents_ ? stop(place) : crash(place, {});
   }
   for (auto again = join_again_.begin(); again != join_again_.end();) {
     if (again->second > clock()) {
@@ -234,6 +285,7 @@ void FaultInjector::run_until(Duration until) {
 }
 
 void FaultInjector::heard(Place place, const Notice& notice) {
+  if (agents_) agents_->on_notice(place, notice);
   const auto* done = std::get_if<CommandDone>(&notice.body);
   if (done == nullptr) return;
   if (actors_[place].leaves == done->id.value) actors_[place].has_left = true;
@@ -244,7 +296,8 @@ void FaultInjector::heard(Place place, const Notice& notice) {
 }
 
 bool FaultInjector::runs(Place place) const {
-  return cluster_.is_up(place) && !actors_[place].paused && actors_[place].leaves == 0;
+  const Actor& actor = actors_[place];
+  return cluster_.is_up(place) && !actor.paused && !actor.stops && actor.leaves == 0;
 }
 
 std::optional<Place> FaultInjector::place_of(std::string_view name) const {
@@ -275,21 +328,52 @@ void FaultInjector::crash(Place place, const End& end) {
     if (end.power) cluster_.power_off(place);
     return;
   }
-  say(place, end.power ? "loses its power" : "crashes");
+  say(place, end.power ? "loses its power" : end.in_order ? "ends in order" : "crashes");
   measurements_.on_crash(place, cluster_.elapsed(), end.for_ever);
   if (on_crash) on_crash(place);
+  if (agents_) agents_->on_end(place, end.in_order);
   actor.incarnation = cluster_.node(place).info().self.incarnation.value;
   actor.generation = cluster_.node(place).info().of<StateFigures>().generation;
-  actor.paused = false;
+  actor.paused = actor.stops = false;
   end.power ? cluster_.power_off(place) : cluster_.crash(place, end.takes);
   std::erase_if(joins_, [place](const auto& join) { return join.second == place; });
   join_again_.erase(place);
 }
 
-void FaultInjector::restart(Place place, bool disk) {
+void FaultInjector::stop(Place place) {
+  Actor& actor = actors_[place];
+  if (!cluster_.is_up(place) || std::exchange(actor.stops, true)) return;
+  say(place, "is told to end");
+  agents_->stop(place, [this, place] {
+    if (!actors_[place].has_left) cluster_.command(place, Goodbye{});
+    cluster_.later(place, kGoodbye, [this, place] { crash(place, {.in_order = true}); });
+  });
+}
+
+void FaultInjector::restart_agent(Place place, Disk disk) {
+  Actor& actor = actors_[place];
+  if (actor.stops) crash(place, {});  // its supervisor waits no longer
+  if (cluster_.is_up(place)) return;
+  if (!std::exchange(actor.has_disk, true)) disk = Disk::wiped;
+  say(place, disk == Disk::kept    ? "starts again"
+             : disk == Disk::wiped ? "starts again without its disk"
+                                   : "starts again from its backup");
+  if (disk != Disk::kept) agents_->replace_directory(place, disk == Disk::restored);
+  actor.leaves = 0;
+  actor.has_left = false;
+  if (on_start) on_start(place);
+  const auto& saved = agents_->disk(place).directory.state;
+  measurements_.on_start(place, cluster_.elapsed(), Incarnation{saved ? saved->incarnation.value + 1 : 1},
+                         Incarnation{actor.incarnation});
+  cluster_.restart(place);
+  if (!agents_->rejoin(place)) join_anybody(place);
+}
+
+void FaultInjector::restart(Place place, Disk disk) {
+  if (agents_) return restart_agent(place, disk);
   Actor& actor = actors_[place];
   if (cluster_.is_up(place)) return;
-  const bool kept = disk && actor.has_disk;
+  const bool kept = disk == Disk::kept && actor.has_disk;
   say(place, kept ? "starts again" : "starts again without its disk");
   const Incarnation incarnation{kept ? actor.incarnation + kIncarnationBlock : 1};
   if (!kept) actor.lamport = actor.event_time = actor.query_time = LamportTime{1};
@@ -321,7 +405,6 @@ void FaultInjector::change_tags(Place place) {
 }
 
 void FaultInjector::write_state(Place place, base::Rng rng) {
-  if (!runs(place)) return;
   const auto state = cluster_.node(place).read(ReadState{cluster_.config(place).name});
   std::vector<StateWrite> writes(rng.chance(0.3) ? 2 + rng.bounded(3) : 1);
   const std::uint64_t first = rng.bounded(kStateKeys);
@@ -342,7 +425,6 @@ void FaultInjector::write_state(Place place, base::Rng rng) {
 }
 
 void FaultInjector::write_kv(Place place, base::Rng rng) {
-  if (!runs(place)) return;
   std::vector<KvChange> changes(rng.chance(0.3) ? 2 + rng.bounded(3) : 1);
   const std::uint64_t first = rng.bounded(kSharedKeys);
   for (std::size_t i = 0; i < changes.size(); ++i) {
@@ -358,14 +440,12 @@ void FaultInjector::write_kv(Place place, base::Rng rng) {
 }
 
 void FaultInjector::fire_event(Place place, base::Rng rng) {
-  if (!runs(place)) return;
   FireEvent event{"e" + std::to_string(rng.bounded(3)), std::to_string(++commands_)};
   if (rng.chance(0.2)) event.payload.resize(rng.bounded(16384), 'v');
   cluster_.command(place, Ask(CommandId{commands_}, std::move(event)));
 }
 
 void FaultInjector::ask_query(Place place, base::Rng rng) {
-  if (!runs(place)) return;
   Query query{"load", std::to_string(++commands_)};
   if (rng.chance(0.3)) query.nodes = {cluster_.config(rng.bounded(actors_.size())).name};
   query.relays = static_cast<std::uint8_t>(rng.bounded(3));

@@ -4,11 +4,13 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "hearsay/kv.h"
+#include "sim/agents.h"
 #include "sim/measure.h"
 #include "sim/plan.h"
 #include "sim/simulated_cluster.h"
@@ -21,6 +23,8 @@ class FaultInjector {
 
   SimulatedCluster& cluster() { return cluster_; }
   const SimulatedCluster& cluster() const { return cluster_; }
+  // Null unless the plan has data directories.
+  Agents* agents() { return agents_.get(); }
 
   // Called just before a node's process starts with empty memory, and just before it ends.
   std::function<void(Place)> on_start;
@@ -36,6 +40,7 @@ class FaultInjector {
   void begin() {
     zero_ = cluster_.elapsed();
     begun_ = true;
+    if (agents_) agents_->begin();
   }
   Duration clock() const { return cluster_.elapsed() - zero_; }
   // Runs until the clock shows this time, and applies the faults up to then.
@@ -59,6 +64,8 @@ class FaultInjector {
     bool paused = false;
     std::uint64_t leaves = 0;  // the command that told it to leave; 0: none
     bool has_left = false;
+    bool stops = false;  // it is ending in order
+    // The rest models a disk, for plans without data directories.
     std::uint32_t incarnation = 1;  // what it had reserved when it ended
     std::uint32_t generation = 1;   // of its own state, likewise
     LamportTime lamport{1};         // as stored on its disk, like the next two
@@ -78,6 +85,7 @@ class FaultInjector {
     bool for_ever = false;
     bool power = false;  // together with its machine
     Duration takes{};    // until its memory is freed
+    bool in_order = false;
   };
   void plan_crash(Duration at, Place place, const End& end);
   Place add_node(std::span<const Member> known = {});
@@ -85,7 +93,13 @@ class FaultInjector {
   void join(Place place, Place contact);
   void save(Place place);
   void crash(Place place, const End& end);
-  void restart(Place place, bool disk);
+  // Ends in order, as when a new release is installed. REQUIRES: the plan has data directories.
+  void stop(Place place);
+  enum class Disk : std::uint8_t { kept, wiped, restored };
+  void restart(Place place, Disk disk);
+  void restart_agent(Place place, Disk disk);
+  // The node does what an application or an operator asks of it.
+  void act(const Fault& fault, const base::Rng& rng);
   void leave(Place place);
   void change_tags(Place place);
   void write_state(Place place, base::Rng rng);
@@ -96,6 +110,8 @@ class FaultInjector {
   void go_on(Place place);
   void plan_swizzle(const Fault& fault, base::Rng rng);
   void plan_mass_restart(const Fault& fault, base::Rng rng);
+  void plan_power_cut(const Fault& fault, base::Rng rng);
+  std::vector<Place> pick_share(double share, base::Rng& rng) const;
   std::optional<Place> anybody_but(Place place) const;
   void join_anybody(Place place);
   void cut_one_way(Place from, Place to, bool blocked);
@@ -106,6 +122,7 @@ class FaultInjector {
   const ClusterPlan& plan_;
   Measurements& measurements_;
   SimulatedCluster cluster_;
+  std::unique_ptr<Agents> agents_;
   std::vector<Member> known_;  // sorted by name; all nodes know them from the start
   std::vector<Actor> actors_;
   std::vector<Moment> moments_;  // sorted by time

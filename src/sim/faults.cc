@@ -39,6 +39,17 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"event", Subject::node, Lasts::no},
     {"query", Subject::node, Lasts::no},
     {"kv", Subject::node, Lasts::no},
+    {"stop", Subject::node, Lasts::must},
+    {"crash-on-write", Subject::node, Lasts::must},
+    {"power-cut", Subject::share, Lasts::must, Extra::window},
+    {"backup", Subject::node, Lasts::no},
+    {"restore", Subject::node, Lasts::must},
+    {"force-leave", Subject::link, Lasts::no},
+    {"prune", Subject::link, Lasts::no},
+    {"reload", Subject::node, Lasts::no},
+    {"health", Subject::node, Lasts::no},
+    {"keys", Subject::node, Lasts::no},
+    {"file", Subject::node, Lasts::no},
 }};
 
 constexpr std::size_t kTurnsMax = 100'000;  // of one flapping cut
@@ -98,7 +109,10 @@ std::vector<FaultComplaint> complaints_of(const Fault& fault, std::size_t nodes,
     case Subject::link:
       check_node("from", fault.place);
       check_node("to", fault.other);
-      if (fault.place == fault.other) complain("to", "a node has no link to itself", "choose another node");
+      if (fault.place != fault.other) break;
+      complain("to",
+               fault.what == Fault::What::one_way ? "a node has no link to itself" : "a node cannot remove itself",
+               "choose another node");
       break;
     case Subject::share:
       if (!(fault.share >= 0 && fault.share <= 1)) complain("share", "it is not in 0 .. 1", "0.1 means 10 %");

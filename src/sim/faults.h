@@ -43,6 +43,18 @@ struct Fault {
     event,         // it sends a user event, now and then one that is larger than a packet
     query,         // it asks all members something, or one of them
     kv,            // it writes the shared configuration: like `write`, now and then a value larger than a packet
+    // The rest needs data directories (sim/agents).
+    stop,            // it ends in order, and is back after `lasts`
+    crash_on_write,  // it crashes during one of its writes within `lasts`, and is back after that time
+    power_cut,    // this share of the machines loses its power at once. Each is back after `lasts`, within `amount`
+    backup,       // its data directory is copied
+    restore,      // like restart, but with the last copy of its data directory, or an empty one
+    force_leave,  // `place` is told to force the leave of `other`
+    prune,        // likewise, and to forget it
+    reload,       // it changes some settings
+    health,       // the check of its service fails, or passes again
+    keys,         // it is given a command that changes the keys of the cluster
+    file,         // it announces a file, or deletes one
   };
   What what = What::crash;
   Duration at{};
@@ -56,7 +68,8 @@ struct Fault {
   // Of a group: the first and the last node on the other side of the fault. None: all others.
   std::optional<std::pair<Place, Place>> against{};
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::kv) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::file) + 1;
+inline bool needs_data_dirs(Fault::What what) { return what >= Fault::What::stop; }
 
 // What a kind of fault needs, and its name in command lines, files and logs.
 struct FaultKind {

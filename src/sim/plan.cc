@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "hearsay/voting.h"
+
 namespace hearsay::sim {
 
 namespace {
@@ -24,9 +26,16 @@ std::string zone_of(const ClusterPlan& plan, Place place) {
   return {};
 }
 
-bool writes_kv(const ClusterPlan& plan) {
-  return std::ranges::any_of(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::kv; });
+bool has_fault(const ClusterPlan& plan, Fault::What what) {
+  return std::ranges::find(plan.faults, what, &Fault::what) != plan.faults.end();
 }
+
+bool has_data_dirs(const ClusterPlan& plan) {
+  return plan.data_dirs || plan.voters > 0 || plan.services > 0 ||
+         std::ranges::any_of(plan.faults, needs_data_dirs, &Fault::what);
+}
+
+bool writes_kv(const ClusterPlan& plan) { return has_fault(plan, Fault::What::kv); }
 
 std::size_t nodes_in_all(const ClusterPlan& plan) {
   std::size_t nodes = plan.nodes;
@@ -51,6 +60,21 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
   if (plan.duration <= Duration{}) complain("cluster.for", "it is no time", "choose for example 60s");
   if (plan.settle_max <= Duration{}) complain("cluster.settle_max", "it is no time", "choose for example 2m");
   if (plan.patience < Duration{}) complain("cluster.patience", "it is negative", "choose for example 30s");
+  if (plan.voters == 2 || plan.voters > std::min(kVotersMax, plan.nodes)) {
+    complain(
+        "cluster.voters",
+        std::to_string(plan.voters) + " voters are not possible among " + std::to_string(plan.nodes) + " nodes",
+        "choose 1, or 3 to " + std::to_string(kVotersMax) + ", and no more than there are nodes");
+  }
+  if (plan.services > plan.nodes) {
+    complain("cluster.services", "each node offers one instance, and there are only " + std::to_string(plan.nodes),
+             "choose fewer, or more nodes");
+  }
+  if (plan.disk_delay != ClusterPlan().disk_delay && !has_data_dirs(plan)) {
+    complain("cluster.disk_delay", "the nodes have no data directories", "add --data-dirs, or leave it out");
+  } else if (plan.disk_delay < Duration{} || plan.disk_delay > std::chrono::seconds(10)) {
+    complain("cluster.disk_delay", "it is not in 0s .. 10s", "choose for example 5ms");
+  }
   const auto whole = [](Duration time) { return time % std::chrono::seconds(1) == Duration{}; };
   const Duration until = plan.count_until.value_or(plan.duration);
   if (plan.count_from < Duration{} || !whole(plan.count_from) || plan.count_from >= plan.duration) {
@@ -100,6 +124,10 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
     const std::string key_of = "fault[" + std::to_string(i) + "].";
     for (auto& [key, cause, cure] : complaints_of(fault, plan.nodes, plan.duration)) {
       complain(key_of + key, std::move(cause), std::move(cure));
+    }
+    if (fault.what == Fault::What::health && fault.place >= plan.services && fault.place < plan.nodes) {
+      complain(key_of + "node", "health: node " + std::to_string(fault.place) + " offers no service",
+               "with --services N the first N nodes offer one");
     }
     const FaultKind& kind = kind_of(fault.what);
     if (kind.subject == FaultKind::Subject::group && fault.other == 0 && fault.place + 1 == nodes_in_all(plan)) {

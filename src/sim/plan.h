@@ -39,7 +39,14 @@ struct ClusterPlan {
   std::optional<Place> taped{};
   std::vector<Zone> zones{};
   bool zoned = false;  // the nodes know their zones (Config::zone); otherwise only the network has them
+  // The nodes keep data directories as agents do (sim/agents). Voters, services and some faults imply it.
+  bool data_dirs = false;
+  Duration disk_delay = std::chrono::milliseconds(5);  // the average time of a write to a data directory
+  std::size_t voters = 0;                              // the first nodes elect one of themselves
+  std::size_t services = 0;                            // the first nodes offer an instance of one service
 };
+bool has_data_dirs(const ClusterPlan& plan);
+bool has_fault(const ClusterPlan& plan, Fault::What what);
 // Config::zone of this node.
 std::string zone_of(const ClusterPlan& plan, Place place);
 // Some fault writes the shared configuration, so all nodes keep it on disk.

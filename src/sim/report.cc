@@ -151,6 +151,10 @@ std::vector<Figure> figures_of(const ClusterReport& report) {
   figures.count("zones.notices", report.zones.notices);
   figures.add("zones.last_cut_off_s", when(report.zones.last_cut_off));
   figures.add("zones.last_back_s", when(report.zones.last_back));
+  const auto& leaders = report.leaders;
+  figures.add("leader.elections", leaders ? std::optional(static_cast<double>(leaders->elections)) : std::nullopt);
+  figures.add("leader.gap_max_s", leaders ? std::optional(seconds_of(leaders->gap_max)) : std::nullopt);
+  figures.add("services.dead_max_s", when(report.dead_instance_max));
   return figures.take();
 }
 

@@ -98,6 +98,11 @@ struct ZoneResults {
   std::optional<Duration> last_back;
 };
 
+struct LeaderResults {
+  std::uint64_t elections = 0;  // won since the plan's clock started
+  Duration gap_max{};           // the longest time in which nobody led
+};
+
 struct ClusterReport {
   bool settled = false;
   Duration settle_time{};  // until all nodes knew each other
@@ -137,6 +142,9 @@ struct ClusterReport {
   Sent sent;                           // of all nodes, while counted as above
   std::uint64_t trace_hash = 0;        // over every datagram (when, from, to, bytes) and every notice
   ZoneResults zones;
+  std::optional<LeaderResults> leaders;  // only with voters
+  // The longest time for which a node handed out an instance whose agent had ended, or whose check had failed.
+  std::optional<Duration> dead_instance_max;
 
   double bytes_across_per_s() const {
     const double span_s = std::chrono::duration<double>(counted_until - counted_from).count();

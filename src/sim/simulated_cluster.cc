@@ -137,11 +137,14 @@ void SimulatedCluster::start(Place place, std::span<const Member> known) {
   resources.nonces = &nonces_;
   resources.known = known;
   actor.busy_until = now_;
-  if (recorder_ != nullptr && place == recorded_) recorder_->start(actor.config, resources, now(actor));
-  auto node = Node::create(actor.config, resources, now(actor));
+  Config config = actor.config;
+  if (driver_ != nullptr) driver_->before_start(place, config, resources);
+  if (recorder_ != nullptr && place == recorded_) recorder_->start(config, resources, now(actor));
+  auto node = Node::create(config, resources, now(actor));
   CHECK(node.has_value());
   actor.node = std::move(*node);
   perform(place);
+  if (driver_ != nullptr) return driver_->after_start(place);
   if (actor.config.kv.keep) command(place, Ask(CommandId{}, RestoreKv{actor.kv.all()}));
 }
 
@@ -205,6 +208,18 @@ void SimulatedCluster::go_on(Place place) {
 void SimulatedCluster::command(Place place, const Command& command) {
   tell(actors_[place], place, command);
   perform(place);
+}
+
+void SimulatedCluster::reply(Place place, CallId call, const Reply& reply) {
+  tell(actors_[place], place, Recorder::Answer{call, reply});
+  perform(place);
+}
+
+void SimulatedCluster::later(Place place, Duration after, std::function<void()> work) {
+  arrive(place, after, [work = std::move(work)](Actor& actor) {
+    work();
+    actor.heard_nothing = true;
+  });
 }
 
 void SimulatedCluster::intrude(Place to, const Address& from, ByteView bytes) {
@@ -590,6 +605,7 @@ void SimulatedCluster::perform(Place place, const ResolveName& resolve) {
 
 // The node is told only after the disk has stored the keys. After a crash in between, the new keys are there.
 void SimulatedCluster::perform(Place place, const SaveKeys& save) {
+  if (driver_ != nullptr) return driver_->save(place, save);
   actors_[place].config.crypto.keys = save.keys;
   arrive(place, kDiskDelay, [this, place, call = save.call](Actor& actor) {
     tell(actor, place, Recorder::Answer{call, Saved{}});
@@ -597,6 +613,7 @@ void SimulatedCluster::perform(Place place, const SaveKeys& save) {
 }
 
 void SimulatedCluster::perform(Place place, const SaveKv& save) {
+  if (driver_ != nullptr) return driver_->save(place, save);
   arrive(place, kDiskDelay, [this, place, what = save.what](Actor& actor) {
     actor.kv.keep(*what);
     actor.heard_nothing = true;

@@ -39,6 +39,19 @@ class SimulatedCluster {
   explicit SimulatedCluster(const Options& options);
   ~SimulatedCluster();
 
+  // Takes the place of the nodes' simple disks (sim/agents).
+  class Driver {
+   public:
+    virtual ~Driver() = default;
+    // May change what this run starts with.
+    virtual void before_start(Place place, Config& config, Resources& resources) = 0;
+    virtual void after_start(Place place) = 0;
+    virtual void save(Place place, const SaveKeys& save) = 0;
+    virtual void save(Place place, const SaveKv& save) = 0;
+  };
+  // REQUIRES: there are no nodes yet.
+  void drive_by(Driver* driver) { driver_ = driver; }
+
   // Adds a node and starts it now. Its address is 10.0.X.Y:7946, from its number. Name, tags and settings come
   // from `config`. It knows the members `known` from the start (Resources::known); they must outlive the recorder.
   Place add(Config config, std::span<const Member> known = {});
@@ -80,6 +93,12 @@ class SimulatedCluster {
   void name_host(const std::string& host, Place place) { hosts_[host] = place; }
 
   void command(Place place, const Command& command);
+  void reply(Place place, CallId call, const Reply& reply);
+  // Calls `work` after a while, like a timer of this node's process: not while it is paused, and never if it ends
+  // before. `work` may give inputs to the node, or end it.
+  void later(Place place, Duration after, std::function<void()> work);
+  // The actions of a node are being performed, so no node may get an input now.
+  bool is_performing() const { return performing_; }
   // A datagram arrives now from an address of no node.
   void intrude(Place to, const Address& from, ByteView bytes);
   void run_for(Duration duration);
@@ -224,6 +243,7 @@ class SimulatedCluster {
   void hang_up(const std::shared_ptr<Link>& link, bool at_acceptor, const char* why);
   std::optional<Place> place_of(const Address& address) const;
 
+  Driver* driver_ = nullptr;
   Network network_;
   base::Rng rng_;
   ToyAead aead_;

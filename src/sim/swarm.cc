@@ -244,12 +244,8 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
   return plan;
 }
 
-}  // namespace
-
-ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
-ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }
-
-ClusterPlan with_zones(ClusterPlan plan) {
+// Cuts between the zones end before `chaos`.
+void add_zones(ClusterPlan& plan, Duration chaos) {
   base::Rng rng = base::Rng(plan.seed).fork("zones");
   plan.zoned = true;
   const std::size_t nodes = rng.chance(0.3) ? 2 + rng.bounded(plan.nodes - 1) : nodes_in_all(plan);
@@ -257,7 +253,6 @@ ClusterPlan with_zones(ClusterPlan plan) {
   for (std::size_t i = 0; i < zones; ++i)
     plan.zones.push_back(
         {std::string(1, static_cast<char>('a' + i)), i * nodes / zones, (i + 1) * nodes / zones - 1});
-  const Duration chaos = plan.duration - quiet_time(plan.config, nodes_in_all(plan));
   for (auto left = rng.bounded(4); left > 0; --left) {
     const Zone& one = plan.zones[rng.bounded(zones)];
     const Zone& other = plan.zones[rng.bounded(zones)];
@@ -268,6 +263,126 @@ ClusterPlan with_zones(ClusterPlan plan) {
     if (std::max(one.last, other.last) < plan.nodes && one.last - one.first + 1 < plan.nodes)
       plan.faults.push_back(cut);
   }
+}
+
+// ---- all features together ----
+
+// Things go wrong when they meet. So most of them happen within a few seconds of some busy moments.
+class Moments {
+ public:
+  Moments(base::Rng& rng, Duration until) : rng_(rng), until_(until) {
+    for (auto left = 1 + rng.bounded(4); left > 0; --left) busy_.push_back(any_of(rng, seconds(5), until));
+  }
+  Duration pick() {
+    if (rng_.chance(0.4)) return any_of(rng_, Duration{}, until_);
+    const Duration busy = busy_[rng_.bounded(busy_.size())];
+    const Duration spread = rng_.chance(0.3) ? milliseconds(100) : seconds(5);
+    return busy + any_of(rng_, -spread, spread);
+  }
+
+ private:
+  base::Rng& rng_;
+  Duration until_;
+  std::vector<Duration> busy_;
+};
+
+// A kind of fault that a plan has with this chance, and then up to `most` times.
+struct Ingredient {
+  Fault::What what;
+  double chance;
+  std::uint64_t most;
+};
+constexpr Ingredient kIngredients[] = {
+    {Fault::What::crash, 0.3, 2},          {Fault::What::restart, 0.5, 4},   {Fault::What::stop, 0.5, 4},
+    {Fault::What::crash_on_write, 0.4, 4}, {Fault::What::wipe, 0.25, 2},     {Fault::What::restore, 0.2, 2},
+    {Fault::What::power_off, 0.2, 2},      {Fault::What::power_cut, 0.2, 1}, {Fault::What::mass_restart, 0.15, 1},
+    {Fault::What::pause, 0.3, 3},          {Fault::What::cut, 0.5, 4},       {Fault::What::one_way, 0.2, 3},
+    {Fault::What::loss, 0.25, 3},          {Fault::What::leave, 0.2, 2},     {Fault::What::join_storm, 0.15, 1},
+    {Fault::What::force_leave, 0.2, 2},    {Fault::What::prune, 0.4, 3},     {Fault::What::reload, 0.3, 4},
+    {Fault::What::tags, 0.2, 3},           {Fault::What::write, 0.3, 20},    {Fault::What::event, 0.5, 20},
+    {Fault::What::query, 0.4, 15},         {Fault::What::kv, 0.5, 30},       {Fault::What::health, 0.7, 6},
+    {Fault::What::keys, 0.4, 8},           {Fault::What::file, 0.2, 4},
+};
+
+// Operators remove members that are down, so this one aims at the victim of an earlier fault, if there is any.
+void aim_removal(base::Rng& rng, const ClusterPlan& plan, Fault& removal) {
+  std::vector<Fault> ends = plan.faults;
+  std::erase_if(ends, [](const Fault& fault) {
+    return kind_of(fault.what).subject != FaultKind::Subject::node ||
+           (!is_for_ever(fault) && fault.lasts < seconds(5));
+  });
+  if (ends.empty()) return;
+  const Fault& end = ends[rng.bounded(ends.size())];
+  removal.other = end.place;
+  removal.place = (end.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
+  if (removal.at < end.at) removal.at = end.at + any_of(rng, seconds(1), seconds(10));
+}
+
+void add_fault(base::Rng& rng, ClusterPlan& plan, Fault fault, Duration longest) {
+  using What = Fault::What;
+  using Subject = FaultKind::Subject;
+  const FaultKind& kind = kind_of(fault.what);
+  if (fault.what == What::health && plan.services == 0) return;
+  fault.place = rng.bounded(fault.what == What::health ? plan.services : plan.nodes);
+  if (kind.subject == Subject::group) fault.other = rng.bounded(fault.place + 1);
+  if (kind.subject == Subject::link) fault.other = (fault.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
+  if (kind.subject == Subject::share) fault.share = fault.what != What::loss && rng.chance(0.7) ? 1 : rng.unit();
+  if (kind.subject == Subject::count) fault.count = 1 + rng.bounded(2);
+  if (kind.lasts != FaultKind::Lasts::no) {
+    const Duration most = rng.chance(0.5) ? seconds(5) : longest;
+    fault.lasts = any_of(rng, milliseconds(200), most);
+  }
+  if (kind.extra == FaultKind::Extra::window) fault.amount = any_of(rng, Duration{}, seconds(10));
+  if (fault.what == What::force_leave || fault.what == What::prune) aim_removal(rng, plan, fault);
+  if (fault.what == What::restore)
+    plan.faults.push_back({.what = What::backup, .at = any_of(rng, Duration{}, fault.at), .place = fault.place});
+  leave_somebody_out(fault, plan.nodes);
+  plan.faults.push_back(fault);
+}
+
+}  // namespace
+
+ClusterPlan all_swarm_plan(std::uint64_t seed) {
+  base::Rng rng = base::Rng(seed).fork("all");
+  ClusterPlan plan;
+  plan.seed = seed;
+  plan.data_dirs = true;
+  plan.nodes = 3 + rng.bounded(5);
+  plan.config = Config::of(rng.chance(0.25) ? Profile::local : Profile::lan);
+  if (rng.chance(0.2)) choose_heartbeat(rng.fork("heartbeat"), plan.config);
+  if (rng.chance(0.2)) plan.config.events.order_window = seconds(1);
+  if (rng.chance(0.4)) plan.voters = plan.nodes >= 5 && rng.chance(0.3) ? 5 : 3;
+  if (rng.chance(0.5)) plan.services = 1 + rng.bounded(plan.nodes);
+  if (rng.chance(0.5)) plan.disk_delay = any_of(rng, milliseconds(1), milliseconds(200));
+  plan.network.latency = any_of(rng, Duration{}, plan.config.swim.probe_timeout / 8);
+  if (rng.chance(0.5)) plan.network.jitter = any_of(rng, Duration{}, plan.config.swim.probe_timeout / 8);
+  if (rng.chance(0.3)) roughen(plan.network, rng, plan.config);
+  if (rng.chance(0.1)) plan.taped = rng.bounded(plan.nodes);
+  // In some plans members are away for longer than deletions are remembered.
+  const bool is_long = rng.chance(0.2);
+  if (is_long) plan.config.kv.tombstone_age = plan.config.state.tombstone_age = std::chrono::minutes(1);
+  const Duration longest = is_long ? seconds(200) : seconds(40);
+  Moments moments(rng, any_of(rng, seconds(10), longest + seconds(20)));
+  for (const Ingredient& one : kIngredients) {
+    if (!rng.chance(one.chance)) continue;
+    for (auto left = 1 + rng.bounded(one.most); left > 0; --left)
+      add_fault(rng, plan, {.what = one.what, .at = moments.pick()}, longest);
+  }
+  Duration chaos = seconds(10);
+  for (const Fault& fault : plan.faults) chaos = std::max(chaos, fault.at + fault.lasts + fault.amount);
+  if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
+  // The run ends as soon as all agree, which takes a fraction of the time that they may need.
+  plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
+  plan.patience = quiet_time(plan.config, nodes_in_all(plan));
+  plan.settle_max = 8 * (plan.config.swim.stream_timeout + plan.config.contact.reconnect_interval);
+  return plan;
+}
+
+ClusterPlan swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, false); }
+ClusterPlan kv_swarm_plan(std::uint64_t seed, Family family) { return any_plan(seed, family, true); }
+
+ClusterPlan with_zones(ClusterPlan plan) {
+  add_zones(plan, plan.duration - quiet_time(plan.config, nodes_in_all(plan)));
   return plan;
 }
 
@@ -277,54 +392,6 @@ Duration quiet_time(const Config& config, std::size_t nodes) {
   const auto rounds = static_cast<std::int64_t>(8 + nodes);
   return rounds * (config.contact.reconnect_interval + config.swim.push_pull_interval) +
          2 * longest_suspicion(config);
-}
-
-Verdict judge(const ClusterPlan& plan) {
-  auto report = run_cluster(plan, [](double) { return true; });
-  auto wrong = std::move(report.violations);
-  if (!report.settled) wrong.push_back("the nodes did not all join within the time to settle");
-  if (!report.avoidable.empty()) wrong.push_back("after all faults ended: " + report.avoidable);
-  return {std::move(wrong), report.avoidable.empty() && !report.agreed};
-}
-
-namespace {
-bool is_calm(const Network::Options& network) {
-  return network.loss + network.sigma + network.duplicate + network.reorder + network.corrupt + network.refuse +
-                 network.reset + network.stall ==
-             0 &&
-         network.jitter == Duration{} && network.bandwidth == 0 && network.special.empty();
-}
-}  // namespace
-
-ClusterPlan shrink(ClusterPlan plan, std::size_t tries) {
-  const auto fails = [&](const ClusterPlan& candidate) {
-    return tries > 0 && tries-- > 0 && faults_of(candidate).empty() && !judge(candidate).wrong.empty();
-  };
-  for (bool smaller = true; smaller && tries > 0;) {
-    smaller = false;
-    for (std::size_t i = plan.faults.size(); i-- > 0;) {
-      ClusterPlan candidate = plan;
-      candidate.faults.erase(candidate.faults.begin() + static_cast<std::ptrdiff_t>(i));
-      if (!plan.zones.empty() && plan.zones.back().last >= nodes_in_all(candidate)) continue;
-      if (!fails(candidate)) continue;
-      plan = std::move(candidate);
-      smaller = true;
-    }
-    ClusterPlan fewer = plan;
-    --fewer.nodes;
-    if (plan.zones.empty() && fails(fewer)) {
-      plan = std::move(fewer);
-      smaller = true;
-    }
-    ClusterPlan calm = plan;
-    calm.network = {};
-    calm.network.latency = plan.network.latency;
-    if (!is_calm(plan.network) && fails(calm)) {
-      plan = std::move(calm);
-      smaller = true;
-    }
-  }
-  return plan;
 }
 
 }  // namespace hearsay::sim

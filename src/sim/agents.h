@@ -1,0 +1,107 @@
+// What agents do around their simulated nodes (ClusterPlan::data_dirs): they keep a data directory by the logic of
+// real hosts (saving/keeper), and run the features of sim/features.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "saving/keeper.h"
+#include "sim/features/feature.h"
+#include "sim/plan.h"
+#include "sim/simulated_cluster.h"
+#include "sim/simulated_disk.h"
+
+namespace hearsay::sim {
+
+class Agents final : public SimulatedCluster::Driver {
+ public:
+  // `runs`: see FaultInjector::runs.
+  Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function<bool(Place)> runs);
+
+  // A promise is broken at this node.
+  std::function<void(Place, const std::string& promise, const std::string& how)> found;
+  // Adds a line about this node to the trace.
+  std::function<void(Place, const std::string&)> say;
+
+  // ---- for features ----
+
+  const ClusterPlan& plan() const { return plan_; }
+  SimulatedCluster& cluster() { return cluster_; }
+  const Node& node(Place place) const { return cluster_.node(place); }
+  bool runs(Place place) const { return runs_(place); }
+  // On the plan's clock; zero while the nodes join.
+  Duration clock() const { return zero_ ? cluster_.elapsed() - *zero_ : Duration{}; }
+  SimulatedDisk& disk(Place place) { return agents_[place].disk; }
+  // What its present run has started with.
+  const Config& config(Place place) const { return agents_[place].config; }
+  saving::Keeper& keeper(Place place) { return *agents_[place].keeper; }
+  // Calls `work` in this process after a while, unless it ends before.
+  void later(Place place, Duration after, std::function<void()> work) {
+    cluster_.later(place, after, std::move(work));
+  }
+  // Gives the command that `make` returns for an id. `done` is called at its end, unless the process ends before.
+  // Every command must end within kCommandTimeMax.
+  using Done = std::function<void(const CommandDone&)>;
+  CommandId command(Place place, const std::function<Command(CommandId)>& make, Done done = {});
+  // The same for a command of a service.
+  CommandId ask(Place place, std::any what, Done done = {});
+  // Saves the state now, and calls `done` when it is on the disk.
+  void when_saved(Place place, std::function<void()> done);
+
+  // ---- for the fault injector ----
+
+  void begin() { zero_ = cluster_.elapsed(); }
+  // The node has just started. Returns whether it has remembered peers, which it joins.
+  bool rejoin(Place place);
+  // Hands over its events, and saves. Then `end` is to end the process.
+  void stop(Place place, std::function<void()> end);
+  void on_end(Place place, bool in_order);
+  void back_up(Place place) { agents_[place].backup = agents_[place].disk.directory; }
+  // REQUIRES: its process does not run.
+  void replace_directory(Place place, bool by_backup);
+  bool act(const Fault& fault, const base::Rng& rng);
+  void on_notice(Place place, const Notice& notice);
+  void on_input(Place place);
+  void each_second();
+  std::string disagreement(const std::vector<Place>& together);
+  void fill(ClusterReport& report);
+
+ private:
+  static constexpr Duration kCommandTimeMax = std::chrono::minutes(5);
+  struct OpenCommand {
+    Done done;
+    Duration age{};  // while its node ran
+  };
+  struct Agent {
+    SimulatedDisk disk;
+    DataDirectory backup{};
+    Config config{};
+    std::unique_ptr<saving::Keeper> keeper{};
+    std::vector<Bytes> configured_keys{};
+    Time save_at = kNever;  // on the node's clock
+    std::map<std::uint64_t, OpenCommand> commands{};
+  };
+
+  void before_start(Place place, Config& config, Resources& resources) override;
+  void after_start(Place place) override;
+  void save(Place place, const SaveKeys& save) override;
+  void save(Place place, const SaveKv& save) override;
+  void save_state(Place place);
+  void plan_save(Place place);
+
+  const ClusterPlan& plan_;
+  SimulatedCluster& cluster_;
+  std::function<bool(Place)> runs_;
+  base::Rng rng_;
+  std::optional<Duration> zero_;
+  std::deque<Agent> agents_;  // by place
+  std::vector<std::unique_ptr<Feature>> features_;
+  std::uint64_t commands_ = std::uint64_t{1} << 40;  // above those of the fault injector
+};
+
+}  // namespace hearsay::sim

@@ -1,0 +1,7 @@
+#include "sim/agents.h"
+
+namespace hearsay::sim {
+
+std::unique_ptr<Feature> event_feature(Agents& agents) { return std::make_unique<Feature>(agents); }
+
+}  // namespace hearsay::sim

@@ -1,0 +1,72 @@
+// One thing that applications and operators do with simulated agents, and the checks of what the manual promises
+// about it. One feature per file.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/rng.h"
+#include "hearsay/node.h"
+#include "sim/faults.h"
+#include "sim/report.h"
+
+namespace hearsay::sim {
+
+class Agents;
+
+class Feature {
+ public:
+  explicit Feature(Agents& agents) : agents_(agents) {}
+  virtual ~Feature() = default;
+  Feature(const Feature&) = delete;
+  Feature& operator=(const Feature&) = delete;
+
+  // The agent reads its configuration, before its data directory.
+  virtual void configure(Place, Config&) {}
+  // Its node runs, and has not joined yet.
+  virtual void on_started(Place) {}
+  // It will end in order within moments.
+  virtual void on_stopping(Place) {}
+  // Its process ends; its node can still be read. Its writes and its calls of Agents::later end with it.
+  virtual void on_ended(Place, bool /*in_order*/) {}
+  // While it was down, its data directory was wiped, or replaced by a backup.
+  virtual void on_directory_replaced(Place, bool /*by_backup*/) {}
+
+  // The plan says that Fault::place, which runs, does something. Returns true if this feature has done it.
+  virtual bool act(const Fault&, base::Rng) { return false; }
+  virtual void on_notice(Place, const Notice&) {}
+  // After each input of a node. It must be quick.
+  virtual void on_input(Place) {}
+  virtual void each_second() {}
+
+  // After the faults have ended: what these running nodes, which can all reach each other, do not agree on; empty:
+  // nothing. It is asked each second, until all agree or ClusterPlan::patience is over.
+  virtual std::string disagreement(const std::vector<Place>& /*together*/) { return {}; }
+  virtual void fill(ClusterReport&) {}
+
+ protected:
+  Agents& agents_;
+};
+
+// An operator's force-leave and prune reach all members.
+std::unique_ptr<Feature> removal_feature(Agents& agents);
+// Operators change settings while the agent runs.
+std::unique_ptr<Feature> reload_feature(Agents& agents);
+// Queries and their handlers.
+std::unique_ptr<Feature> query_feature(Agents& agents);
+// Instances of a service, and their health (ClusterPlan::services).
+std::unique_ptr<Feature> health_feature(Agents& agents);
+// A leader that voters elect (ClusterPlan::voters).
+std::unique_ptr<Feature> election_feature(Agents& agents);
+// Announcements of files, and who has them.
+std::unique_ptr<Feature> file_feature(Agents& agents);
+// Changes of the encryption keys.
+std::unique_ptr<Feature> key_feature(Agents& agents);
+// Events and their handlers.
+std::unique_ptr<Feature> event_feature(Agents& agents);
+// Writes of the shared configuration.
+std::unique_ptr<Feature> kv_feature(Agents& agents);
+
+}  // namespace hearsay::sim

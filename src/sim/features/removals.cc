@@ -1,0 +1,57 @@
+// Operators remove members by force-leave and prune. As long as a node runs that has done it, all others follow.
+#include <algorithm>
+#include <map>
+
+#include "sim/agents.h"
+
+namespace hearsay::sim {
+namespace {
+
+class Removals final : public Feature {
+ public:
+  using Feature::Feature;
+
+  bool act(const Fault& fault, base::Rng) override {
+    const bool prune = fault.what == Fault::What::prune;
+    if (!prune && fault.what != Fault::What::force_leave) return false;
+    const Place place = fault.place;
+    const Place subject = fault.other;
+    agents_.say(place, (prune ? "is told to prune " : "is told to force the leave of ") + name_of(subject));
+    const auto make = [&](CommandId id) { return ForceLeave{id, name_of(subject), prune}; };
+    agents_.command(place, make, [this, place, subject, prune](const CommandDone& done) {
+      if (!done.error && !agents_.cluster().is_up(subject)) removals_.push_back({place, subject, prune});
+    });
+    return true;
+  }
+
+  void on_started(Place place) override {
+    std::erase_if(removals_, [&](const Removal& one) { return one.by == place || one.subject == place; });
+  }
+
+  std::string disagreement(const std::vector<Place>& together) override {
+    for (const Removal& removal : removals_) {
+      if (std::ranges::count(together, removal.by) == 0) continue;
+      for (const Place place : together) {
+        const auto member = agents_.node(place).member(name_of(removal.subject));
+        if (!member || (!removal.prune && member->status == Status::left)) continue;
+        return name_of(place) + " shows " + member->name + " as " + name_of(member->status) + ", but " +
+               name_of(removal.by) + (removal.prune ? " has pruned it" : " has forced it to leave");
+      }
+    }
+    return {};
+  }
+
+ private:
+  struct Removal {
+    Place by = 0;
+    Place subject = 0;
+    bool prune = false;
+  };
+  std::vector<Removal> removals_;  // neither of the two nodes has started since
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> removal_feature(Agents& agents) { return std::make_unique<Removals>(agents); }
+
+}  // namespace hearsay::sim
