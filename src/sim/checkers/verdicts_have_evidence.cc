@@ -38,6 +38,8 @@ class VerdictsHaveEvidence final : public Checker {
       case Evidence::Source::refused:
       case Evidence::Source::unreachable:
         return evidence.confirmers.empty() ? "found gone by nobody but the accuser" : "";
+      case Evidence::Source::missed:
+        return change.member.incarnation == Incarnation{0} ? "" : "missed since our start, but it was heard";
       default:
         return std::string("a verdict cannot come from ") + name_of(evidence.source);
     }
