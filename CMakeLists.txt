@@ -47,7 +47,7 @@ target_compile_options(hearsay_core PRIVATE -ffp-contract=off)
 
 # ---- members under virtual time, for tests of other projects. Contains only these parts of the simulator. ----
 hearsay_library(testing FOLDERS sim/testing
-  APART sim/simulated_cluster.cc sim/network.cc sim/recorder.cc
+  APART sim/simulated_cluster.cc sim/simulated_streams.cc sim/network.cc sim/recorder.cc
   PUBLIC hearsay_core
   PRIVATE Boost::headers)
 target_compile_options(hearsay_testing PRIVATE -ffp-contract=off)

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/rng.h"
 #include "hearsay/node.h"
 #include "sim/alarms.h"
@@ -197,7 +198,12 @@ class SimulatedCluster {
   Time cluster_time(const Actor& actor, Time local) const;
   void tell_time(Place place);
   template <class Input>
-  void tell(Actor& actor, Place place, Input&& input);
+  void tell(Actor& actor, Place place, Input&& input) {
+    CHECK(!performing_);
+    const Now at = now(actor);
+    if (recorder_ != nullptr && place == recorded_) recorder_->hear(at, input);
+    Recorder::feed(*actor.node, at, input);
+  }
   void hold(Actor& actor, std::uint32_t number);
   void stop(Place place);
   // Closes its streams.
