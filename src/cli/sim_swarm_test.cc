@@ -31,6 +31,8 @@ TEST(PlanOptions, repeat_the_plans_of_the_swarm) {
   }
   for (std::uint64_t seed = 1; seed <= 4; ++seed)
     expect_same_run(sim::with_zones(sim::swarm_plan(seed)), "with zones");
+  for (std::uint64_t seed = 1; seed <= 12; ++seed)
+    expect_same_run(sim::all_swarm_plan(seed), "all features, seed " + std::to_string(seed));
 }
 
 TEST(PlanOptions, know_who_has_joined_and_how_long_to_wait) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <set>
 #include <utility>
 
 namespace hearsay::sim {
@@ -37,6 +38,26 @@ TEST(Swarm, a_few_seeds_lose_no_shared_configuration_and_hold_the_same_in_the_en
       for (const auto& what : judge(kv_swarm_plan(seed, family)).wrong)
         ADD_FAILURE() << name_of(family) << " seed " << seed << ": " << what;
     }
+  }
+}
+
+// script/test runs many more with the optimised program.
+TEST(Swarm, agents_with_all_features_keep_their_promises_and_agree_in_the_end) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    for (const auto& what : judge(all_swarm_plan(seed)).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
+TEST(Swarm, its_plans_are_valid_and_have_every_fault_of_agents) {
+  std::set<Fault::What> seen;
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    const ClusterPlan plan = all_swarm_plan(seed);
+    for (const auto& fault : faults_of(plan)) ADD_FAILURE() << "seed " << seed << ": " << fault.cause;
+    for (const Fault& fault : plan.faults) seen.insert(fault.what);
+  }
+  for (std::size_t kind = 0; kind < kFaultKinds; ++kind) {
+    const auto what = static_cast<Fault::What>(kind);
+    EXPECT_TRUE(seen.contains(what) || !needs_data_dirs(what)) << name_of(what);
   }
 }
 
