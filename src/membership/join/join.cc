@@ -19,6 +19,12 @@ bool is_about_us(std::string_view refusal) {
   return !names_other_cluster(refusal) && !refusal.starts_with("this is ");
 }
 
+// The peer had accepted the connection, and ended it without a word.
+bool was_reset(std::string_view failure) {
+  const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
+  return says("reset") || says("closed the stream") || says("Broken pipe");
+}
+
 // What helps against this failure of a peer to answer, and nothing else.
 const char* cure_of(std::string_view failure) {
   const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
@@ -27,7 +33,7 @@ const char* cure_of(std::string_view failure) {
   if (says("it is not encrypted")) return "give that node the keyring of this one, and start it again";
   if (says("Too many open files")) return "raise the limit of open files of this process (ulimit -n)";
   if (says("another label")) return "give both the same label";
-  if (says("reset") || says("closed the stream"))
+  if (was_reset(failure))
     return "that node has just ended, or has another label or name than expected; `hearsay info` there says what "
            "it drops";
   return "check that a node runs there, its gossip port, and firewalls for TCP and UDP";
@@ -71,6 +77,8 @@ void Join::on_command(Context& context, const hearsay::Join& command, bool quiet
   Running& running = running_[number];
   running.command = command.id;
   running.quiet = quiet;
+  // Attempts of our own are repeated by join/reconnect.
+  if (!quiet) running.retries_until = context.after(context.config.swim.stream_timeout / 2);
   if (!quiet) running.peers = command.peers;
   running.waiting = static_cast<std::uint32_t>(command.peers.size());
   for (std::uint32_t i = 0; i < command.peers.size(); ++i) {
@@ -199,10 +207,24 @@ bool Join::on_answer(Context& context, StreamId stream) {
 void Join::on_stream_end(Context& context, StreamId stream, std::string_view why) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return;
-  const Asked asked = std::move(found->second);
+  Asked asked = std::move(found->second);
   streams_.erase(found);
   if (asked.what == refused_by_) refused_by_.clear();
-  one_done(context, asked.join, asked.what + ": " + std::string(why));
+  const Time again = context.after(kJoinRetryPause * (1 << asked.retries));
+  const Running& running = running_.at(asked.join);
+  if (!was_reset(why) || asked.retries >= kJoinRetries || again >= running.retries_until)
+    return one_done(context, asked.join, asked.what + ": " + std::string(why));
+  ++asked.retries;
+  const auto place = std::ranges::find_if(retries_, [&](const auto& retry) { return retry.first > again; });
+  retries_.emplace(place, again, std::move(asked));
+}
+
+void Join::on_time(Context& context) {
+  while (context.now.steady >= next_deadline()) {
+    Asked asked = std::move(retries_.front().second);
+    retries_.erase(retries_.begin());
+    exchange(context, std::move(asked));
+  }
 }
 
 void Join::on_refusal(Context& context, StreamId stream, std::string_view why) {

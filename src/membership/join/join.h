@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "hearsay/command.h"
@@ -25,6 +26,10 @@ namespace hearsay::join {
 inline constexpr std::size_t kJoinsMax = 64;
 // Addresses tried for one name in one join. The next join continues with the following ones.
 inline constexpr std::size_t kAddressesPerName = 16;
+
+// A peer that resets or closes the stream before it answers is asked again so often. The pause doubles each time.
+inline constexpr unsigned kJoinRetries = 3;
+inline constexpr Duration kJoinRetryPause = std::chrono::milliseconds(100);
 
 // How many peers of the application's joins are kept. The oldest is dropped.
 inline constexpr std::size_t kAskedForMax = 16;
@@ -58,6 +63,9 @@ class Join {
   // A node sent a greeting. Returns false if it is in another cluster; then we have refused it.
   bool on_greeting(component::Context& context, const component::Origin& origin, std::string_view cluster);
   void on_refusal(component::Context& context, StreamId stream, std::string_view why);
+  // Repeats the exchanges that were reset.
+  void on_time(component::Context& context);
+  Time next_deadline() const { return retries_.empty() ? kNever : retries_.begin()->first; }
 
   // Peers to contact again and again: the seeds, and those that answered a join of the application.
   std::size_t contacts(const Config& config) const { return config.contact.seeds.size() + asked_for_.size(); }
@@ -82,6 +90,7 @@ class Join {
   void fields(Archive& archive) {
     archive(running_, streams_, calls_, numbers_, next_address_, asked_for_, has_joined_, warned_at_, only_us_,
             complains_at_, complaint_pause_, refused_by_);
+    for (auto& [at, asked] : retries_) archive(at, asked);
   }
 
  private:
@@ -91,6 +100,7 @@ class Join {
     std::vector<std::string> peers;    // as the application wrote them
     std::uint32_t waiting = 0;         // exchanges and look-ups still open
     std::set<std::uint32_t> answered;  // indexes in the command's peers
+    Time retries_until{};
     std::string last_failure;
     std::string refusal;  // reported first, because it says more than last_failure
     std::string self;     // the peer that is this node itself
@@ -106,6 +116,7 @@ class Join {
     std::string node;  // only this one may answer; empty: any
     Address address;   // of an exchange
     bool greeted = false;
+    unsigned retries = 0;
     template <class Archive>
     void fields(Archive& archive) {
       archive(join, peer, what, node, address, greeted);
@@ -124,7 +135,8 @@ class Join {
   std::map<std::uint64_t, Running> running_;
   std::map<StreamId, Asked> streams_;
   std::map<CallId, Asked> calls_;
-  std::size_t next_address_ = 0;  // in names with many addresses
+  std::vector<std::pair<Time, Asked>> retries_;  // the earliest first
+  std::size_t next_address_ = 0;                 // in names with many addresses
   std::vector<std::string> asked_for_;
   bool has_joined_ = false;
   Time warned_at_{};

@@ -323,5 +323,29 @@ TEST_F(JoinTest, a_join_of_our_own_doing_is_quiet) {
   EXPECT_TRUE(sent().empty());
 }
 
+TEST_F(JoinTest, a_join_that_was_reset_is_tried_again_a_few_times) {
+  for (const unsigned resets : {kJoinRetries, kJoinRetries + 1}) {
+    join({"10.0.0.2"});
+    const auto asked = [&] {
+      const StreamId stream = std::get<component::Outbox::Request>(out->items().at(0)).stream;
+      out->clear();
+      return stream;
+    };
+    for (unsigned i = 0; i < resets; ++i) {
+      auto now_context = context();
+      tested.on_stream_end(now_context, asked(),
+                           i == 0 ? "Connection reset by peer" : "the peer closed the stream");
+      pass(tested, std::chrono::milliseconds(500));
+    }
+    if (resets == kJoinRetries) {
+      EXPECT_TRUE(answer(asked().value));
+    }
+    const auto* done = std::get<Notice>(out->items().at(0)).as<CommandDone>();
+    ASSERT_NE(done, nullptr);
+    EXPECT_EQ(done->error.has_value(), resets > kJoinRetries);
+    out->clear();
+  }
+}
+
 }  // namespace
 }  // namespace hearsay::join

@@ -47,6 +47,7 @@ void Reconnect::plan_while_alone(Context& context) {
 }
 
 void Reconnect::on_time(Context& context) {
+  join_->on_time(context);
   const bool due = context.now.steady >= attempt_;
   if (context.now.steady >= alone_) {
     const bool tries = !due && join_->is_alone(context.members) && table::is_up(context.members.self_row().verdict);

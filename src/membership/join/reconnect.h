@@ -37,11 +37,11 @@ inline constexpr Duration kAlonePause = std::chrono::seconds(1);
 
 class Reconnect {
  public:
-  Reconnect(base::Rng rng, const Join& join) : rng_(rng), alone_rng_(rng.fork("alone")), join_(&join) {}
+  Reconnect(base::Rng rng, Join& join) : rng_(rng), alone_rng_(rng.fork("alone")), join_(&join) {}
 
   void start(component::Context& context);
   void on_time(component::Context& context);
-  Time next_deadline() const { return std::min(attempt_, alone_); }
+  Time next_deadline() const { return first_of(attempt_, alone_, join_->next_deadline()); }
 
   template <class Archive>
   void fields(Archive& archive) {
@@ -60,7 +60,7 @@ class Reconnect {
   base::Rng alone_rng_;
   Time alone_ = kNever;  // next contact with a seed while nobody is known
   Duration alone_pause_ = kAlonePause;
-  const Join* join_;
+  Join* join_;
   std::vector<MemberId> picked_;  // scratch
 };
 
