@@ -195,12 +195,37 @@ void Detector::excuse(Context& context, MemberId subject, Evidence::Source why) 
       table::ExcuseClaim{context.members.name(subject), Incarnation{context.members.row(subject).incarnation}}, {}};
   claim.evidence.source = why;
   claim.evidence.accuser = context.config.name;
-  if (context.submit(std::move(claim)).accepted()) context.counters.add(Count::excuses);
+  const Outcome outcome = context.submit(std::move(claim));
+  if (!outcome.accepted()) return;
+  context.counters.add(Count::excuses);
+  if (why != Evidence::Source::stands_still || context.config.family != Family::swim) return;
+  paused_.push_back({subject, outcome.held, context.after(context.config.crash.pause_max)});
+  remind_ = std::min(remind_, context.after(context.config.swim.probe_interval));
+}
+
+void Detector::remind_paused(Context& context) {
+  const auto& members = context.members;
+  std::erase_if(paused_, [&](const Paused& one) {
+    return context.now.steady >= one.until || !members.contains(one.member) ||
+           members.row(one.member).incarnation != one.incarnation.value ||
+           !table::is_up(members.row(one.member).verdict);
+  });
+  for (const Paused& one : paused_) {
+    // A suspect is told of its suspicion anyway.
+    if (members.row(one.member).verdict != table::Verdict::alive || !component::speaks_hearsay(context, one.member))
+      continue;
+    context.out.send_bare(component::direct_peer(members, one.member),
+                          wire::Excuse{context.config.name, members.name(one.member), one.incarnation, false});
+  }
+  remind_ = paused_.empty() ? kNever : context.after(context.config.swim.probe_interval);
 }
 
 void Detector::on_message(Context& context, const Origin& origin, const wire::Excuse& excuse) {
   if (!component::vouches(context, origin)) return context.counters.add(Count::dropped_unexpected);
   table::Claim claim{table::ExcuseClaim{excuse.subject, excuse.incarnation}, {}};
+  // This node runs, so it refutes an excuse like a suspicion, unless it has said itself that it restarts.
+  if (excuse.subject == context.config.name && context.now.steady >= ends_until_)
+    claim.body = table::SuspectClaim{excuse.subject, excuse.incarnation, excuse.prober};
   claim.evidence.source = excuse.restarts ? Evidence::Source::restarts : Evidence::Source::stands_still;
   claim.evidence.accuser = excuse.prober;
   claim.evidence.heard_from = origin.from;
@@ -357,6 +382,7 @@ void Detector::tell_at_once(Context& context) {
 void Detector::on_time(Context& context) {
   if (context.now.steady >= review_) review(context);
   if (context.now.steady >= tell_) tell_at_once(context);
+  if (context.now.steady >= remind_) remind_paused(context);
   if (context.now.steady >= lifelines_.next_deadline()) lifelines_.on_time(context);
   if (context.now.steady >= tcp_probes_.next_deadline()) {
     while (const auto* tcp_probe = tcp_probes_.on_time(context)) end_tcp_probe(context, tcp_probe);

@@ -67,7 +67,7 @@ class Detector {
   void on_pause() { confirmations_.on_pause(); }
   void on_time(component::Context& context);
   Time next_deadline() const {
-    return first_of(review_, tell_, lifelines_.next_deadline(), tcp_probes_.next_deadline(),
+    return first_of(review_, tell_, remind_, lifelines_.next_deadline(), tcp_probes_.next_deadline(),
                     confirmations_.next_deadline());
   }
 
@@ -92,6 +92,8 @@ class Detector {
   // Applies what this node has found at the address of a silent member.
   void take_own_finding(component::Context& context, MemberId subject, wire::Finding finding);
   void excuse(component::Context& context, MemberId subject, Evidence::Source why);
+  // Tells the members that we found paused. One that runs refutes, which ends its excuse on all nodes.
+  void remind_paused(component::Context& context);
   // The first refusal does not prove a crash, but clients of the member's services should try others.
   static void doubt_services(component::Context& context, MemberId subject);
   void on_refused_line(component::Context& context, const Lifelines::Refused& refused);
@@ -120,6 +122,13 @@ class Detector {
     }
   };
   std::vector<Return> returns_;  // heartbeat protocol: members that had failed and returned
+  struct Paused {
+    MemberId member;
+    Incarnation incarnation;
+    Time until{};
+  };
+  std::vector<Paused> paused_;  // swim protocol: members that this node has excused
+  Time remind_ = kNever;
   Time review_ = kNever;
   Time tell_ = kNever;
   Time told_{};

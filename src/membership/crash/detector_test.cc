@@ -68,6 +68,40 @@ TEST_F(DetectorTest, a_member_that_was_forgotten_while_it_was_dialled_is_nobody)
   EXPECT_EQ(counters[Count::witnesses_called], 0u);
 }
 
+TEST_F(DetectorTest, a_probe_that_ends_after_the_refutation_finds_nothing) {
+  ASSERT_TRUE(answer(2));
+  for (const auto how : {component::StreamEnd::hangs, component::StreamEnd::refused}) {
+    const std::uint32_t incarnation = table->row(id("n2")).incarnation;
+    auto now_context = context();
+    now_context.submit({table::SuspectClaim{"n2", {incarnation}, "n3"}, {}});
+    offer();
+    tick();
+    now_context.submit({alive("n2", incarnation + 1, 2), {}});
+    offer();
+    end(2, how);
+    EXPECT_FALSE(table->is_excused(steady, id("n2")));
+    EXPECT_FALSE(table->row(id("n2")).refuses);
+  }
+  EXPECT_EQ(counters[Count::visits], 2u);
+  EXPECT_EQ(counters[Count::witnesses_called], 0u);
+}
+
+TEST(Excuses, a_member_that_runs_refutes_an_excuse) {
+  tests::Link link;
+  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(Config::of(Profile::local), last), 1);
+  link.pass(seconds(10));
+  const Member before = link.node(1).info().self;
+  Bytes excuse;
+  base::ByteWriter writer(excuse);
+  wire::encode(writer, wire::Excuse{"n3", "n2", before.incarnation, false});
+  link.feed(0, [&](Node& node) { node.on_datagram(link.now(), tests::ip(3), excuse); });
+  link.pass(seconds(1));
+  for (const Member& member : link.node(2).members()) {
+    if (member.name != "n2") continue;
+    EXPECT_GT(member.incarnation, before.incarnation);
+  }
+}
+
 TEST_F(DetectorTest, a_member_that_is_refused_calls_witnesses) {
   ASSERT_TRUE(answer(2));
   steady += kOpenAtLeast;

@@ -66,6 +66,7 @@ void Lifelines::dial(Context& context, Line& line) {
   if (!context.members.contains(line.member) || context.members.row(line.member).is_plain)
     return dial_later(context, line);
   line.dial = kNever;
+  line.dialled = Incarnation{context.members.row(line.member).incarnation};
   // After a loss we want to know soon whether it is gone. Otherwise there is time.
   const Duration patience = line.lost ? context.config.swim.probe_timeout : context.config.swim.stream_timeout;
   line.stream = context.out.request(line.there, context.after(patience),
@@ -163,7 +164,10 @@ Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId str
     line->dial = std::max(context.now.steady, later(line->opened, kOpenAtLeast));
     return {};
   }
-  line->refused = how == StreamEnd::refused ? line->refused + 1 : 0;
+  // A refusal says nothing about a run that has begun since the attempt.
+  const bool is_current = context.members.contains(line->member) &&
+                          context.members.row(line->member).incarnation == line->dialled.value;
+  line->refused = how == StreamEnd::refused && is_current ? line->refused + 1 : 0;
   dial_later(context, *line);
   return line->refused > 0 ? Refused{line->member, line->lost, line->refused} : Refused{};
 }

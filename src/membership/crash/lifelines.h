@@ -84,7 +84,8 @@ class Lifelines {
     unsigned refused = 0;  // in a row
     Duration pause{};      // before the next attempt
     Time dial = kNever;
-    Time opened{};  // latest time
+    Time opened{};          // latest time
+    Incarnation dialled{};  // the member's, at the latest attempt
     template <class Archive>
     void fields(Archive& archive) {
       archive(member, there, here, stream, open, lost, refused, pause, dial, opened);

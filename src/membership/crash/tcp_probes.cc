@@ -8,13 +8,28 @@ using component::Context;
 using component::StreamEnd;
 using wire::Finding;
 
+namespace {
+
+// The member has refuted, returned or restarted since the probe began.
+bool is_outdated(const Context& context, const TcpProbes::TcpProbe& tcp_probe) {
+  if (!context.members.contains(tcp_probe.subject)) return false;
+  const table::Row& row = context.members.row(tcp_probe.subject);
+  // With heartbeats, it recovers within one generation.
+  const bool recovered = row.verdict == table::Verdict::alive && row.verdict_since > tcp_probe.began;
+  return recovered || row.incarnation != tcp_probe.incarnation.value;
+}
+
+}  // namespace
+
 std::optional<Finding> TcpProbes::ask(Context& context, MemberId subject, Duration patience, const Asker& asker) {
   // An old silence does not tell how long it will last.
   std::erase_if(tcp_probes_, [&](const TcpProbe& tcp_probe) {
     return tcp_probe.finding &&
            (tcp_probe.finding == Finding::silent || context.now.steady - tcp_probe.ended > kFindingAge);
   });
-  const auto found = std::ranges::find(tcp_probes_, subject, &TcpProbe::subject);
+  const auto found = std::ranges::find_if(tcp_probes_, [&](const TcpProbe& tcp_probe) {
+    return tcp_probe.subject == subject && !is_outdated(context, tcp_probe);
+  });
   if (found != tcp_probes_.end() && found->finding) return found->finding;
   if (found != tcp_probes_.end()) {
     if (found->askers.size() >= kAskersMax) {
@@ -32,6 +47,7 @@ std::optional<Finding> TcpProbes::ask(Context& context, MemberId subject, Durati
   context.counters.add(Count::visits);
   TcpProbe& tcp_probe = tcp_probes_.emplace_back();
   tcp_probe.subject = subject;
+  tcp_probe.incarnation = Incarnation{context.members.row(subject).incarnation};
   tcp_probe.askers.push_back(asker);
   tcp_probe.began = context.now.steady;
   tcp_probe.until = context.after(patience);
@@ -60,7 +76,8 @@ const TcpProbes::TcpProbe* TcpProbes::end(const Context& context, TcpProbe& tcp_
   // Packets may be lost, but a member that was heard since is there.
   const bool spoke = context.members.contains(tcp_probe.subject) &&
                      context.members.row(tcp_probe.subject).last_contact > tcp_probe.began;
-  tcp_probe.finding = finding == Finding::silent && spoke ? Finding::answers : finding;
+  const bool runs = (spoke && finding != Finding::refused) || is_outdated(context, tcp_probe);
+  tcp_probe.finding = runs ? Finding::answers : finding;
   tcp_probe.ended = context.now.steady;
   return &tcp_probe;
 }

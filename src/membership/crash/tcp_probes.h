@@ -1,6 +1,7 @@
 // TCP probes: connect to the port of a member. The finding is what its kernel and its process answer. While there
 // is only silence, we connect again until the patience is over. Several nodes that ask at the same time share one
 // probe, which lasts as long as the most patient of them wants. Later ones get its result if it is fresh.
+// A finding is about one incarnation: if the member has refuted or restarted meanwhile, it answers.
 //
 // Only members are probed, and a bounded number at once, so that nobody can make us scan strangers.
 #pragma once
@@ -35,6 +36,7 @@ class TcpProbes {
   };
   struct TcpProbe {
     MemberId subject;
+    Incarnation incarnation;  // of the subject when the probe began
     std::vector<Asker> askers{};
     Time began{};
     Time until{};

@@ -231,6 +231,7 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const SuspectClaim& susp
 
   Outcome result = outcome(Kind::accepted, claim, id);
   view_hash_ -= view_share(row);
+  if (row.incarnation != suspect.incarnation.value) end_excuse(id);
   row.incarnation = suspect.incarnation.value;
   view_hash_ += view_share(row);
   accusers_[id.index].push_back(interner_->acquire(suspect.from));
