@@ -98,6 +98,7 @@ bool SwimProtocol::route_user(Context& context, const Origin& origin, ByteView p
     if (!push_pull_.leaves_to_seed(context, join->node)) intents_.on_message(context, origin, *join);
   } else if (const auto* leave = std::get_if<wire::LeaveIntent>(&*decoded)) {
     intents_.on_message(context, origin, *leave);
+    former_.drop_pruned(context);
   } else {
     context.counters.add(Count::dropped_user_message);
   }
@@ -124,6 +125,7 @@ bool SwimProtocol::on_request(Context& context, const Origin& origin, const wire
     const auto newcomer = swim::newcomer_in(context, *table, origin.from);
     if (newcomer && moves_.on_join(context, origin, *newcomer)) return true;
     push_pull_.on_message(context, origin, *table, swim::PushPull::Role::request);
+    former_.drop_pruned(context);
     return true;
   }
   if (const auto* user = std::get_if<wire::User>(&message)) return route_user(context, origin, user->payload);
@@ -169,6 +171,7 @@ std::optional<std::string> SwimProtocol::on_answer(Context& context, const Origi
     if (!former_.missed().empty()) compare_memories(context, *table);
     push_pull_.on_message(context, origin, *table,
                           joined ? swim::PushPull::Role::join_answer : swim::PushPull::Role::answer);
+    former_.drop_pruned(context);
     own_queries_.on_present();
     return std::nullopt;
   } else if (const auto* user = std::get_if<wire::User>(&message)) {

@@ -50,7 +50,7 @@ void Exchange::round(Context& context) {
   cycle_.pick(context.members, rng_, config.fanout, picked_);
   for (const MemberId id : picked_) contact(context, context.members.address(id));
   const std::uint32_t failed = context.members.count(Status::failed);
-  if (failed > 0) maybe_ask_for_failed(context);
+  if (context.members.up() < context.members.size()) maybe_ask_for_failed(context);
   if (failed > 0 && rng_.chance(failed_chance(failed, context.members.up() - 1))) {
     broadcast::pick_peers(
         context.members, rng_, 1, [](MemberId, const table::Row& row) { return row.verdict == Verdict::dead; },
@@ -176,7 +176,8 @@ void Exchange::maybe_ask_for_failed(Context& context) {
   asked_ = context.now.steady;
   lack_.clear();
   for (const MemberId id : context.members.order()) {
-    if (context.members.row(id).verdict == Verdict::dead) lack_.push_back(context.members.name(id));
+    // A member that has left may have been pruned since.
+    if (!table::is_up(context.members.row(id).verdict)) lack_.push_back(context.members.name(id));
   }
   next_failed_ %= lack_.size();
   std::rotate(lack_.begin(), lack_.begin() + static_cast<std::ptrdiff_t>(next_failed_), lack_.end());

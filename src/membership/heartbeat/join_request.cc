@@ -99,6 +99,11 @@ void JoinRequest::welcome(Context& context, StreamId stream, std::string_view na
   }
   const auto over = newcomer.valid() ? std::nullopt : heartbeats_->forgotten().life_of(name);
   if (over) reply.entries.push_back({name, *over, 0, 0, true});  // the newcomer begins above it
+  // A node that has restarted must refuse old news of them, too.
+  for (const auto& record : heartbeats_->forgotten().all()) {
+    if (!context.members.find(record.name).valid() && record.name != name)
+      reply.forgotten.push_back({record.name, record.generation});
+  }
   context.out.answer(stream, wire::HeartbeatOnStream{reply});
 }
 

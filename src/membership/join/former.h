@@ -40,6 +40,9 @@ class Former {
   void keep_only(IsKnown is_known) {
     std::erase_if(missed_, [&](const FormerMember& one) { return !is_known(std::string_view(one.name)); });
   }
+  void drop_pruned(const component::Context& context) {
+    keep_only([&](std::string_view name) { return !context.members.prunes().time_of(name); });
+  }
   // A peer has found these members failed, so there is no need to wait.
   template <class IsFailed>
   void fail_now(component::Context& context, IsFailed is_failed) {

@@ -1,5 +1,6 @@
 #include "membership/serf/intents.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "membership/component/errors.h"
@@ -27,27 +28,40 @@ void tell(Context& context, const Message& message) {
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, message.node, packed);
 }
 
-// Gossip may miss a member, and no table repairs a prune. One datagram for each is a fraction of what gossip costs.
-void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
+void send_intent(Context& context, MemberId to, const wire::LeaveIntent& intent) {
   Bytes payload;
   base::ByteWriter writer(payload);
   wire::encode(writer, intent);
+  context.out.send_bare(component::peer_of(context.members, to), wire::User{payload});
+}
+
+// Gossip may miss a member, and Serf agents do not read the prunes in our tables. One datagram for each is a
+// fraction of what gossip costs.
+void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
   const auto& members = context.members;
   for (const MemberId id : members.nearby()) {
-    if (!members.is_self(id) && table::is_up(members.row(id).verdict))
-      context.out.send_bare(component::peer_of(members, id), wire::User{payload});
+    if (!members.is_self(id) && table::is_up(members.row(id).verdict)) send_intent(context, id, intent);
   }
 }
 
-// The prune of `time` came while the member was up. It is submitted again, because a member must not be forgotten
-// before all components have seen that it is down.
-void prune_if_down(Context& context, const Outcome& outcome, LamportTime time) {
-  const auto& row = context.members.row(outcome.member);
-  if (table::status_of(row) != Status::left || row.intent_time != time) return;
-  const LamportTime again{time.value + 1};
-  table::Claim claim{IntentClaim{context.members.name(outcome.member), again, Intent::leaving, true}, {}};
-  claim.evidence = outcome.claim->evidence;
-  context.submit(std::move(claim));
+// If the member runs, it answers with a join intent that is later than its prune.
+void tell_pruned(Context& context, MemberId member, LamportTime pruned) {
+  send_intent(context, member, {LamportTime{pruned.value + 1}, context.members.name(member), false});
+}
+
+// Submits the prune again, because a member must not be forgotten before all components have seen that it is down.
+void prune_if_down(Context& context, MemberId member, const Evidence& evidence) {
+  const auto& row = context.members.row(member);
+  if (table::is_up(row.verdict)) return;
+  const LamportTime again{row.intent_time.value + 1};
+  context.submit({IntentClaim{context.members.name(member), again, Intent::leaving, true}, evidence});
+}
+
+Evidence evidence_from(const Origin& origin) {
+  Evidence evidence;
+  evidence.source = origin.is_stream() ? Evidence::Source::push_pull : Evidence::Source::gossip;
+  evidence.heard_from = origin.from;
+  return evidence;
 }
 
 void tell_on(Context& context, const Origin& origin, std::string_view subject) {
@@ -64,6 +78,39 @@ void Intents::on_message(Context& context, const Origin& origin, const wire::Joi
 void Intents::on_message(Context& context, const Origin& origin, const wire::LeaveIntent& intent) {
   const IntentClaim claim{intent.node, counted(context, intent.node, intent.time), Intent::leaving, intent.prune};
   if (take(context, origin, claim)) tell_on(context, origin, intent.node);
+  if (intent.prune)
+    remember(context, intent.node, intent.time, context.config.serf.forget_after, evidence_from(origin));
+}
+
+void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prune& prune) {
+  if (prune.name == context.config.name)
+    return on_message(context, origin, wire::LeaveIntent{prune.time, prune.name});
+  const MemberId id = context.members.find(prune.name);
+  const Duration keep =
+      std::min<Duration>(std::chrono::seconds(prune.keep_seconds), context.config.serf.forget_after);
+  remember(context, prune.name, prune.time, keep, evidence_from(origin));
+  const auto pruned = context.members.prunes().time_of(prune.name);
+  if (pruned && context.members.contains(id)) tell_pruned(context, id, *pruned);
+}
+
+void Intents::remember(Context& context, std::string_view name, LamportTime time, Duration keep,
+                       const Evidence& evidence) {
+  // The clock has passed every time that is believed.
+  if (name.empty() || name.size() > kNameBytesMax || name == context.config.name || time >= clock_->reading())
+    return;
+  auto& members = context.members;
+  const MemberId id = members.find(name);
+  const auto kept = kept_.find(name);
+  const bool has_joined =
+      id.valid() ? members.row(id).intent != Intent::leaving && members.row(id).intent_time > time
+                 : kept != kept_.end() && kept->second.intent == Intent::joining && kept->second.time > time;
+  if (has_joined || !members.prunes().add(std::string(name), time, context.after(keep))) return;
+  prune_expires_ = members.prunes().next_deadline();
+  if (!id.valid()) return;
+  prune_if_down(context, id, evidence);
+  // Only its own zone could declare it failed, and that zone has forgotten it.
+  if (members.is_far(id) && table::is_up(members.row(id).verdict))
+    context.submit({table::DeadClaim{name, Incarnation{members.row(id).incarnation}, name}, evidence});
 }
 
 LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, bool up) {
@@ -94,10 +141,10 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     context.counters.add(Count::dropped_malformed);
     return false;
   }
-  table::Claim claim{intent, {}};
-  claim.evidence.source = origin.is_stream() ? Evidence::Source::push_pull : Evidence::Source::gossip;
-  claim.evidence.heard_from = origin.from;
-  const Outcome outcome = context.submit(claim);
+  const auto pruned = context.members.prunes().time_of(intent.name);
+  if (pruned && intent.intent == Intent::joining && intent.time > *pruned)
+    context.members.prunes().erase(std::string(intent.name));
+  const Outcome outcome = context.submit({intent, evidence_from(origin)});
   switch (outcome.kind) {
     case Outcome::Kind::accepted:
       return true;
@@ -162,9 +209,11 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
   const LamportTime time = clock_->tick();
   table::Claim claim{IntentClaim{context.members.name(id), time, Intent::leaving, prune}, {}};
   claim.evidence.source = Evidence::Source::command;
-  context.submit(std::move(claim));
+  context.submit(claim);
   tell(context, wire::LeaveIntent{time, name, prune});
-  if (prune) tell_everybody(context, {time, name, prune});
+  if (!prune) return std::nullopt;
+  remember(context, name, time, context.config.serf.forget_after, claim.evidence);
+  tell_everybody(context, {time, name, prune});
   return std::nullopt;
 }
 
@@ -175,10 +224,13 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
     if (intent->prune && !context.members.is_self(outcome.member)) prune(context, outcome);
     return;
   }
-  if (kept_.empty() || !context.members.contains(outcome.member)) return;
-  const auto found = kept_.find(context.members.name(outcome.member));
+  if (!context.members.contains(outcome.member)) return;
+  const std::string_view name = context.members.name(outcome.member);
+  const auto pruned = context.members.prunes().time_of(name);
+  if (pruned && outcome.what == MemberChange::What::joined) tell_pruned(context, outcome.member, *pruned);
+  if (pruned) prune_if_down(context, outcome.member, outcome.claim->evidence);
+  const auto found = outcome.appeared ? kept_.find(name) : kept_.end();
   if (found == kept_.end()) return;
-  if (!outcome.appeared) return prune_if_down(context, outcome, found->second.time);
   const auto kept = kept_.extract(found);
   expire_.cancel(kept.key());
   if (kept.mapped().intent == Intent::none) return;  // see prune()
@@ -206,6 +258,8 @@ void Intents::prune(Context& context, const Outcome& outcome) {
 
 void Intents::on_time(Context& context) {
   while (const auto due = expire_.take_due(context.now.steady)) kept_.erase(*due);
+  context.members.prunes().expire(context.now.steady);
+  prune_expires_ = context.members.prunes().next_deadline();
 }
 
 }  // namespace hearsay::serf

@@ -3,6 +3,9 @@
 //
 // Intents travel apart from membership changes, and may arrive first. So intents about unknown members are kept for
 // a while. If there is a leave intent about ourselves that we did not send, we refute it with a join intent.
+//
+// A prune is remembered for as long as others may list the member as failed (table/prunes), and travels with the
+// tables. A join intent with a later time ends it. So a pruned member that still runs is told, and announces one.
 #pragma once
 
 #include <map>
@@ -12,6 +15,7 @@
 #include "base/timers.h"
 #include "membership/component/context.h"
 #include "membership/component/lamport_clock.h"
+#include "wire/prunes.h"
 #include "wire/serf.h"
 
 namespace hearsay::serf {
@@ -38,6 +42,8 @@ class Intents {
   // Call if a push/pull lists the member as left. `told` is its status time there.
   void on_left(component::Context& context, const component::Origin& origin, std::string_view name,
                LamportTime told);
+  // Call for each prune in a push/pull.
+  void on_pruned(component::Context& context, const component::Origin& origin, const wire::Prune& prune);
   // Gossips that we have joined, at the clock's present time or later.
   void announce_join(component::Context& context);
   // Gossips that we are leaving.
@@ -46,7 +52,7 @@ class Intents {
   std::optional<Error> force_leave(component::Context& context, std::string_view name, bool prune);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_time(component::Context& context);
-  Time next_deadline() const { return expire_.next_deadline(); }
+  Time next_deadline() const { return first_of(expire_.next_deadline(), prune_expires_); }
   std::size_t kept() const { return kept_.size(); }
 
   template <class Archive>
@@ -67,13 +73,17 @@ class Intents {
   static LamportTime counted(const component::Context& context, std::string_view name, LamportTime told);
   // True if it was new; then pass it on.
   bool take(component::Context& context, const component::Origin& origin, const table::IntentClaim& intent);
+  // Records the prune and applies it, unless the member has joined since.
+  void remember(component::Context& context, std::string_view name, LamportTime time, Duration keep,
+                const Evidence& evidence);
   void prune(component::Context& context, const component::Outcome& outcome);
   bool keep(component::Context& context, const table::IntentClaim& intent);
 
   component::LamportClock* clock_;
   std::map<std::string, Kept, std::less<>> kept_;
   base::Timers<std::string> expire_;  // of the kept intents
-  bool has_joined_ = false;           // and announced it, since the start
+  Time prune_expires_ = kNever;
+  bool has_joined_ = false;  // and announced it, since the start
 };
 
 }  // namespace hearsay::serf

@@ -136,6 +136,7 @@ TEST_F(IntentsTest, a_pruned_member_is_forgotten_whether_it_failed_or_left) {
     drain([&](const component::Outcome& outcome) { intents.on_outcome(now_context, outcome); });
     EXPECT_FALSE(id("n2").valid());
     EXPECT_NE(rumor().find("prune"), std::string::npos);
+    table->prunes().erase("n2");
   }
 }
 
@@ -154,7 +155,12 @@ TEST_F(IntentsTest, a_member_that_takes_a_pruned_name_is_not_leaving) {
   submit(table::DeadClaim{"n2", {1}, "n3"});
   for (int copies = 0; copies < 2; ++copies) hear(wire::LeaveIntent{{5}, "n2", true});
   ASSERT_FALSE(id("n2").valid());
-  appear(2);
+  table::Claim claim{alive("n2", 1, 2), {}};
+  auto now_context = context();
+  EXPECT_EQ(now_context.submit(claim).kind, component::Outcome::Kind::unverified);
+  claim.answered = true;
+  now_context.submit(claim);
+  offer();
   EXPECT_EQ(status("n2"), Status::alive);
 }
 

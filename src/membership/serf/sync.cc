@@ -16,6 +16,18 @@ namespace {
 // for that of a join would ignore the leave itself, and see a failure.
 LamportTime just_before(LamportTime leave) { return {leave.value - std::min<std::uint64_t>(leave.value, 1)}; }
 
+// The prunes of members that we have forgotten. One that is still in our table may be about to refute its prune.
+std::vector<wire::Prune> prunes_to_tell(const Context& context) {
+  std::vector<wire::Prune> told;
+  const table::Prunes& prunes = context.members.prunes();
+  for (const auto& [name, time] : prunes.all()) {
+    const std::int64_t left = (prunes.until(name) - context.now.steady) / std::chrono::seconds(1);
+    if (left > 0 && !context.members.find(name).valid())
+      told.push_back({name, time, static_cast<std::uint32_t>(std::min<std::int64_t>(left, UINT32_MAX))});
+  }
+  return told;
+}
+
 }  // namespace
 
 void Sync::write(Context& context, Bytes& out) {
@@ -37,6 +49,7 @@ void Sync::write(Context& context, Bytes& out) {
   state.events = services_->events().recent();
   base::ByteWriter writer(out);
   wire::encode(writer, state);
+  wire::append_prunes(writer, prunes_to_tell(context));
 }
 
 std::uint64_t Sync::hash(const Context& context) const {
@@ -57,6 +70,10 @@ std::uint64_t Sync::hash(const Context& context) const {
       all.add(event.name);
       all.add(event.payload);
     }
+  }
+  for (const wire::Prune& prune : prunes_to_tell(context)) {
+    all.add(prune.name);
+    all.add(prune.time.value);
   }
   return all.value();
 }
@@ -90,6 +107,8 @@ void Sync::merge(Context& context, const Origin& origin, ByteView state, bool jo
       intents_->on_message(context, quiet, wire::JoinIntent{status.time, status.name});
     }
   }
+  for (const wire::Prune& prune : wire::prunes_in(state, table::kPrunesMax))
+    intents_->on_pruned(context, quiet, prune);
   const auto& self = context.members.self_row();
   const bool outdated = self.intent_time > told;
   if ((joined || outdated) && table::is_up(self.verdict) && self.intent != table::Intent::leaving)

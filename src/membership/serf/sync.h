@@ -1,6 +1,6 @@
 // Serf's part of a push/pull, which follows memberlist's table (Serf delegate.go LocalState, MergeRemoteState). It
 // has the clocks, each member's status time, the members that have left, and recent user events for nodes that
-// missed them.
+// missed them. The prunes that we remember follow it (wire/prunes.h).
 #pragma once
 
 #include "hearsay/node.h"

@@ -89,6 +89,7 @@ void NewcomerCheck::admit(Context& context, Waiting::iterator found) {
                         alive.meta, alive.vsn};
   claim.evidence.source = admitted_.source;
   claim.evidence.heard_from = admitted_.heard_from;
+  claim.answered = true;
   if (admitted_.verbatim) claim.verbatim = admitted_.alive;
   const Outcome outcome = context.submit(std::move(claim));
   if (outcome.accepted()) context.members.heard_from(outcome.member, context.now.steady);
@@ -122,7 +123,9 @@ void NewcomerCheck::give_up(Context& context, Waiting::iterator found) {
   context.counters.add(Count::dropped_newcomers);
   const Newcomer& newcomer = found->second;
   // A node that asks to join and cannot be reached may be behind NAT, so we warn. A rumor may just be old.
-  if (newcomer.source == Evidence::Source::push_pull && newcomer.asked_twice && context.admission != nullptr)
+  const bool may_be_old =
+      newcomer.source != Evidence::Source::push_pull || context.members.prunes().time_of(newcomer.name);
+  if (!may_be_old && newcomer.asked_twice && context.admission != nullptr)
     context.admission->unreached(context.now, context.out, newcomer.name, newcomer.address, newcomer.heard_from);
   if (newcomer.stream.value != 0) context.out.close(newcomer.stream);
   forget(found);

@@ -84,7 +84,8 @@ struct Claim {
   ByteView verbatim{};                       // the original message, to be passed on unchanged; empty: made here
   Authority authority = Authority::anybody;  // how far it may raise an incarnation
   Trust trust = Trust::proven;
-  bool unheard = false;  // an AliveClaim from a peer for which the member's zone is cut off
+  bool unheard = false;   // an AliveClaim from a peer for which the member's zone is cut off
+  bool answered = false;  // an AliveClaim of an unknown member that was asked, and has answered
 
   // Only this node's last run knew the member. Its row has the incarnation 0, so any news of it counts for more.
   bool is_from_last_run() const { return kind == Kind::missed || kind == Kind::remembered; }
@@ -106,7 +107,7 @@ struct Outcome {
     about_self,  // somebody accuses this node, or has wrong facts about it, at a relevant incarnation: refute
     stale,       // the table has newer facts, or the same
     conflict,    // another address claims the name; join/moves finds out whether two nodes have it
-    unverified,  // a stranger announces an unknown member: check whether it exists
+    unverified,  // a stranger announces an unknown member, or anybody a pruned one: check whether it exists
     foreign,     // an accusation that only the member's own zone can judge (component/zone_rules.h)
     refused,     // invalid, unknown, or above a limit
   };

@@ -150,9 +150,12 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   if (!is_own && !believable(alive.incarnation, held_incarnation, claim.authority)) return absurd(claim, known);
   if (!valid) return outcome(Kind::refused, claim, known);
   CHECK(!about_self || is_own || known.valid());
-  if (is_former && known.valid()) return outcome(Kind::stale, claim, known);
+  const bool is_pruned = !known.valid() && prunes_.time_of(alive.name).has_value();
+  if (is_former && (known.valid() || is_pruned)) return outcome(Kind::stale, claim, known);
   if (!known.valid()) {
-    return claim.trust != Trust::stranger ? appear(now, claim, alive) : outcome(Kind::unverified, claim, known);
+    // A peer that has missed the prune may also have missed the failure.
+    const bool is_believed = is_pruned ? claim.answered : claim.trust != Trust::stranger;
+    return is_believed ? appear(now, claim, alive) : outcome(Kind::unverified, claim, known);
   }
 
   Row& row = rows_[known.index];

@@ -23,6 +23,7 @@
 #include "hearsay/time.h"
 #include "membership/table/claim.h"
 #include "membership/table/precedence.h"
+#include "membership/table/prunes.h"
 #include "membership/table/row.h"
 #include "membership/table/zone_table.h"
 
@@ -132,6 +133,9 @@ class MemberTable {
   // Those of these that this node has heard directly. The others may have been invented.
   std::uint32_t heard() const { return heard_ + (self_row().last_contact == Time{} ? 1u : 0u); }
 
+  const Prunes& prunes() const { return prunes_; }
+  Prunes& prunes() { return prunes_; }
+
   const ZoneTable& zones() const { return zones_; }
   ZoneTable& zones() { return zones_; }
   // The members that this node probes and gossips with, and itself: all of them, unless it has a zone.
@@ -221,6 +225,7 @@ class MemberTable {
   bool hears_of_lives_ = true;
 
   ZoneTable zones_;
+  Prunes prunes_;
   std::vector<Row> rows_;
   std::vector<std::uint32_t> free_;
   std::vector<MemberId> order_;

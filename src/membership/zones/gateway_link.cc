@@ -51,6 +51,8 @@ GatewayLink::Repairs GatewayLink::on_ack(Time now, const Config& config, MemberI
   peer_ = sender;
   missed_ = 0;
   works_until_ = later(now, ack_lifetime(config.zones));
+  // Leaves and prunes of failed members may have been missed, and views do not show them.
+  const bool is_back = was_down && exchanged_ != Time{};
   if (exchanged_ == Time{}) exchanged_ = now;
   if (same_view || was_down) {
     exchanges_ = 0;
@@ -61,7 +63,8 @@ GatewayLink::Repairs GatewayLink::on_ack(Time now, const Config& config, MemberI
   const bool differs = !same_view && (differed_ || was_down);
   differed_ = !same_view;
   const Duration routine = kTablesEvery * config.swim.push_pull_interval;
-  repairs.tables = (differs && now >= exchange_at_) || (routine > Duration{} && now - exchanged_ >= routine);
+  repairs.tables =
+      is_back || (differs && now >= exchange_at_) || (routine > Duration{} && now - exchanged_ >= routine);
   if (repairs.tables) {
     exchanged_ = now;
     exchange_at_ = later(now, config.zones.interval * (2 << std::min(exchanges_++, kExchangeDoublings)));
