@@ -86,6 +86,10 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
   constexpr unsigned kOverflowUser = 65534;
   if (user && (*user == 0 || (*user == ::geteuid() && *user != kOverflowUser))) return std::nullopt;
   const char* what = right == Right::look ? "look at this" : "do this";
+  if (token.empty() && request.field(http::kOnBehalfField)) {
+    return http::error_response(403, "refused", "a health check may not " + std::string(what) + " without a token",
+                                "give the check a header \"Authorization: Bearer TOKEN\"");
+  }
   return http::error_response(
       403, "refused",
       !token.empty() ? "the token is not one with which you may " + std::string(what)

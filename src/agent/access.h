@@ -1,7 +1,8 @@
 // Who may do what over HTTP.
 //
 // Everybody who can reach the interface may read, unless a token protects it. Changes need the rights of the
-// agent's own user. That user and root have them on this machine without a token; others need a token.
+// agent's own user. That user and root have them on this machine without a token; others need a token, and
+// so does whatever an agent fetches for somebody else (http::kOnBehalfField).
 // docs/decisions/0033 has the reasons.
 #pragma once
 

@@ -76,7 +76,9 @@ std::optional<Response> refuse_foreign(const Request& request, std::span<const s
   const bool opens_page = request.method == "GET" && request.target == "/" &&
                           request.field("sec-fetch-mode") == "navigate" &&
                           request.field("sec-fetch-dest") == "document";
-  if (site && *site != "same-origin" && *site != "none" && !opens_page) {
+  // A browser sends a field of a page's choice to another site only together with an Origin.
+  const bool is_check = request.field(kOnBehalfField).has_value();
+  if (site && *site != "same-origin" && *site != "none" && !opens_page && !is_check) {
     return error_response(403, "foreign_origin", "a page from another site may not use this agent",
                           "call the agent from its own pages, or from a program");
   }

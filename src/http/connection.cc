@@ -186,6 +186,7 @@ void Connection::take_request() {
   }
   Request request = parser_.take();
   ++server_->counters.requests;
+  if (request.field(kOnBehalfField)) on_behalf_ = true;
   mode_ = Mode::handling;
   ++deadline_;  // the handler sets its own deadlines
   timer_.cancel();
@@ -246,12 +247,13 @@ void Connection::watch_reader(std::function<void()> taken) {
 
 std::size_t Connection::larger_body(const Request& head) {
   const ServerOptions& options = server_->options;
+  if (head.field(kOnBehalfField)) on_behalf_ = true;
   if (!options.larger_body || refuse_foreign(head, options.names, transport_.certificate())) return 0;
   return options.larger_body(head, [this] { return user(); });
 }
 
 std::optional<unsigned> Connection::user() {
-  return mode_ == Mode::closed ? std::nullopt : user_behind(transport_.descriptor());
+  return mode_ == Mode::closed || on_behalf_ ? std::nullopt : user_behind(transport_.descriptor());
 }
 
 void Connection::respond(Response response) {

@@ -151,6 +151,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bool chunked = true;
   };
   Manner manner_;
+  bool on_behalf_ = false;  // one of its requests had kOnBehalfField
   bool reading_ = false;  // a read is in progress
   bool writing_ = false;  // a write is in progress
   std::size_t ignored_bytes_ = 0;

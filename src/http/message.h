@@ -13,6 +13,10 @@ namespace hearsay::http {
 
 using Fields = std::vector<std::pair<std::string, std::string>>;
 
+// The header field of a request that an agent sends for somebody else, such as a health check. A server gives no
+// rights to the user behind its connection. Only its presence counts, so no further field can undo it.
+inline constexpr char kOnBehalfField[] = "hearsay-on-behalf";
+
 struct Request {
   std::string method;  // as sent: "GET"
   std::string target;  // as sent: "/v1/members?status=alive"

@@ -113,7 +113,8 @@ class Exchange {
   void on_gone(std::function<void()> gone);
   // Calls `late` once if there is no answer after this time. It should answer.
   void on_late(std::chrono::milliseconds after, std::function<void()> late);
-  // The user of this machine that sent the request; none: another machine, or the system does not say.
+  // The user of this machine that sent the request; none: another machine, the system does not say, or the
+  // request was sent for somebody else (kOnBehalfField).
   std::optional<unsigned> user() const;
   // Answers with a stream of events. Null: too many are open (the client was told), the client is gone, or it asked
   // only for the head.

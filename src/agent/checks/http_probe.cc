@@ -121,7 +121,9 @@ class HttpAttempt final : public Attempt {
       return std::ranges::any_of(own, [&](const auto& field) { return small(field.first) == small(ours.first); });
     });
     fields.insert(fields.end(), own.begin(), own.end());
-    std::string out = check_.method + " " + url_.target + " HTTP/1.1\r\n";
+    std::string out = check_.method + " " + url_.target + " HTTP/1.1\r\n" + http::kOnBehalfField + ": check\r\n";
+    // Agents up to 0.3.0 do not know that field, but refuse requests with this one.
+    if (left_server_) out += "Sec-Fetch-Site: cross-site\r\n";
     for (const auto& [name, value] : fields) out += name + ": " + value + "\r\n";
     return out + "\r\n" + check_.body;
   }
@@ -172,10 +174,12 @@ class HttpAttempt final : public Attempt {
       check_.body.clear();
     }
     // What the check says to one server, such as a password, is not for another.
-    if (url->host != url_.host || (url_.tls && !url->tls)) {
+    if (!is_same_server(url_, *url)) {
+      left_server_ = true;
       check_.header.clear();
-      check_.tls_server_name.clear();
+      check_.body.clear();
     }
+    if (url->host != url_.host) check_.tls_server_name.clear();
     url_ = *url;
     ++redirects_;
     ask();
@@ -187,6 +191,7 @@ class HttpAttempt final : public Attempt {
   Done done_;
   Url url_;
   unsigned redirects_ = 0;
+  bool left_server_ = false;  // a redirect has led to another server
   std::optional<http::ResponseParser> parser_;
   std::string input_;
   std::string body_;  // its beginning

@@ -160,6 +160,20 @@ TEST_F(HttpProbeTest, another_host_does_not_get_the_header_fields) {
   EXPECT_THAT(target.requests.at(0), Not(HasSubstr("secret")));
 }
 
+TEST_F(HttpProbeTest, another_port_gets_no_credentials_and_no_request_has_the_agents_rights) {
+  const CannedServer target(loop_, {answer_of("200 OK")});
+  const CannedServer server(loop_, {answer_of("307 Temporary Redirect", {}, "Location: " + target.at() + "\r\n")});
+  CheckDefinition check = web_check(server.at("ann:secret@127.0.0.1"));
+  check.method = "POST";
+  check.header = {{"X-Key", "secret"}, {"Hearsay-On-Behalf", ""}, {"Connection", "hearsay-on-behalf"}};
+  check.body = "secret";
+  EXPECT_EQ(probe_once(loop_, check).health, Health::passing);
+  const auto is_marked = StartsWith("POST / HTTP/1.1\r\nhearsay-on-behalf: check\r\n");
+  EXPECT_THAT(server.requests.at(0), AllOf(is_marked, Not(HasSubstr("Sec-Fetch-Site"))));
+  EXPECT_THAT(target.requests.at(0), AllOf(is_marked, HasSubstr("Sec-Fetch-Site: cross-site"),
+                                           Not(HasSubstr("secret")), Not(HasSubstr("Authorization"))));
+}
+
 TEST_F(HttpProbeTest, interim_answers_are_skipped) {
   const CannedServer server(loop_, {"HTTP/1.1 103 Early Hints\r\n\r\n" + answer_of("200 OK", "done")});
   EXPECT_THAT(probe_once(loop_, web_check(server.at())).output, EndsWith("200 OK\ndone"));

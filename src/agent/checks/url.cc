@@ -29,6 +29,11 @@ std::string Url::authority() const {
 
 std::string Url::text() const { return (tls ? "https://" : "http://") + authority() + target; }
 
+bool is_same_server(const Url& from, const Url& to) {
+  if (from.host != to.host || (from.tls && !to.tls)) return false;
+  return from.port == to.port || (from.port == port_of_scheme(from.tls) && to.port == port_of_scheme(to.tls));
+}
+
 std::optional<Url> parse_url(std::string_view text) {
   // A space or a line break would change the request.
   if (std::ranges::any_of(text, [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == 0x7f; }))

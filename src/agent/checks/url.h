@@ -21,6 +21,10 @@ struct Url {
   std::string text() const;
 };
 
+// Whether credentials for `from` may go to `to`. Another port may belong to another user, so the only change
+// allowed is that from HTTP to HTTPS on their usual ports.
+bool is_same_server(const Url& from, const Url& to);
+
 // None: this is no URL of HTTP.
 std::optional<Url> parse_url(std::string_view text);
 // Where a redirect leads: `location` may be relative. None: nowhere.

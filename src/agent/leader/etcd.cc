@@ -131,6 +131,12 @@ Failure<Error> refused(const http::Endpoint& place, unsigned status, std::string
               is_known ? known->cure : "etcd's log says more");
 }
 
+// The address may be that of an agent, where the request must not have our rights.
+http::Call etcd_call(std::string method, std::string target, std::string body, std::chrono::milliseconds patience) {
+  return {std::move(method), std::move(target), std::move(body),
+          patience,          kAnswerMax,        {{http::kOnBehalfField, "etcd"}}};
+}
+
 }  // namespace
 
 Result<http::Endpoint> parse_etcd_place(std::string_view text, const http::TlsFiles& tls) {
@@ -188,7 +194,7 @@ Result<json::object> Etcd::ask(std::string_view path, const json::object& body,
     // If the time is up, the next request begins with the next address.
     if (tried > 0 && Clock::now() >= until) break;
     const http::Endpoint& place = places_[next_];
-    http::Call call{"POST", "/v3/" + std::string(path), json::serialize(body), patience, kAnswerMax};
+    http::Call call = etcd_call("POST", "/v3/" + std::string(path), json::serialize(body), patience);
     if (token_ && !token_->empty()) call.fields.emplace_back("Authorization", *token_);
     const auto response = http::Client(place).call(call);
     if (!response) {
@@ -253,7 +259,7 @@ Result<bool> Etcd::has_any(std::string_view prefix) {
 bool Etcd::has_in_v2(std::string_view key) {
   std::string target = "/v2/keys";
   for (const char c : key) target += c == '/' ? "/" : http::percent_encode({&c, 1});
-  const auto response = http::Client(places_[next_]).call({"GET", target, "", patience_, kAnswerMax});
+  const auto response = http::Client(places_[next_]).call(etcd_call("GET", target, "", patience_));
   const auto answer =
       response && response->status == 200 ? http::parse_json(response->body) : fail(Errc::refused, "");
   return answer && answer->is_object() && inner(answer->get_object(), "node") != nullptr;
