@@ -93,6 +93,12 @@ void check_api_settings(Loaded& loaded, WallTime now) {
         "the tokens of HTTP do not guard serf_rpc, where every user of this machine can do everything: set "
         "serf_rpc_auth");
   }
+  if (config.dns && !config.http_read_token_file.empty()) {
+    loaded.warnings.push_back("http_read_token_file does not guard dns: every client that reaches " +
+                              to_string(*config.dns) +
+                              " can read members, their tags and services; restrict that port with a firewall, or "
+                              "set dns = \"\"");
+  }
   if (config.https || config.consul_https) return read_certificate(loaded, now);
   if (!config.tls_cert_file.empty() || !config.tls_key_file.empty())
     loaded.warnings.emplace_back("tls_cert_file and tls_key_file have no effect: set https or consul_https, too");

@@ -44,6 +44,12 @@ TEST(AgentConfig, places_may_be_interfaces_and_host_names) {
   EXPECT_THAT(faults(load("bind = \"not..there\"")), ElementsAre(HasSubstr("no interface of this machine")));
 }
 
+TEST(AgentConfig, dns_beside_a_read_token_is_a_warning) {
+  EXPECT_THAT(load("dns = '127.0.0.1'").warnings, IsEmpty());
+  EXPECT_THAT(load("dns = '127.0.0.1'\nhttp_read_token_file = 'token'").warnings,
+              ElementsAre(HasSubstr("does not guard dns: every client that reaches 127.0.0.1:8600")));
+}
+
 TEST(AgentConfig, a_key_of_former_times_is_a_warning) {
   const auto loaded = load("join_interval = \"5s\"");
   EXPECT_THAT(faults(loaded), IsEmpty());
