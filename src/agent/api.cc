@@ -75,9 +75,9 @@ void Api::add_overview(boost::asio::io_context& loop) {
 }
 
 void Api::set_access(Access access) {
-  // A page must not stay live with a token that no longer counts.
-  if (access != access_ && overview_) overview_->end_streams();
+  if (access == access_) return;
   access_ = std::move(access);
+  if (server_ != nullptr) server_->check_again();
 }
 
 bool Api::answer_overview(const Notice& notice) {
@@ -111,8 +111,13 @@ void Api::handle(const Request& request, Reply reply) {
     const auto name = name_at(route, request.path);
     if (!name) continue;
     if (request.method == route.method) {
-      if (auto refusal = access_.refuses(route.right(request), request, [&] { return reply->user(); }))
-        return reply->respond(std::move(*refusal));
+      Request head;
+      head.fields = request.fields;
+      http::Guard guard = [this, right = route.right(request), head = std::move(head)](const auto& find_user) {
+        return access_.refuses(right, head, find_user);
+      };
+      if (auto refusal = guard([&] { return reply->user(); })) return reply->respond(std::move(*refusal));
+      reply->set_guard(std::move(guard));
       if (route.needs_catalogue && has_catalogue_ && !has_catalogue_())
         return reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
       return route.run(request, *name, std::move(reply));
@@ -343,6 +348,7 @@ void Api::reload(const Request& request, const std::string&, Reply reply) {
   if (!request.body.empty()) return reply->respond(bad_request("a reload takes no body", "send none"));
   if (!reload_)
     return reply->respond(http::error_response(Error{Errc::wrong_state, "nothing can be reloaded", {}}));
+  reply->set_guard(nullptr);  // the caller gets the report, also if this reload replaces its token
   reload_([reply](const Result<Reloaded>& reloaded) {
     if (!reloaded) return reply->respond(http::error_response(reloaded.error()));
     if (!reloaded->faults.empty()) {

@@ -53,14 +53,15 @@ class Api {
   // The agent's own figures, shown beside those of the services.
   void set_figures(std::function<std::vector<Told>()> figures) { figures_ = std::move(figures); }
 
-  // Without it, the agent's own user and root may change something, and everybody may read.
+  // Without it, the agent's own user and root may change something, and everybody may read. Ends the streams and
+  // waiting requests that are no longer allowed.
   void set_access(Access access);
   // Until this is true, reads of services wait.
   void set_has_catalogue(std::function<bool()> has) { has_catalogue_ = std::move(has); }
 
   void set_facts(AgentFacts facts) { facts_ = std::move(facts); }
   // The server whose figures /v1/info shows; must outlive this object. Null: zeros.
-  void set_server(const http::Server* server) { server_ = server; }
+  void set_server(http::Server* server) { server_ = server; }
 
   void handle(const http::Request& request, std::shared_ptr<http::Exchange> exchange);
   // http::ServerOptions::larger_body
@@ -103,7 +104,7 @@ class Api {
   std::function<bool()> has_catalogue_;  // null: always
   AgentFacts facts_;
   std::function<std::vector<Told>()> figures_;
-  const http::Server* server_ = nullptr;
+  http::Server* server_ = nullptr;
   ServicesApi* services_ = nullptr;  // one of apis_
   std::vector<std::unique_ptr<ServiceApi>> apis_;
   std::shared_ptr<overview::Overview> overview_;

@@ -256,10 +256,29 @@ std::optional<unsigned> Connection::user() {
   return mode_ == Mode::closed || on_behalf_ ? std::nullopt : user_behind(transport_.descriptor());
 }
 
+void Connection::check_again() {
+  if (!guard_ || (mode_ != Mode::handling && !is_stream())) return;
+  auto refusal = guard_([this] { return user(); });
+  if (!refusal) return;
+  if (is_stream()) {
+    events_.clear();
+    event_bytes_ = 0;
+    dropped_ = 0;
+    count_unread();
+    return end_stream();
+  }
+  // The handler may still answer, and that must not pass for the answer to a later request.
+  manner_.keep_alive = false;
+  const auto gone = std::exchange(gone_, nullptr);
+  respond(*std::move(refusal));
+  if (gone) gone();
+}
+
 void Connection::respond(Response response) {
   if (mode_ != Mode::handling) return;
   gone_ = nullptr;
   late_ = nullptr;
+  guard_ = nullptr;
   mode_ = Mode::writing;
   manner_.keep_alive = manner_.keep_alive && !server_->stopping;
   std::string bytes = encode_head(response, response.body.size(), manner_.keep_alive);

@@ -92,6 +92,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void watch_time(std::chrono::milliseconds after, std::function<void()> late);
   void watch_reader(std::function<void()> taken);
   std::optional<unsigned> user();
+  void set_guard(Guard guard) { guard_ = std::move(guard); }
+  void check_again();
   bool begin_stream();
   void end_stream();
   void send_event(std::string_view event, std::string_view data, std::string_view id = {});
@@ -144,6 +146,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::function<void()> gone_;   // called when the client leaves before its answer
   std::function<void()> late_;   // called when the answer takes too long
   std::function<void()> taken_;  // called when the client has read the whole stream so far
+  Guard guard_;                  // of the present request
   // How to answer the present request.
   struct Manner {
     bool keep_alive = true;
@@ -152,8 +155,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
   Manner manner_;
   bool on_behalf_ = false;  // one of its requests had kOnBehalfField
-  bool reading_ = false;  // a read is in progress
-  bool writing_ = false;  // a write is in progress
+  bool reading_ = false;    // a read is in progress
+  bool writing_ = false;    // a write is in progress
   std::size_t ignored_bytes_ = 0;
   std::uint64_t deadline_ = 0;  // distinguishes the running deadline from cancelled ones
   std::array<char, 8192> chunk_{};

@@ -96,6 +96,11 @@ std::optional<unsigned> Exchange::user() const {
   return connection ? connection->user() : std::nullopt;
 }
 
+void Exchange::set_guard(Guard guard) {
+  const auto connection = connection_.lock();
+  if (!answered_ && connection) connection->set_guard(std::move(guard));
+}
+
 std::shared_ptr<EventStream> Exchange::stream() {
   if (answered_) return nullptr;
   answered_ = true;
@@ -346,6 +351,11 @@ Result<void> Server::listen_unix(const std::string& path) {
   state_->accept(listener);
   state_->watch();
   return {};
+}
+
+void Server::check_again() {
+  const auto connections = state_->connections;
+  for (const auto& connection : connections) connection->check_again();
 }
 
 void Server::stop(std::chrono::milliseconds grace, std::function<void()> done) {

@@ -100,6 +100,9 @@ class EventStream {
   std::weak_ptr<Connection> connection_;
 };
 
+// The refusal for a request that is no longer allowed; none: it still is. `find_user` is Exchange::user.
+using Guard = std::function<std::optional<Response>(const std::function<std::optional<unsigned>()>& find_user)>;
+
 // Answers one request, once. If the last reference is dropped without an answer, the client gets a 500.
 class Exchange {
  public:
@@ -116,6 +119,8 @@ class Exchange {
   // The user of this machine that sent the request; none: another machine, the system does not say, or the
   // request was sent for somebody else (kOnBehalfField).
   std::optional<unsigned> user() const;
+  // Server::check_again asks `guard` for as long as this request waits or streams. Null: it is never ended.
+  void set_guard(Guard guard);
   // Answers with a stream of events. Null: too many are open (the client was told), the client is gone, or it asked
   // only for the head.
   std::shared_ptr<EventStream> stream();
@@ -140,6 +145,10 @@ class Server {
   // Replaces a stale socket file, on which nobody listens. If the socket is in use, or the file is no socket, that
   // is an error. If somebody removes the file, it is made again.
   Result<void> listen_unix(const std::string& path);
+
+  // Asks the guards of all open requests. One that is refused gets the refusal if it waits, or its stream ends. For
+  // its handler, the client is gone.
+  void check_again();
 
   // Accepts no new connections, and closes idle ones and streams. Requests in progress may finish within `grace`.
   // Then calls `done` once.

@@ -1,5 +1,4 @@
 """What the page and `hearsay top` show: the summary, the timeline, other members' views, reach and spread."""
-import contextlib
 import http.client
 import json
 import signal
@@ -192,15 +191,3 @@ def test_the_sentence_counts_services_without_a_healthy_instance(cluster: Cluste
     agent, = cluster.started(1)
     agent.api("PUT", "/v1/instances/web1", {"name": "web", "check": {"ttl": "1h"}})
     says(agent, "1 of 1 alive, 1 service without a healthy instance, all stores equal")
-
-
-def test_a_new_token_ends_the_streams(cluster: Cluster) -> None:
-    token = cluster.directory / "token"
-    token.write_text("a" * 20)
-    agent = cluster.hearsay("n1", "--set", f"http_read_token_file={token}").start()
-    events = stream(agent)
-    until(events, "summary")
-    token.write_text("b" * 20)
-    agent.ask("reload")
-    with contextlib.suppress(http.client.IncompleteRead):
-        list(events)

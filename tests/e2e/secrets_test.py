@@ -1,4 +1,5 @@
 """Keys, tokens and passwords reach nobody who may only read."""
+import http.client
 import http.server
 import json
 import subprocess
@@ -6,11 +7,21 @@ import threading
 
 import pytest
 
-from cluster import HEARSAY, free_port, wait_until
+from support.cluster import ANSWER_SECONDS, HEARSAY, free_port, wait_until
+
+# With this header, the tests' user has no more rights than any other.
+READER = {"Hearsay-On-Behalf": "test"}
 
 
 def keygen():
     return subprocess.run([HEARSAY, "keygen"], capture_output=True, text=True, check=True).stdout.strip()
+
+
+def get(address, path, headers=READER, method="GET"):
+    """Sends the request, and returns its connection."""
+    connection = http.client.HTTPConnection(address, timeout=ANSWER_SECONDS)
+    connection.request(method, path, headers=headers)
+    return connection
 
 
 class Page(http.server.BaseHTTPRequestHandler):
@@ -68,3 +79,31 @@ def test_a_check_has_no_rights_at_any_agent(cluster, page):
     assert "200 OK" in found.pop("health")
     assert all("403 Forbidden" in output for output in found.values()), found
     assert key not in json.dumps(found) + a.log_text()
+
+
+def test_a_replaced_token_ends_its_streams_and_waiting_reads(cluster):
+    read, write = cluster.directory / "read", cluster.directory / "write"
+    read.write_text(keygen())
+    write.write_text(keygen())
+    reader, writer = (READER | {"Authorization": f"Bearer {file.read_text()}"} for file in (read, write))
+    consul = f"{cluster.network}.11:{free_port(f'{cluster.network}.11')}"
+    a = cluster.hearsay("a", "--set", f"consul={consul}", "--set", f"http_read_token_file={read}",
+                        "--set", f"http_write_token_file={write}").start()
+    streams = [get(a.http, path, reader).getresponse() for path in ("/v1/monitor", "/v1/timeline?watch=true")]
+    stays = get(a.http, "/v1/monitor", writer).getresponse()
+    assert [stream.status for stream in (*streams, stays)] == [200, 200, 200]
+    index = get(consul, "/v1/catalog/services", reader).getresponse().headers["X-Consul-Index"]
+    waiting = get(consul, f"/v1/catalog/services?index={index}&wait=5m", reader)
+    wait_until("the read waits", lambda: a.info()["node"]["consul"]["waiting"] == 1)
+
+    read.write_text(keygen())
+    a.ask("reload")
+    assert waiting.getresponse().status == 403
+    assert a.info()["node"]["consul"]["waiting"] == 0
+    a.ask("event", "afterwards")
+    assert all(b"afterwards" not in stream.read() for stream in streams)
+    assert any(b"afterwards" in line for line in stays)
+
+    write.write_text(keygen())
+    assert get(a.http, "/v1/reload", writer, "POST").getresponse().status == 200
+    stays.read()

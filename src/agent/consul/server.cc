@@ -107,7 +107,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Result<void> open();
   Result<void> listen(const Address& address, const http::CertificateSource& certificate, Address& taken);
   void handle(const http::Request& request, const Reply& reply);
-  bool may(const http::Request& request, const Access::FindUser& find_user) const;
+  http::Guard guard_of(const http::Request& request);
   // Calls `then` when `nodes` has all members as they are now.
   void with_nodes(std::function<void()> then);
   void run(const std::shared_ptr<Request>& request);
@@ -143,7 +143,7 @@ Result<void> Server::Impl::open() {
   of_server.larger_body = [weak](const http::Request& head, const Access::FindUser& find_user) -> std::size_t {
     const auto self = weak.lock();
     const bool is_value = head.method == "PUT" && head.target.starts_with(kKeysPath);
-    return self && is_value && self->may(head, find_user) ? kKvValueBytesMax : 0;
+    return self && is_value && !self->guard_of(head)(find_user) ? kKvValueBytesMax : 0;
   };
   server = std::make_unique<http::Server>(loop, std::move(of_server),
                                           [weak](const http::Request& request, const Reply& reply) {
@@ -172,21 +172,24 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
               "stop it, or choose another port for this one");
 }
 
-bool Server::Impl::may(const http::Request& request, const Access::FindUser& find_user) const {
-  return !access.refuses(right_of_method(request), with_bearer(request), find_user);
+http::Guard Server::Impl::guard_of(const http::Request& request) {
+  return [this, head = with_bearer(request)](const auto& find_user) -> std::optional<http::Response> {
+    if (!access.refuses(right_of_method(head), head, find_user)) return std::nullopt;
+    ++counted.denied;
+    return text_answer(
+        403,
+        head.method == "GET"
+            ? "Permission denied: send the agent's token as X-Consul-Token"
+            : "Permission denied: ask as the agent's own user or as root on its machine, or send its token for "
+              "changes as X-Consul-Token");
+  };
 }
 
 void Server::Impl::handle(const http::Request& request, const Reply& reply) {
   ++counted.requests;
-  if (!may(request, [&] { return reply->user(); })) {
-    ++counted.denied;
-    return reply->respond(text_answer(
-        403,
-        request.method == "GET"
-            ? "Permission denied: send the agent's token as X-Consul-Token"
-            : "Permission denied: ask as the agent's own user or as root on its machine, or send its token for "
-              "changes as X-Consul-Token"));
-  }
+  http::Guard guard = guard_of(request);
+  if (auto refusal = guard([&] { return reply->user(); })) return reply->respond(*std::move(refusal));
+  reply->set_guard(std::move(guard));
   std::string allowed;
   std::string_view matched;
   for (const Endpoint& endpoint : endpoints) {
@@ -289,7 +292,11 @@ Result<std::unique_ptr<Server>> Server::start(boost::asio::io_context& loop, Clu
 Address Server::bound() const { return impl_->bound; }
 Address Server::bound_tls() const { return impl_->bound_tls; }
 
-void Server::set_access(Access access) { impl_->access = std::move(access); }
+void Server::set_access(Access access) {
+  if (access == impl_->access) return;
+  impl_->access = std::move(access);
+  impl_->server->check_again();
+}
 
 void Server::on_notice(const Notice& notice) {
   Waiting& waiting = *impl_->waiting;

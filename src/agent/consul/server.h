@@ -66,6 +66,7 @@ class Server {
 
   Address bound() const;
   Address bound_tls() const;
+  // Ends the waiting reads that are no longer allowed.
   void set_access(Access access);
   // Wakes the reads that wait for such a change.
   void on_notice(const Notice& notice);

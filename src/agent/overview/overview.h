@@ -31,8 +31,6 @@ class Overview : public std::enable_shared_from_this<Overview> {
 
   std::vector<Route> routes();
   void on_notice(const Notice& notice);
-  // Readers connect again, and resume.
-  void end_streams() { readers_.clear(); }
   // Answers a query named kQuery.
   void answer(const QueryAsked& asked, Time now);
 
