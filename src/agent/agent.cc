@@ -94,11 +94,27 @@ void Agent::Impl::publish_own_keys() {
   });
 }
 
+void Agent::Impl::configure_handlers(const std::vector<Leader>& leaders) {
+  AgentConfig copy = config;
+  secrets.take_from(copy);
+  handlers->configure(config, leaders);
+}
+
+void Agent::Impl::on_handler_notice(Told told) {
+  if (const auto* original = told.as<HandlerEnded>()) {
+    HandlerEnded shown = *original;
+    shown.ended.last_words = secrets.hide(shown.ended.last_words);
+    shown.shell_line = public_shell_line(shown.shell_line);
+    told = std::move(shown);
+  }
+  on_notice({{{}, wall_now()}, std::move(told)});
+}
+
 void Agent::Impl::on_settings_changed() {
   if (tags_file && live.changed_tags() && live.tags() != config.node.tags) tags_file->write(live.tags());
   config = live.config();
   watch_load();
-  handlers->configure(config, cluster->read(ReadLeaders{}));
+  configure_handlers(cluster->read(ReadLeaders{}));
   elections->configure(config.elections);
   voted_elections->configure(config.elections);
   services->configure(config.services);

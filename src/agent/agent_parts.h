@@ -8,6 +8,7 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "agent/agent.h"
 #include "agent/api.h"
@@ -22,6 +23,7 @@
 #include "agent/local_files.h"
 #include "agent/mdns.h"
 #include "agent/notice_log.h"
+#include "agent/secrets.h"
 #include "agent/serf_config/tags_file.h"
 #include "agent/serf_rpc/api.h"
 #include "runtime/host/persistence.h"
@@ -59,6 +61,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   Tags own_keys() const;
   // Publishes new ones, and deletes those that are no longer configured.
   void publish_own_keys();
+  void configure_handlers(const std::vector<Leader>& leaders);
+  void on_handler_notice(Told told);
   void watch_load();
   void on_settings_changed();
   void reload(const std::function<void(Result<Reloaded>)>& done);
@@ -79,6 +83,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   boost::asio::steady_timer log_timer;
   NoticeLog notice_log{[this](LogLevel level, std::string_view line) { log.write(level, line); }};
 
+  Secrets secrets;                  // also of earlier configurations, whose handlers may still run
   Tags published;                   // of own_keys()
   std::optional<double> told_load;  // none: it is not published
 

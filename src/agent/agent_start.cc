@@ -185,9 +185,9 @@ Result<void> Agent::Impl::start_handlers() {
   if (!place.empty()) environment["HEARSAY_HTTP_ADDR"] = place;
   handlers =
       std::make_shared<Handlers>(loop, *cluster, std::move(environment), [weak = weak_from_this()](Told told) {
-        if (const auto self = weak.lock()) self->on_notice({{{}, wall_now()}, std::move(told)});
+        if (const auto self = weak.lock()) self->on_handler_notice(std::move(told));
       });
-  handlers->configure(config);
+  configure_handlers({});
   news_file.restore(*handlers);
   api->set_figures([this] {
     std::vector<Told> all{handlers->figures(), log.figures()};

@@ -12,6 +12,7 @@
 #include "agent/config_file.h"
 #include "agent/handlers/read.h"
 #include "agent/leader/read.h"
+#include "agent/secrets.h"
 #include "agent/serf_config/settings.h"
 #include "agent/serf_config/translate.h"
 #include "agent/service_settings.h"
@@ -38,6 +39,19 @@ bool is_empty(const Given& given) {
 bool is_pipe(const std::string& path) {
   struct stat status {};
   return ::stat(path.c_str(), &status) == 0 && S_ISFIFO(status.st_mode);
+}
+
+// A complaint about a handler may quote its program, and arguments that were written into the same text.
+Secrets secrets_given(const Given& given) {
+  Secrets secrets;
+  if (const auto* entries = std::get_if<std::vector<Entry>>(&given.value)) {
+    for (Entry entry : *entries) {
+      std::vector<std::string>& run = entry["run"];
+      run.resize(1);
+      secrets.take_from(run);
+    }
+  }
+  return secrets;
 }
 
 class Loader {
@@ -125,7 +139,9 @@ class Loader {
       if (given.tables_before > 0 && !loaded_.faults.empty() && loaded_.faults.back().cause == complaint->cause)
         return;
       const std::string cure = (is_unset ? std::string(kUnset) + " Else " : "") + complaint->cure;
-      loaded_.faults.push_back({given.where, given.key, complaint->cause, cure, complaint->may_pass});
+      const Secrets secrets = secrets_given(given);
+      loaded_.faults.push_back(
+          {given.where, given.key, secrets.hide(complaint->cause), secrets.hide(cure), complaint->may_pass});
     } else if (is_unset && std::ranges::count(kOffIfEmpty, given.key) == 0) {
       loaded_.warnings.push_back(given.where + " is empty; " + std::string(kUnset));
     }
@@ -184,7 +200,7 @@ class Loader {
     }
     for (const auto& peer : config.join) {
       if (peer.find("://") != std::string::npos) {
-        add_fault(places_["join"], "join", "\"" + peer + "\" is a URL", "write HOST or HOST:PORT, without http://");
+        add_fault(places_["join"], "join", "\"" + public_url(peer) + "\" is a URL", "write HOST or HOST:PORT, without http://");
       } else if (const auto split = split_host_port(peer, kGossipPort); !split) {
         add_fault(places_["join"], "join", split.error().cause, "write for example \"10.0.0.1:7946\" or \"node1\"");
       }

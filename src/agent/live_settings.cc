@@ -4,6 +4,7 @@
 #include <set>
 
 #include "agent/api_settings.h"
+#include "agent/secrets.h"
 #include "agent/settings.h"
 #include "agent/text.h"
 #include "base/types/zone_tags.h"
@@ -67,9 +68,10 @@ std::vector<SettingInForce> LiveSettings::all() const {
   plain.node = Config::of(Profile::lan);
   AgentConfig profile = plain;
   profile.node = Config::of(config_.profile);
+  const AgentConfig shown = without_secrets(config_);
   std::vector<SettingInForce> out;
   for (const Setting& setting : settings()) {
-    SettingInForce one{std::string(setting.key), setting.show(config_), "default", {}, setting.reload};
+    SettingInForce one{std::string(setting.key), setting.show(shown), "default", {}, setting.reload};
     if (!secret_of(setting, config_).empty()) one.value = "# set, and not shown";
     const auto place = config_.places.find(one.key);
     if (setting.key == "tags" && changed_tags_) {

@@ -16,6 +16,16 @@ std::string given_text(const Given& given) {
   return "a list";
 }
 
+Setting as_secret(Setting setting, std::function<std::string(const AgentConfig&)> value) {
+  setting.read = [read = std::move(setting.read)](AgentConfig& config, const Given& given) -> Read {
+    if (std::holds_alternative<std::string>(given.value)) return read(config, given);
+    return Complaint{"the value is not a text", "put it into quotes"};
+  };
+  setting.show = [](const AgentConfig&) { return std::string(); };
+  setting.secret = std::move(value);
+  return setting;
+}
+
 Read not_a(const Given& given, std::string_view kind) {
   return Complaint{given_text(given) + " is not " + std::string(kind.substr(0, kind.find(','))),
                    "write " + std::string(kind)};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -28,6 +29,9 @@ std::string given_text(const Given& given);
 // `kind`: "a duration, such as \"500ms\"". The part before the comma names the kind, the rest shows how to write
 // it.
 Read not_a(const Given& given, std::string_view kind);
+
+// Marks a setting of one text as a secret. `value` returns that text.
+Setting as_secret(Setting setting, std::function<std::string(const AgentConfig&)> value);
 
 template <class Get>
 auto copies(Get get) {

@@ -136,6 +136,12 @@ Read read_key(AgentConfig& config, const Given& given) {
   return std::nullopt;
 }
 
+// Keys from a keyring file are not a setting.
+std::string given_key(const AgentConfig& config) {
+  const auto& keys = config.node.crypto.keys;
+  return keys.empty() || !config.keyring_file.empty() ? "" : base::to_base64(keys.front());
+}
+
 // A reload applies these keys, and all keys of these tables, with one exception.
 constexpr std::string_view kReloaded[] = {"join",
                                           "tags",
@@ -229,7 +235,7 @@ void add_identity(std::vector<Setting>& all) {
       "data_dir", "the path of a directory", [](auto& c) -> auto& { return c.data_dir; }));
   all.push_back(flag(
       "rejoin", [](auto& c) -> auto& { return c.rejoin; }));
-  all.push_back({"encrypt", "a key in base64", read_key, [](const AgentConfig&) { return std::string(); }});
+  all.push_back(as_secret({"encrypt", "a key in base64", read_key, {}}, given_key));
   all.push_back(text(
       "keyring_file", "the path of a file", [](auto& c) -> auto& { return c.keyring_file; }));
   all.push_back(choice(
@@ -274,9 +280,8 @@ void add_services(std::vector<Setting>& all) {
       "consul_https", kConsulHttpsPort, [](auto& c) -> auto& { return c.consul_https; }));
   all.push_back(optional_place(
       "serf_rpc", kSerfRpcPort, [](auto& c) -> auto& { return c.serf_rpc; }));
-  all.push_back(text(
-      "serf_rpc_auth", "a text", [](auto& c) -> auto& { return c.serf_rpc_auth; }));
-  all.back().show = [](const AgentConfig&) { return std::string(); };
+  const auto auth = [](auto& c) -> auto& { return c.serf_rpc_auth; };
+  all.push_back(as_secret(text("serf_rpc_auth", "a text", auth), auth));
 }
 
 // Protocol, profile, log and end of the process.
@@ -517,10 +522,7 @@ std::vector<Setting> make_settings() {
 }  // namespace
 
 std::string secret_of(const Setting& setting, const AgentConfig& config) {
-  if (setting.key == "serf_rpc_auth") return config.serf_rpc_auth;
-  const auto& keys = config.node.crypto.keys;
-  return setting.key == "encrypt" && !keys.empty() && config.keyring_file.empty() ? base::to_base64(keys.front())
-                                                                                  : "";
+  return setting.secret ? setting.secret(config) : "";
 }
 
 std::span<const Setting> settings() {

@@ -26,12 +26,14 @@ struct Setting {
   std::string_view kind;  // for people: "a duration, such as \"500ms\""
   // Stores the value. If it returns a complaint, the configuration is unchanged.
   std::function<std::optional<Complaint>(AgentConfig&, const Given&)> read;
-  // The present value as TOML; empty when it is unset or secret.
+  // The present value as TOML; empty when it is unset or secret. For readers, call it with without_secrets(config).
   std::function<std::string(const AgentConfig&)> show;
   // Copies the value from one configuration to the other. Null: not needed.
   std::function<void(AgentConfig& to, const AgentConfig& from)> copy{};
   // True: a reload applies a change. False: only a restart does.
   bool reload = false;
+  // Marks a secret, and returns its value. `show` is empty then, and complaints do not repeat what was given.
+  std::function<std::string(const AgentConfig&)> secret{};
 };
 
 // Lists of tables, such as [[on]]. Flags and variables cannot set them.

@@ -1,13 +1,15 @@
 """Keys, tokens and passwords reach nobody who may only read."""
+import base64
 import http.client
 import http.server
 import json
+import re
 import subprocess
 import threading
 
 import pytest
 
-from support.cluster import ANSWER_SECONDS, HEARSAY, free_port, wait_until
+from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT, free_port, wait_until
 
 # With this header, the tests' user has no more rights than any other.
 READER = {"Hearsay-On-Behalf": "test"}
@@ -107,3 +109,76 @@ def test_a_replaced_token_ends_its_streams_and_waiting_reads(cluster):
     write.write_text(keygen())
     assert get(a.http, "/v1/reload", writer, "POST").getresponse().status == 200
     stays.read()
+
+
+def routes(folder):
+    """The paths of all GET routes in these sources, so that a new one is read, too."""
+    sources = "".join(file.read_text() for file in folder if not file.name.endswith("_test.cc"))
+    paths = set(re.findall(r'"GET",\s*"(/[^"]*)"', sources))
+    return sorted({path + name for path in paths for name in (("a", "web", "service:web", "any") if path.endswith("/") else ("",))})
+
+
+def test_no_reader_sees_a_password(cluster, page):
+    key, config = keygen(), cluster.directory / "agent.toml"
+    consul = f"{cluster.network}.11:{free_port(f'{cluster.network}.11')}"
+    tell = cluster.directory / "tell"
+    tell.write_text('#!/bin/sh\necho "$@" "$WORD" >&2\nexit 2\n')
+    tell.chmod(0o755)
+    text = f"""
+        encrypt = "{key}"
+        serf_rpc_auth = "PLANTED-rpc"
+        consul = "{consul}"
+        log_level = "debug"
+        [[service]]
+        name = "web"
+        [service.check]
+        http = "http://ann:PLANTED-user@{page}/health?token=PLANTED-query"
+        method = "POST"
+        header = {{ X-Key = "Bearer PLANTED-header" }}
+        body = '{{"password": "PLANTED-body"}}'
+        [[service]]
+        name = "malformed"
+        check = {{ http = "http://ann:PLANTED/slash@{page}/" }}
+        [[service]]
+        name = "command"
+        check = {{ run = ["{tell}", "--password=PLANTED-flag", "PLANTED-argument"] }}
+        [[service]]
+        name = "one-text"
+        check = {{ run = "{tell} PLANTED-text" }}
+        [[on]]
+        event = "go"
+        run = ["/usr/bin/env", "WORD=PLANTED-environment", "{tell}", "-pPLANTED-handler"]
+        [[on]]
+        event = "go"
+        run = ["/bin/sh", "-c", "{tell} PLANTED-shell"]
+    """
+    config.write_text(text)
+    a = cluster.hearsay("a", "--config", config).start()
+    a.api("PUT", "/v1/instances/late", {"name": "late", "check": {"http": f"http://{page}/?key=PLANTED-registered"}})
+    assert "X-Key: <hidden>" in outputs(a, 5)["web"]
+    monitor = get(a.http, "/v1/monitor?last=100").getresponse()
+    a.ask("event", "go")
+    wait_until("both handlers have ended", lambda: a.log_text().count("ended with status 2") == 2)
+
+    seen = {}
+    config.write_text(text.replace("PLANTED", "PLANTED2"))
+    seen["reload"] = a.ask("reload").stdout
+    assert "service" in seen["reload"], "a new password is a change"
+    config.write_text(text + f'[[leader]]\nname = "x"\netcd = "http://ann:PLANTED-etcd@{page}"')
+    seen["fault"] = a.ask("reload", check=False).stderr
+    assert "username and password_file" in seen["fault"]
+    seen["info"] = a.ask("info", "--settings").stdout
+
+    of_consul = set((ROOT / "src/agent/consul").glob("*.cc"))
+    own = routes(set((ROOT / "src/agent").rglob("*.cc")) - of_consul)
+    assert "/v1/settings" in own
+    for address, paths in ((a.http, ["/", *own]), (consul, routes(of_consul))):
+        for path in paths:
+            if path != "/v1/monitor":
+                seen[address + path] = get(address, path).getresponse().read().decode(errors="replace")
+    a.leave()
+    seen["monitor"] = monitor.read().decode()
+    a.process.wait(ANSWER_SECONDS)
+    seen["log"] = a.log_text()
+    basic = base64.b64encode(b"ann:PLANTED").decode()[:12]
+    assert {where: said for where, said in seen.items() if any(word in said for word in ("PLANTED", basic, key))} == {}

@@ -8,6 +8,7 @@
 
 #include "agent/checks/line.h"
 #include "agent/checks/url.h"
+#include "agent/secrets.h"
 #include "agent/text.h"
 #include "base/base64.h"
 #include "http/parser.h"
@@ -58,7 +59,9 @@ class HttpAttempt final : public Attempt {
   void start(Done done) override {
     done_ = std::move(done);
     const auto url = parse_url(check_.target);
-    if (!url) return finish({Health::critical, "\"" + check_.target + "\" is no URL, such as http://10.0.0.1/"});
+    if (!url)
+      return finish(
+          {Health::critical, "\"" + public_url(check_.target) + "\" is no URL, such as http://10.0.0.1/"});
     url_ = *url;
     if (!is_word(check_.method)) return finish(because("\"" + check_.method + "\" is no method"));
     for (const auto& [name, value] : check_.header) {
@@ -74,7 +77,7 @@ class HttpAttempt final : public Attempt {
 
  private:
   std::string text(const std::string& result) const {
-    return "HTTP " + check_.method + " " + url_.text() + ": " + result;
+    return "HTTP " + check_.method + " " + public_url(url_.text()) + ": " + result;
   }
   Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
 
@@ -167,7 +170,7 @@ class HttpAttempt final : public Attempt {
   void redirect() {
     const std::string there = location();
     const auto url = follow(url_, there);
-    if (!url) return finish(because("redirects to \"" + there + "\", which is no URL of HTTP"));
+    if (!url) return finish(because("redirects to \"" + public_url(there) + "\", which is no URL of HTTP"));
     const unsigned status = parser_->head().status;
     if (status != 307 && status != 308 && check_.method != "HEAD") {
       check_.method = "GET";

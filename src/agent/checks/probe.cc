@@ -11,6 +11,7 @@
 #include "agent/checks/grpc_probe.h"
 #include "agent/checks/http_probe.h"
 #include "agent/checks/tcp_probe.h"
+#include "agent/secrets.h"
 #include "base/check.h"
 #include "runtime/disk/json.h"
 
@@ -54,7 +55,11 @@ std::unique_ptr<Attempt> make_attempt(asio::io_context& loop, const CheckDefinit
 class ProbeRun : public std::enable_shared_from_this<ProbeRun> {
  public:
   ProbeRun(asio::io_context& loop, const CheckDefinition& check, Attempt::Done done)
-      : loop_(loop), deadline_(loop), attempt_(make_attempt(loop, check)), done_(std::move(done)) {
+      : loop_(loop),
+        deadline_(loop),
+        secrets_(secrets_of(check)),
+        attempt_(make_attempt(loop, check)),
+        done_(std::move(done)) {
     CHECK(attempt_ != nullptr);
     // A program gets a moment to end by itself.
     within_ = check.timeout + (check.kind == CheckDefinition::Kind::command ? kCommandMercy : Duration{});
@@ -83,12 +88,13 @@ class ProbeRun : public std::enable_shared_from_this<ProbeRun> {
     if (!done_) return;
     const Attempt::Done done = std::exchange(done_, nullptr);
     stop();
-    found.output = shown(found.output);
+    found.output = shown(secrets_.hide(found.output));
     done(std::move(found));
   }
 
   asio::io_context& loop_;
   asio::steady_timer deadline_;
+  const Secrets secrets_;
   std::unique_ptr<Attempt> attempt_;
   Attempt::Done done_;  // null: it has ended
   Duration within_{};

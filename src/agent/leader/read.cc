@@ -39,6 +39,10 @@ Read read_places(const std::vector<std::string>& texts, Election& election) {
   if (texts.empty() || texts.size() > kPlacesMax)
     return Complaint{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
   for (const std::string& text : texts) {
+    if (!text.starts_with("unix:") && text.find_first_of("@?") != std::string::npos) {
+      return Complaint{"an address in \"etcd\" has a user or a query",
+                       "remove it; for a login, give username and password_file"};
+    }
     if (const auto place = parse_etcd_place(text, {}); !place)
       return Complaint{"\"" + text + "\" is no address: " + place.error().cause, kCure};
   }
