@@ -75,6 +75,10 @@ Result<Access> Access::open_again(const AgentConfig& config) {
   return open(config);
 }
 
+bool Access::is_token(std::string_view text) const {
+  return is_same(text, look_token_) || is_same(text, change_token_);
+}
+
 std::optional<http::Response> Access::refuses(Right right, const http::Request& request,
                                               const FindUser& find_user) const {
   if (right == Right::look && look_token_.empty()) return std::nullopt;

@@ -10,6 +10,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "hearsay/result.h"
 #include "http/message.h"
@@ -33,6 +34,7 @@ class Access {
   // is only called if necessary.
   using FindUser = std::function<std::optional<unsigned>()>;
   std::optional<http::Response> refuses(Right right, const http::Request& request, const FindUser& find_user) const;
+  bool is_token(std::string_view text) const;
   bool operator==(const Access&) const = default;
 
  private:

@@ -19,7 +19,8 @@ Result<void> Agent::Impl::open_persistence(HostOptions& options) {
   auto opened = host::Persistence::open(options, "--data-dir");
   if (!opened) return Failure(opened.error());
   persistence = std::move(*opened);
-  if (config.tags_file.empty()) live.restore(persistence->tags());
+  if (config.tags_file.empty() && live.restore(persistence->tags()) > 0)
+    log.warning("a saved tag had a key or token, and is dropped; others could read it, so replace that key");
   persistence->keep_tags(live.changed_tags());
   if (persistence->has_left() && config.join.empty() && config.discover.name.empty() && config.rejoin) {
     log.warning(

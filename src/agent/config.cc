@@ -12,6 +12,7 @@
 #include "agent/config_file.h"
 #include "agent/handlers/read.h"
 #include "agent/leader/read.h"
+#include "agent/published.h"
 #include "agent/secrets.h"
 #include "agent/serf_config/settings.h"
 #include "agent/serf_config/translate.h"
@@ -80,6 +81,7 @@ class Loader {
     config.places = places_;
     check_api_settings(loaded_, wall_now());
     check_settings_from_serf(loaded_);
+    refuse_published_keys(loaded_);
     warn_of_zones_without_zone();
     check_voters(loaded_);
     warn_of_idle_handlers(loaded_);
@@ -200,7 +202,8 @@ class Loader {
     }
     for (const auto& peer : config.join) {
       if (peer.find("://") != std::string::npos) {
-        add_fault(places_["join"], "join", "\"" + public_url(peer) + "\" is a URL", "write HOST or HOST:PORT, without http://");
+        add_fault(places_["join"], "join", "\"" + public_url(peer) + "\" is a URL",
+                  "write HOST or HOST:PORT, without http://");
       } else if (const auto split = split_host_port(peer, kGossipPort); !split) {
         add_fault(places_["join"], "join", split.error().cause, "write for example \"10.0.0.1:7946\" or \"node1\"");
       }

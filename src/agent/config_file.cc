@@ -44,6 +44,11 @@ std::vector<std::string_view> tables() {
   return all;
 }
 
+// Whether this key of a table is also a setting, or a table of settings: `rejoin`, or `swim` of `swim.health_max`.
+bool is_of_agent(const std::string& name, const toml::node& node) {
+  return find_setting(name) != nullptr || (node.is_table() && std::ranges::count(tables(), name) != 0);
+}
+
 class TomlReader {
  public:
   explicit TomlReader(std::string_view name) : name_(name) { out_.files.emplace_back(name); }
@@ -147,7 +152,10 @@ class TomlReader {
       Entry entry;
       for (const auto& [key, value] : *tables[i].as_table()) {
         const std::string name(key.str());
-        if (auto texts = texts_of(value)) {
+        const bool is_of_both = name == "name" || name == "tags" || name == "zone" || name == "leader";
+        if (!is_of_both && is_of_agent(name, value)) {
+          refuse_setting_below("[[" + path + "]]", name, value);
+        } else if (auto texts = texts_of(value)) {
           entry[name] = std::move(*texts);
         } else {
           add_fault(value, path, "\"" + name + "\" is not a text", "put it into quotes");
@@ -164,11 +172,48 @@ class TomlReader {
     for (const auto& [key, node] : service) {
       const std::string name(key.str());
       const bool is_of_both = name == "name" || name == "tags" || name == "service";
-      if (is_of_both || find_setting(name) == nullptr) continue;
-      add_fault(node, name, "it is a setting of the agent, and stands below [[service]]",
-                "write it above the first table");
+      if (!is_of_both && is_of_agent(name, node)) refuse_setting_below("[[service]]", name, node);
     }
+    look_at_inner_tables("service", service);
     return out_.faults.size() > before;
+  }
+
+  void look_at_inner_tables(const std::string& path, const toml::node& node) {
+    if (const auto* list = node.as_array()) {
+      for (const auto& entry : *list) look_at_inner_tables(path, entry);
+    }
+    const auto* table = node.as_table();
+    if (table == nullptr) return;
+    const bool is_free = path.ends_with(".meta") || path.ends_with(".header");
+    for (const auto& [key, inner] : *table) {
+      const std::string name(key.str());
+      if (is_free) {
+        look_at_free_entry(path, *table, name, inner);
+      } else {
+        look_at_inner_tables(path + "." + name, inner);
+      }
+    }
+  }
+
+  void refuse_setting_below(const std::string& head, const std::string& name, const toml::node& node) {
+    add_fault(node, name, "it is a setting of the agent, and stands below " + head,
+              "write it above the first table");
+  }
+
+  // In a table whose keys the user chooses, a text with the name of a setting may be meant, so it is only a
+  // warning. Between braces it is certainly meant. Returns false if it has added a fault.
+  bool look_at_free_entry(const std::string& path, const toml::table& table, const std::string& name,
+                          const toml::node& node) {
+    if (table.is_inline() || !is_of_agent(name, node)) return true;
+    if (!node.is_string() && !(node.is_array() && path.ends_with(".header"))) {
+      refuse_setting_below("[" + path + "]", name, node);
+      return false;
+    }
+    out_.warnings.push_back(where(node.source()) + ": " + name + " is below [" + path +
+                            "], so it is an entry of that table and not the setting of this name; write it above "
+                            "the first table, or if the entry is meant, write " +
+                            path.substr(path.rfind('.') + 1) + " = { " + name + " = ... }");
+    return true;
   }
 
   // Their tables hold numbers, lists and other tables: they are passed on as JSON.
@@ -187,6 +232,7 @@ class TomlReader {
     Tags texts;
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
+      if (!look_at_free_entry(path, table, name, node)) continue;
       if (!node.is_string()) {
         add_fault(node, path + "." + name, "the value is not a text", "put it into quotes");
         continue;

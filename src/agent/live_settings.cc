@@ -4,6 +4,7 @@
 #include <set>
 
 #include "agent/api_settings.h"
+#include "agent/published.h"
 #include "agent/secrets.h"
 #include "agent/settings.h"
 #include "agent/text.h"
@@ -45,8 +46,8 @@ std::optional<disk::SavedTags> keep_changed_tags(const disk::SavedTags& changed,
   return kept.tags == configured ? std::nullopt : std::optional(kept);
 }
 
-void LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
-  if (!saved) return;
+std::size_t LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
+  if (!saved) return 0;
   disk::SavedTags last = *saved;
   // The setting zone counts for more than a tag of the last run.
   if (!config_.node.zone.empty()) {
@@ -54,7 +55,12 @@ void LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
     last.configured.erase(kZoneTag);
   }
   changed_tags_ = keep_changed_tags(last, config_.node.tags);
-  if (changed_tags_) config_.node.tags = changed_tags_->tags;
+  if (!changed_tags_) return 0;
+  const std::size_t dropped = std::erase_if(changed_tags_->tags, [this](const auto& tag) {
+    return fault_of_published(tag.first, tag.second, config_).has_value();
+  });
+  config_.node.tags = changed_tags_->tags;
+  return dropped;
 }
 
 Tags LiveSettings::published_tags() const {
@@ -108,6 +114,23 @@ void LiveSettings::take(AgentConfig next, std::optional<disk::SavedTags> changed
 }
 
 void LiveSettings::change_tags(const TagChange& change, std::function<void(Result<void>)> done) {
+  std::vector<std::string> fingerprints;
+  for (const auto& [name, value] : change.set) {
+    if (auto fault = fault_of_published(name, value, config_)) return done(Failure(*std::move(fault)));
+    if (auto fingerprint = fingerprint_of_text(value)) fingerprints.push_back(*std::move(fingerprint));
+  }
+  if (fingerprints.empty() || cluster_ == nullptr) return take_tags(change, std::move(done));
+  // Only the node knows the keys that were installed since the start.
+  cluster_->info(
+      [this, change, fingerprints, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
+        const std::vector<std::string> held = info.of<KeyFigures>().held;
+        if (std::ranges::find_first_of(held, fingerprints) == held.end()) return take_tags(change, done);
+        done(fail(Errc::invalid_argument, "a tag has a key of this agent, and others would read it there",
+                  "remove it"));
+      });
+}
+
+void LiveSettings::take_tags(const TagChange& change, std::function<void(Result<void>)> done) {
   AgentConfig next = config_;
   next.node.tags = with_changes(change.replace ? Tags() : next.node.tags, change.set, change.remove);
   if (const auto complaint = tags_complaint(next.node.tags); !complaint.empty()) {

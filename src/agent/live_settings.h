@@ -53,8 +53,9 @@ class LiveSettings {
   // Null `load`: there is no file.
   LiveSettings(AgentConfig config, Load load) : config_(std::move(config)), load_(std::move(load)) {}
 
-  // Restores what the previous run saved. Call before the node starts.
-  void restore(const std::optional<disk::SavedTags>& saved);
+  // Restores what the previous run saved. Call before the node starts. Returns how many tags it has dropped
+  // because they have a key.
+  std::size_t restore(const std::optional<disk::SavedTags>& saved);
   // The node that gets the changes; must outlive all calls.
   void set_cluster(Cluster* cluster) { cluster_ = cluster; }
   // Called after every change.
@@ -69,7 +70,8 @@ class LiveSettings {
   const std::optional<disk::SavedTags>& changed_tags() const { return changed_tags_; }
   std::vector<SettingInForce> all() const;
 
-  // Refuses a change while another one is in progress (wrong_state).
+  // Refuses a change while another one is in progress (wrong_state), and one that would publish a key
+  // (invalid_argument).
   void change_tags(const TagChange& change, std::function<void(Result<void>)> done);
   using ReloadDone = std::function<void(const Result<Reloaded>&)>;
   // Reloads run one after the other. Calls during a reload all get the result of the next one.
@@ -77,6 +79,7 @@ class LiveSettings {
 
  private:
   void take_over(Result<Loaded> read, ReloadDone done);
+  void take_tags(const TagChange& change, std::function<void(Result<void>)> done);
   bool begin();
   void take(AgentConfig next, std::optional<disk::SavedTags> changed_tags, std::function<void(Result<void>)> done);
 

@@ -182,3 +182,18 @@ def test_no_reader_sees_a_password(cluster, page):
     seen["log"] = a.log_text()
     basic = base64.b64encode(b"ann:PLANTED").decode()[:12]
     assert {where: said for where, said in seen.items() if any(word in said for word in ("PLANTED", basic, key))} == {}
+
+
+def test_no_key_becomes_a_tag(cluster):
+    first, second = keygen(), keygen()
+    a = cluster.hearsay("a", encrypt=first).start()
+    a.ask("keys", "install", second)
+    for tag in (f"note={first}", f"note={second}", f"encrypt={keygen()}"):
+        assert "others would read it" in a.ask("tags", "--set", tag, check=False).stderr
+    a.ask("tags", "--set", f"checksum={keygen()}")
+    assert list(a.api("GET", "/v1/tags")["tags"]) == ["checksum"]
+
+    serf = cluster.directory / "serf.json"
+    serf.write_text(json.dumps({"tags": {"encrypt_key": first}}))
+    done = subprocess.run([HEARSAY, "agent", "--check", "--serf-config", serf], capture_output=True, text=True, check=False)
+    assert done.returncode == 1 and "others would read it" in done.stderr and first not in done.stderr

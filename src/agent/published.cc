@@ -1,0 +1,85 @@
+#include "agent/published.h"
+
+#include <algorithm>
+
+#include "agent/foreign_names.h"
+#include "agent/settings.h"
+#include "base/ascii.h"
+#include "base/base64.h"
+#include "hearsay/keys.h"
+
+namespace hearsay::agent {
+namespace {
+
+// A shorter serf_rpc_auth may equal a tag by chance.
+constexpr std::size_t kDistinctAuthBytesMin = 12;
+
+// Also by its name in Serf's files. Null: there is none.
+const Setting* find_secret_setting(std::string_view name) {
+  const std::string key = base::lower_case(name);
+  const ForeignName* foreign = find_foreign_name(key);
+  const Setting* setting = find_setting(foreign == nullptr ? std::string_view(key) : foreign->ours);
+  return setting != nullptr && setting->secret ? setting : nullptr;
+}
+
+bool has_own_secret(std::string_view text, const AgentConfig& config) {
+  const auto has_key = [&](const Bytes& key) {
+    const std::string coded = base::to_base64(key);
+    // Without the padding, at which `--tag KEY` is split.
+    return !key.empty() && text.find(coded.substr(0, coded.find('='))) != std::string_view::npos;
+  };
+  const std::string& auth = config.serf_rpc_auth;
+  return std::ranges::any_of(config.node.crypto.keys, has_key) || config.access.is_token(text) ||
+         (auth.size() >= kDistinctAuthBytesMin && text.find(auth) != std::string_view::npos);
+}
+
+}  // namespace
+
+std::optional<std::string> fingerprint_of_text(std::string_view text) {
+  const auto key = base::from_base64(text);
+  if (!key || (key->size() != 16 && key->size() != 24 && key->size() != 32)) return std::nullopt;
+  return key_fingerprint(*key);
+}
+
+std::optional<Error> fault_of_published(std::string_view name, std::string_view value, const AgentConfig& config) {
+  const Setting* setting = find_secret_setting(name);
+  // `encrypt = "true"` is a harmless tag, but any text can be the key of Serf's RPC.
+  if (setting != nullptr && (setting->key == "encrypt" ? fingerprint_of_text(value).has_value() : !value.empty())) {
+    return Error{Errc::invalid_argument,
+                 "the entry \"" + std::string(name) + "\" is a secret setting, and others would read it here",
+                 "remove it; in a file, write " + std::string(setting->key) + " above the first table"};
+  }
+  const bool is_in_name = has_own_secret(name, config);
+  if (!is_in_name && !has_own_secret(value, config)) return std::nullopt;
+  return Error{Errc::invalid_argument,
+               (is_in_name || name.empty() ? "an entry" : "the entry \"" + std::string(name) + "\"") +
+                   " has a key or token of this agent, and others would read it here",
+               "remove it"};
+}
+
+void refuse_published_keys(Loaded& loaded) {
+  const AgentConfig& config = loaded.config;
+  const auto look = [&](const std::string& key, std::string_view name, std::string_view value) {
+    const auto fault = fault_of_published(name, value, config);
+    if (!fault) return;
+    const auto place = config.places.find(key);
+    loaded.faults.push_back({place == config.places.end() ? "" : place->second, key, fault->cause, fault->cure});
+  };
+  for (const auto& [name, value] : config.node.tags)
+    look(std::ranges::count(config.tags_of_file, name) == 0 ? "tags" : "tags_file", name, value);
+  for (const auto& [name, value] : config.state_keys) look("state.keys", name, value);
+  for (const KvSigners& signers : config.node.kv.signers) {
+    for (const std::string& key : signers.keys) look("kv.signers", signers.prefix, key);
+  }
+  for (const ServiceDefinition& service : config.services) {
+    for (const auto& [name, value] : service.instance.meta) look("service", name, value);
+    for (const std::string& tag : service.instance.tags) look("service", "", tag);
+    for (const CheckDefinition& check : service.checks) {
+      for (const auto& [name, value] : check.header) {
+        if (find_secret_setting(name) != nullptr) look("service", name, value);  // others may have tokens
+      }
+    }
+  }
+}
+
+}  // namespace hearsay::agent
