@@ -139,6 +139,7 @@ Queries::Heard Queries::take(Context& context, const Asker& asker, const wire::Q
   }
   const bool full = heard_.size() >= kHeardMax;
   Heard heard{asker, on_streams, Heard::Said::quiet};
+  if (handled_.has(asker.time, asker.id)) return heard;
   if (is_hearsays_own(query.name) && !names_.contains(query.name)) {
     const auto reply = full ? ServiceRegistry::Reply::none
                             : registry_->on_own_query(context, asker.name, ticket, query.name, query.payload);
@@ -146,7 +147,10 @@ Queries::Heard Queries::take(Context& context, const Asker& asker, const wire::Q
       heard.said = reply == ServiceRegistry::Reply::yes ? Heard::Said::answer : Heard::Said::nothing;
   } else {
     heard.is_open = takes(query.name) && open_ < kQueriesMax && !full;
-    if (heard.is_open) heard.said = Heard::Said::nothing;
+    if (heard.is_open) {
+      heard.said = Heard::Said::nothing;
+      handled_.is_new(asker.time, asker.id, clock_.reading());
+    }
     if (full || heard.is_open != takes(query.name)) context.counters.add(Count::dropped_queries);
     context.out.notify({context.now, QueryAsked{heard.is_open ? ticket : 0, std::string(query.name),
                                                 std::string(as_text(query.payload)), asker.name, query.time,

@@ -54,7 +54,7 @@ class Queries final : public Service {
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
   void hash(component::HashArchive& archive) override {
-    archive(answers_, rounds_, clock_, seen_, tickets_, forget_);
+    archive(answers_, rounds_, clock_, seen_, handled_, tickets_, forget_);
   }
 
   // ---- for Serf's layer (membership/serf) ----
@@ -107,6 +107,8 @@ class Queries final : public Service {
   Rounds rounds_;
   component::LamportClock clock_;
   component::Seen seen_;
+  // Those that the application got, by gossip or directly. The other copy may come after the query's end.
+  component::Seen handled_;
   component::SerfQueries* serf_ = nullptr;
   ServiceRegistry* registry_ = nullptr;
   std::set<std::string, std::less<>> names_;  // of the queries that the application answers

@@ -1,5 +1,7 @@
 #include "services/queries/queries.h"
 
+#include <gmock/gmock.h>
+
 #include "support/component_fixture.h"
 #include "support/queries.h"
 #include "wire/serf_query.h"
@@ -163,6 +165,18 @@ TEST_F(QueriesTest, an_answer_that_serf_could_not_read_is_refused_and_may_be_giv
   speaks_hearsay("n2");
   ask(3, AnswerQuery{1, std::string(2000, 'x')});
   EXPECT_TRUE(sent()[0].starts_with("request 10.0.0.2:7946 straight query-response id=1"));
+}
+
+TEST_F(QueriesTest, a_copy_that_comes_after_the_end_of_a_query_is_not_handled_again) {
+  ask(1, TakeQueries{{"load"}});
+  speaks_hearsay("n2");
+  const wire::Query load = query_of_n2(1, "load");
+  hear(from(address_), HearsayType::query_ask, load);
+  EXPECT_THAT(sent(), testing::Contains(testing::StartsWith("notify query load")));
+  pass(std::chrono::minutes(11));
+  hear(load);
+  hear(from(address_), HearsayType::query_ask, load);
+  EXPECT_THAT(sent(), testing::Not(testing::Contains(testing::StartsWith("notify query load"))));
 }
 
 TEST_F(QueriesTest, a_query_that_asks_for_it_is_not_told_on) {
