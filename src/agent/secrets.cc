@@ -20,7 +20,8 @@ constexpr std::string_view kPlainFields[] = {"host", "accept", "content-type"};
 
 // Paths, and the ordinary words of a script or a message, are too common in output to be hidden there.
 bool is_ordinary(std::string_view word) {
-  return word.starts_with('/') || word.find_first_not_of("abcdefghijklmnopqrstuvwxyz-_. ") == std::string_view::npos;
+  return word.starts_with('/') ||
+         word.find_first_not_of("abcdefghijklmnopqrstuvwxyz-_. ") == std::string_view::npos;
 }
 
 }  // namespace
