@@ -45,6 +45,51 @@ bool tag_passes(ByteView filter, ByteView meta) {
   return pattern->found_in(found == tags.end() ? std::string_view() : std::string_view(found->second));
 }
 
+void write_texts(MsgpackWriter& out, const std::vector<std::string>& texts) {
+  if (texts.empty()) return out.nil();
+  out.array(texts.size());
+  for (const auto& text : texts) out.text(text);
+}
+
+// A reader for the field of a record that lists keys or names.
+auto texts_into(std::vector<std::string>& texts) {
+  return [&texts](MsgpackReader& list) {
+    texts.clear();
+    for (std::uint64_t left = list.array(); left > 0 && list.ok(); --left) {
+      std::string_view text;
+      list.read(text);
+      if (texts.size() >= kKeysListedMax) return list.fail(Fault::too_large);
+      if (list.ok()) texts.emplace_back(text);
+    }
+  };
+}
+
+void write_standing(MsgpackWriter& out, const KeyStanding& standing) {
+  out.map(6);
+  out.text("Clock");
+  out.whole(standing.clock.value);
+  out.text("Down");
+  write_texts(out, standing.down);
+  out.text("Known");
+  out.whole(standing.known);
+  out.text("Saves");
+  out.boolean(standing.saves);
+  out.text("Turn");
+  out.whole(static_cast<std::uint8_t>(standing.turn));
+  out.text("Up");
+  write_texts(out, standing.up);
+}
+
+KeyStanding read_standing(MsgpackReader& in) {
+  KeyStanding standing;
+  std::uint8_t turn = 0;
+  in.record(field("Clock", standing.clock), field("Down", texts_into(standing.down)),
+            field("Known", standing.known), field("Saves", standing.saves), field("Turn", turn),
+            field("Up", texts_into(standing.up)));
+  standing.turn = std::min(static_cast<KeyTurn>(turn), KeyTurn::changing);
+  return standing;
+}
+
 }  // namespace
 
 void encode(ByteWriter& out, const KeyRequest& message) {
@@ -56,14 +101,13 @@ void encode(ByteWriter& out, const KeyRequest& message) {
 
 void encode(ByteWriter& out, const KeyResponse& message) {
   auto map = begin_message(out, SerfType::key_response);
-  map.map(4);
-  map.text("Keys");
-  if (message.keys.empty()) {
-    map.nil();
-  } else {
-    map.array(message.keys.size());
-    for (const auto& key : message.keys) map.text(key);
+  map.map(message.standing ? 5 : 4);
+  if (message.standing) {
+    map.text("Hearsay");
+    write_standing(map, *message.standing);
   }
+  map.text("Keys");
+  write_texts(map, message.keys);
   map.text("Message");
   map.text(message.message);
   map.text("PrimaryKey");
@@ -123,18 +167,9 @@ Decoded<KeyResponse> decode_key_response(ByteView payload) {
   KeyResponse message;
   std::string_view text;
   std::string_view primary;
-  in.record(field("Result", message.result), field("Message", text),
-            field("Keys",
-                  [&](MsgpackReader& list) {
-                    message.keys.clear();
-                    for (std::uint64_t left = list.array(); left > 0 && list.ok(); --left) {
-                      std::string_view key;
-                      list.read(key);
-                      if (message.keys.size() >= kKeysListedMax) return list.fail(Fault::too_large);
-                      if (list.ok()) message.keys.emplace_back(key);
-                    }
-                  }),
-            field("PrimaryKey", primary));
+  in.record(field("Result", message.result), field("Message", text), field("Keys", texts_into(message.keys)),
+            field("PrimaryKey", primary),
+            field("Hearsay", [&](MsgpackReader& inner) { message.standing = read_standing(inner); }));
   if (!in.ok()) return Failure(in.fault());
   message.message = text;
   message.primary = primary;

@@ -1,6 +1,7 @@
 // Contents of Serf's internal queries and their answers (Serf internal_query.go, keymanager.go, messages.go).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,9 +14,24 @@ namespace hearsay::wire {
 
 using base::ByteWriter;
 
-// 7: payload of the key queries. `key` is empty for list-keys.
+// 7: payload of the key queries. For list-keys `key` is empty, or the hash of a check (serf/key_check.h).
 struct KeyRequest {
   ByteView key;
+};
+
+// How far a key command of a node has come.
+enum class KeyTurn : std::uint8_t { none, checking, changing };
+
+// What a hearsay node adds to its answer to a check, and to the refusal of an outdated query. It is the field
+// "Hearsay", which other readers skip.
+struct KeyStanding {
+  LamportTime clock{};  // of its queries
+  KeyTurn turn = KeyTurn::none;
+  bool saves = true;  // it keeps changed keys over a restart
+  // Only if it knows other members than the asker: how many, and as many of their names as fit.
+  std::uint32_t known = 0;
+  std::vector<std::string> up{};
+  std::vector<std::string> down{};
 };
 
 // 8: Result, Message, Keys (base64), PrimaryKey (base64).
@@ -24,6 +40,7 @@ struct KeyResponse {
   std::string message;
   std::vector<std::string> keys;
   std::string primary;
+  std::optional<KeyStanding> standing{};
 };
 inline constexpr std::size_t kKeysListedMax = 64;
 

@@ -24,10 +24,32 @@ std::string key_fingerprint(ByteView key) {
   return text;
 }
 
+void MembersLeftOut::fields(Fields& to) const {
+  std::vector<std::string> names;
+  std::vector<std::string> reasons;
+  for (const LeftOutMember& member : members) {
+    names.push_back(member.name);
+    reasons.push_back(member.reason);
+  }
+  to.list("members", names);
+  to.list("reasons", reasons);
+}
+
+std::string MembersLeftOut::line() const {
+  constexpr std::size_t kShown = 100;
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < members.size() && i < kShown; ++i)
+    names.push_back(members[i].name + " (" + members[i].reason + ")");
+  if (members.size() > kShown) names.push_back(std::to_string(members.size() - kShown) + " more");
+  return "this change of the keys may lock out " + base::in_words(names);
+}
+
 void KeyFigures::fields(Fields& to) const {
   to.list("held", held);
   to.number("differ", differ, "nodes that were heard lately and have other keys than this one");
   to.text("trouble", trouble);
+  to.number("rotation_unfinished", rotation_unfinished ? 1 : 0,
+            "1: this node has more than one key, so a rotation is running or was interrupted");
 }
 
 std::string KeyFigures::line() const {

@@ -16,7 +16,8 @@ constexpr Duration kDoubtPause = std::chrono::seconds(2);
 constexpr Duration kIntroductionPause = std::chrono::seconds(10);
 }  // namespace
 
-HeartbeatProtocol::HeartbeatProtocol(const Shared& shared, const Resources& resources)
+HeartbeatProtocol::HeartbeatProtocol(const Shared& shared, const Resources& resources, serf::Keys& keys,
+                                     serf::KeyRounds& key_rounds)
     : shared_(shared),
       heartbeats_(base::Rng(resources.seed).fork("ledger"), shared.config,
                   rumor_bytes_max(shared.envelope, shared.config)),
@@ -28,7 +29,14 @@ HeartbeatProtocol::HeartbeatProtocol(const Shared& shared, const Resources& reso
       join_(join_request_),
       moves_(base::Rng(resources.seed).fork("moves"), join_request_),
       former_(resources.former),
-      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_) {}
+      reconnect_(base::Rng(resources.seed).fork("reconnect"), join_),
+      key_rounds_(&key_rounds),
+      own_queries_(base::Rng(resources.seed).fork("own_queries"), shared.services.queries(), keys, key_rounds,
+                   nullptr) {
+  keys.attach(former_.missed(), [this] {
+    return !join_.has_joined() && !former_.is_back() && join_.is_seeking(shared_.config, shared_.members);
+  });
+}
 
 void HeartbeatProtocol::start(Context& context) {
   heartbeats_.set_meta(wire::encode_tags(context.config.tags));
@@ -267,15 +275,6 @@ Result<void> HeartbeatProtocol::set_meta(Context& context, Bytes meta) {
   return {};
 }
 
-void HeartbeatProtocol::manage_keys(Context& context, const hearsay::ManageKeys& command) {
-  context.out.notify(
-      {context.now,
-       CommandDone{command.id, 0,
-                   Error{Errc::wrong_state, "key rounds are Serf queries: the heartbeat family has none",
-                         "change the keyring file of every node and restart it, step by step: the new key "
-                         "behind the old one everywhere, then before it, then alone"}}});
-}
-
 void HeartbeatProtocol::why(Context& context, const hearsay::Why& command) {
   Explanation known;
   if (const MemberId id = context.members.find(command.member); id.valid()) {
@@ -321,7 +320,7 @@ void HeartbeatProtocol::fill(NodeInfo& info) const {
 
 void HeartbeatProtocol::hash(component::HashArchive& archive) {
   archive(heartbeats_, opinions_, exchange_, verdicts_, catch_up_, leave_, join_, moves_, reap_, former_,
-          reconnect_, warned_, introduced_, doubted_, news_);
+          reconnect_, own_queries_, warned_, introduced_, doubted_, news_);
 }
 
 }  // namespace hearsay::engine

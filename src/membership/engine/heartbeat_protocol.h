@@ -17,12 +17,14 @@
 #include "membership/join/outsiders.h"
 #include "membership/join/reap.h"
 #include "membership/join/reconnect.h"
+#include "membership/serf/own_queries.h"
 
 namespace hearsay::engine {
 
 class HeartbeatProtocol final : public MembershipProtocol {
  public:
-  HeartbeatProtocol(const Shared& shared, const Resources& resources);
+  HeartbeatProtocol(const Shared& shared, const Resources& resources, serf::Keys& keys,
+                    serf::KeyRounds& key_rounds);
 
   void start(Context& context) override;
   void on_message(Context& context, Origin& origin, ByteView message) override;
@@ -55,7 +57,9 @@ class HeartbeatProtocol final : public MembershipProtocol {
   }
   void leave(Context& context, CommandId id) override { leave_.on_command(context, id); }
   Result<void> set_meta(Context& context, Bytes meta) override;
-  void manage_keys(Context& context, const hearsay::ManageKeys& command) override;
+  void manage_keys(Context& context, const hearsay::ManageKeys& command) override {
+    key_rounds_->on_command(context, command);
+  }
   void why(Context& context, const hearsay::Why& command) override;
   std::optional<Error> force_leave(Context& context, std::string_view name, bool prune) override;
   void on_reconfigured(Context& context) override { heartbeats_.configure(context.config); }
@@ -97,6 +101,8 @@ class HeartbeatProtocol final : public MembershipProtocol {
   join::Reap reap_;
   join::Former former_;
   join::Reconnect reconnect_;
+  serf::KeyRounds* key_rounds_;
+  serf::OwnQueries own_queries_;
   Time doubted_{};     // when we last asked about that
   Time introduced_{};  // when we last introduced ourselves to a peer that did not believe us
   Time warned_{};

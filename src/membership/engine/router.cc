@@ -45,9 +45,11 @@ broadcast::RumorQueue::Limits rumor_limits(const Config& config, const wire::Env
   return {config.limits.rumors_max, config.limits.rumor_bytes_max, rumor_bytes_max(envelope, config)};
 }
 
-std::unique_ptr<MembershipProtocol> make_protocol(const Shared& shared, const Resources& resources) {
-  if (shared.config.family == hearsay::Family::swim) return std::make_unique<SwimProtocol>(shared, resources);
-  return std::make_unique<HeartbeatProtocol>(shared, resources);
+std::unique_ptr<MembershipProtocol> make_protocol(const Shared& shared, const Resources& resources,
+                                                  serf::Keys& keys, serf::KeyRounds& key_rounds) {
+  if (shared.config.family == hearsay::Family::swim)
+    return std::make_unique<SwimProtocol>(shared, resources, keys, key_rounds);
+  return std::make_unique<HeartbeatProtocol>(shared, resources, keys, key_rounds);
 }
 
 }  // namespace
@@ -67,11 +69,13 @@ Router::Router(const Config& config, const Resources& resources, Now now)
       streams_(config_, members_, envelope_, counters_),
       unread_(envelope_.keyring),
       services_(config_, base::Rng(resources.seed)),
+      keys_(envelope_, services_.queries()),
+      key_rounds_(base::Rng(resources.seed).fork("key_rounds"), services_.queries(), keys_),
       crash_(base::Rng(resources.seed).fork("crash")),
       inquiry_(notices_.history()),
       protocol_(make_protocol(
           {config_, counters_, envelope_, members_, out_, notices_, services_, crash_, inquiry_, unread_},
-          resources)) {
+          resources, keys_, key_rounds_)) {
   if (!config.zone.empty())
     zones_ = std::make_unique<ZoneLayer>(base::Rng(resources.seed).fork("zones"), members_, *protocol_, services_);
   members_.zones().remembers = !resources.former.empty();
@@ -107,7 +111,8 @@ void Router::input(Now now, Handle handle) {
     sender_ = {};
     protocol_->on_input_end(context);
     next_ = first_of(streams_.next_deadline(), protocol_->next_deadline(), services_.next_deadline(),
-                     crash_.next_deadline(), inquiry_.next_deadline(), zones_ ? zones_->next_deadline() : kNever);
+                     key_rounds_.next_deadline(), crash_.next_deadline(), inquiry_.next_deadline(),
+                     zones_ ? zones_->next_deadline() : kNever);
     if (const auto why = protocol_->must_stop(); !why.empty()) turn_defunct(now, std::string(why));
   } catch (const base::CheckFailed& fault) {
     turn_defunct(now, std::string(fault.expression) + " at " + fault.file + ":" + std::to_string(fault.line));
@@ -150,6 +155,7 @@ void Router::offer(Context& context) {
 void Router::offer_to_components(Context& context, const component::Outcome& outcome) {
   protocol_->on_outcome(context, outcome);
   services_.on_outcome(context, outcome);
+  key_rounds_.on_outcome(context, outcome);
   crash_->on_outcome(context, outcome);
   if (zones_) zones_->on_outcome(context, outcome);
 }
@@ -234,6 +240,7 @@ void Router::on_time(Now now) {
       end_stream(context, *event, event->why, event->how);
     protocol_->on_time(context, [&] { drain(context); });
     services_.on_time(context);
+    if (now.steady >= key_rounds_.next_deadline()) key_rounds_.on_time(context);
     if (now.steady >= crash_.next_deadline()) crash_->on_time(context);
     if (now.steady >= inquiry_.next_deadline()) inquiry_->on_time(context);
     if (zones_) zones_->on_time(context);
@@ -271,7 +278,12 @@ void Router::on_command(Now now, const Command& command_) {
 }
 
 void Router::on_reply(Now now, CallId call, const Reply& reply) {
-  input(now, [&](Context& context) { protocol_->on_reply(context, call, reply); });
+  input(now, [&](Context& context) {
+    const auto* saved = std::get_if<Saved>(&reply);
+    if (saved == nullptr) return protocol_->on_reply(context, call, reply);
+    keys_.on_reply(context, call, saved->fault);
+    key_rounds_.on_own_keys(context);
+  });
 }
 
 void Router::on_send_failed(Now now, const Address& to, NetFault fault) {
@@ -490,7 +502,9 @@ NodeInfo Router::info() const {
   info.cut_off = crash_.read().cut_off();
   services_.fill(info);
   protocol_->fill(info);
-  info.services.push_back(unread_.figures(latest_, members_, counters_));
+  KeyFigures keys = unread_.figures(latest_, members_, counters_);
+  keys.rotation_unfinished = keys.held.size() > 1;
+  info.services.emplace_back(std::move(keys));
   info.services.emplace_back(zones_ ? zones_->figures(members_) : ZoneFigures());
   const auto state = info.of<StateFigures>();
   info.generation = state.generation;
@@ -505,7 +519,7 @@ std::uint64_t Router::state_hash() {
   component::HashArchive archive;
   archive(members_, rumors_, out_, admission_, streams_);
   services_.hash(archive);
-  archive(crash_, inquiry_);
+  archive(keys_, key_rounds_, crash_, inquiry_);
   protocol_->hash(archive);
   if (zones_) archive(*zones_);
   archive(counters_.values);

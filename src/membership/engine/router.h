@@ -21,6 +21,8 @@
 #include "membership/engine/streams.h"
 #include "membership/engine/unread.h"
 #include "membership/engine/zone_layer.h"
+#include "membership/serf/key_rounds.h"
+#include "membership/serf/keys.h"
 #include "membership/table/member_table.h"
 #include "wire/envelope.h"
 
@@ -93,7 +95,7 @@ class Router {
   void command(Context& context, const hearsay::Reconfigure& reconfigure);
   void command(Context& context, const hearsay::ChangeAddress& change);
   void command(Context& context, const hearsay::Ask& ask);
-  void command(Context& context, const hearsay::Withdraw& withdraw) { services_.on_command(context, withdraw); }
+  void command(Context& context, const hearsay::Withdraw& withdraw);
   void take_keys(Context& context, CommandId id, const std::vector<Bytes>& keys);
   // This node is leaving or has left, so no peer listens to it.
   bool is_gone() const;
@@ -117,6 +119,8 @@ class Router {
   Unread unread_;
 
   services::Services services_;
+  serf::Keys keys_;
+  serf::KeyRounds key_rounds_;
   component::Sleeper<crash::Detector> crash_;
   component::Sleeper<services::Inquiry> inquiry_;
   std::unique_ptr<MembershipProtocol> protocol_;

@@ -91,7 +91,13 @@ void Router::command(Context& context, const hearsay::Ask& ask) {
   if (std::any answer = read(ask.what); answer.has_value())  // a question
     return context.out.notify({context.now, CommandDone{ask.id, 0, std::nullopt, std::move(answer)}});
   if (const auto* take = ask.as<TakeKeys>()) return take_keys(context, ask.id, take->keys);
+  if (const auto* rotate = ask.as<RotateKeys>()) return key_rounds_.on_command(context, ask.id, *rotate);
   services_.on_command(context, ask);
+}
+
+void Router::command(Context& context, const hearsay::Withdraw& withdraw) {
+  if (!key_rounds_.on_withdraw(context, withdraw.command)) return services_.on_command(context, withdraw);
+  out_.notify({context.now, CommandDone{withdraw.id, 0, {}}});
 }
 
 void Router::take_keys(Context& context, CommandId id, const std::vector<Bytes>& keys) {

@@ -4,15 +4,15 @@
 
 namespace hearsay::engine {
 
-SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
+SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources, serf::Keys& keys,
+                           serf::KeyRounds& key_rounds)
     : shared_(shared),
       health_(shared.config.swim.health_max),
       clock_(shared.config.first_lamport),
       intents_(clock_),
       leave_(intents_),
-      keys_(shared.envelope, shared.services.queries()),
       sync_(clock_, intents_, shared.services),
-      key_rounds_(base::Rng(resources.seed).fork("key_rounds"), shared.services.queries(), keys_),
+      key_rounds_(&key_rounds),
       refute_(health_),
       probe_(base::Rng(resources.seed).fork("probe"), health_),
       relay_(base::Rng(resources.seed).fork("relay")),
@@ -29,7 +29,12 @@ SwimProtocol::SwimProtocol(const Shared& shared, const Resources& resources)
       reconnect_(base::Rng(resources.seed).fork("reconnect"), join_),
       reachability_(base::Rng(resources.seed).fork("reachability")),
       name_vote_(base::Rng(resources.seed).fork("name_vote"), shared.services.queries()),
-      own_queries_(shared.services.queries(), keys_, key_rounds_, name_vote_) {}
+      own_queries_(base::Rng(resources.seed).fork("own_queries"), shared.services.queries(), keys, key_rounds,
+                   &name_vote_) {
+  keys.attach(former_.missed(), [this] {
+    return !join_.has_joined() && !former_.is_back() && join_.is_seeking(shared_.config, shared_.members);
+  });
+}
 
 void SwimProtocol::start(Context& context) {
   refute_.start(context, component::own_meta(context.config, context.members, context.config.tags));
@@ -43,7 +48,6 @@ void SwimProtocol::start(Context& context) {
 
 void SwimProtocol::on_outcome(Context& context, const component::Outcome& outcome) {
   intents_.on_outcome(context, outcome);
-  key_rounds_.on_outcome(context, outcome);
   refute_.on_outcome(context, outcome);
   probe_.on_outcome(context, outcome);
   newcomer_check_.on_outcome(context, outcome);
@@ -87,9 +91,7 @@ Time SwimProtocol::next_deadline() const {
 }
 
 void SwimProtocol::on_reply(Context& context, CallId call, const Reply& reply) {
-  if (const auto* resolved = std::get_if<Resolved>(&reply)) return join_.on_reply(context, call, *resolved);
-  keys_.on_reply(context, call, std::get<Saved>(reply).fault);
-  key_rounds_.on_own_keys(context);
+  if (const auto* resolved = std::get_if<Resolved>(&reply)) join_.on_reply(context, call, *resolved);
 }
 
 void SwimProtocol::join(Context& context, const hearsay::Join& join, bool quiet) {
@@ -123,9 +125,9 @@ void SwimProtocol::fill(NodeInfo& info) const {
 }
 
 void SwimProtocol::hash(component::HashArchive& archive) {
-  archive(health_, clock_, intents_, leave_, keys_, own_queries_, key_rounds_, refute_, probe_, relay_,
-          newcomer_check_, suspicion_, gossip_round_, push_pull_, join_, moves_, correct_, reap_, repair_, former_,
-          reconnect_, reachability_, name_vote_);
+  archive(health_, clock_, intents_, leave_, own_queries_, refute_, probe_, relay_, newcomer_check_, suspicion_,
+          gossip_round_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, reconnect_, reachability_,
+          name_vote_);
   if (shared_.members.zones().is_on()) archive(roll_call_);
 }
 

@@ -37,7 +37,7 @@ namespace hearsay::engine {
 
 class SwimProtocol final : public MembershipProtocol {
  public:
-  SwimProtocol(const Shared& shared, const Resources& resources);
+  SwimProtocol(const Shared& shared, const Resources& resources, serf::Keys& keys, serf::KeyRounds& key_rounds);
 
   void start(Context& context) override;
   void on_known(Context& /*context*/, MemberId member) override { probe_.note_form(member, true); }
@@ -73,8 +73,8 @@ class SwimProtocol final : public MembershipProtocol {
     return refute_.set_meta(context, std::move(meta));
   }
   void manage_keys(Context& context, const hearsay::ManageKeys& command) override {
-    former_.list_far_members(context);  // a change without them would split the cluster
-    key_rounds_.on_command(context, command);
+    former_.list_far_members(context);  // so that the answers name them
+    key_rounds_->on_command(context, command);
   }
   void why(Context& context, const hearsay::Why& command) override;
   std::optional<Error> force_leave(Context& context, std::string_view name, bool prune) override {
@@ -106,7 +106,6 @@ class SwimProtocol final : public MembershipProtocol {
     f(self.reap_);
     f(self.intents_);
     f(self.leave_);
-    f(self.key_rounds_);
     f(self.former_);
     f(self.reconnect_);
     f(self.reachability_);
@@ -118,9 +117,8 @@ class SwimProtocol final : public MembershipProtocol {
   component::LamportClock clock_;
   serf::Intents intents_;
   serf::Leave leave_;
-  serf::Keys keys_;
   serf::Sync sync_;
-  serf::KeyRounds key_rounds_;
+  serf::KeyRounds* key_rounds_;
   swim::Refute refute_;
   swim::Probe probe_;
   swim::Relay relay_;

@@ -2,99 +2,53 @@
 
 #include <algorithm>
 
-#include "base/base64.h"
 #include "base/listed.h"
+#include "services/service.h"
 
 namespace hearsay::serf {
 
 using component::Context;
 using component::Origin;
 using Said = KeyAnswer::Result;
+using wire::KeyTurn;
 
 namespace {
 
-constexpr unsigned kAttempts = 3;  // the first by gossip
-constexpr Duration kOwnDisk = std::chrono::seconds(30);
+constexpr Duration kCheckPause = std::chrono::seconds(1);
+// Enough to remove a full keyring, and to repeat steps for members that join meanwhile.
+constexpr unsigned kRotationChangesMax = 2 * wire::Keyring::kKeysMax;
+constexpr const char* kUnsaved = "it does not save its keys, and would restart with the old ones";
 
-template <class Suits>
-std::vector<std::string_view> names_of(const KeyAnswers& answers, Suits suits) {
-  std::vector<std::string_view> names;
+Error left_cluster() { return {Errc::wrong_state, "this node has left its cluster", "join again first"}; }
+
+std::size_t count_of(const KeyAnswers& answers, Said result) {
+  return static_cast<std::size_t>(
+      std::ranges::count(answers, result, [](const auto& entry) { return entry.second.result; }));
+}
+
+std::optional<Error> error_in(const KeyAnswers& answers) {
+  const std::string of_all = " of " + std::to_string(answers.size()) + " members ";
+  std::vector<std::string_view> failed;
   for (const auto& [name, answer] : answers) {
-    if (suits(answer)) names.push_back(name);
+    if (answer.result == Said::failed) failed.push_back(name);
   }
-  return names;
-}
-
-constexpr std::string_view kNoAnswer = "no answer came";
-// "n3 (it restarts)".
-template <class Suits>
-std::vector<std::string> with_reasons(const KeyAnswers& answers, Suits suits) {
-  std::vector<std::string> names;
-  for (const auto& [name, answer] : answers) {
-    if (!suits(answer)) continue;
-    const bool known = !answer.message.empty() && answer.message != kNoAnswer;
-    names.push_back(name + (known ? " (" + answer.message + ")" : ""));
+  if (!failed.empty()) {
+    return Error{Errc::refused, std::to_string(failed.size()) + of_all + "failed: " + base::listed(failed),
+                 "mend what they say, then give the same command again"};
   }
-  return names;
-}
-
-constexpr std::string_view kRestarts = "it restarts";
-
-// What is known of a member that does not answer; empty: nothing.
-std::string silence_of(const Context& context, std::string_view name) {
-  const MemberId id = context.members.find(name);
-  if (!id.valid()) return {};
-  if (context.members.is_unreachable(id)) return "its zone " + context.members.zones().of(id)->name + " is cut off";
-  const auto excuse = context.members.describe(id).excuse;
-  return std::string(!excuse ? "" : excuse->restarts ? kRestarts : "its process stands still");
-}
-
-KeyAnswer read_answer(std::string_view member, ByteView payload) {
-  KeyAnswer answer{{}, std::string(member), Said::failed, {}, {}};
-  auto response = wire::decode_key_response(payload);
-  if (!response) {
-    answer.message = std::string("its answer cannot be read: ") + wire::name_of(response.error());
-    return answer;
-  }
-  if (response->result) answer.result = Said::done;
-  answer.message = std::move(response->message);
-  answer.keys = std::move(response->keys);
-  // Serf agents name the primary key separately. In other answers it comes first.
-  const auto primary = std::ranges::find(answer.keys, response->primary);
-  if (primary != answer.keys.end()) std::rotate(answer.keys.begin(), primary, primary + 1);
-  return answer;
+  const auto silent = with_reasons(answers, [](const KeyAnswer& answer) { return answer.result == Said::silent; });
+  if (silent.empty()) return std::nullopt;
+  return Error{Errc::timed_out, std::to_string(silent.size()) + of_all + "did not answer: " + base::listed(silent),
+               "see whether they are reachable, then give the same command again"};
 }
 
 }  // namespace
 
-std::optional<Error> unsafe_key_change(KeyAction action, ByteView key, const KeyAnswers& answers) {
-  const std::string text = base::to_base64(key);
-  const auto is_unknown = [](const KeyAnswer& a) { return a.result != Said::done || a.keys.empty(); };
-  if (const auto unknown = names_of(answers, is_unknown); !unknown.empty()) {
+std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKeys& command, bool rotates) const {
+  if (run_) {
     return Error{Errc::wrong_state,
-                 "nothing was changed, for these did not say which keys they have: " +
-                     base::listed(with_reasons(answers, is_unknown)),
-                 "wait until they answer or have failed, or force it; `hearsay why " +
-                     std::string(unknown.front()) + "` tells what is known of them"};
-  }
-  if (action == KeyAction::use) {
-    const auto without =
-        names_of(answers, [&](const auto& a) { return std::ranges::find(a.keys, text) == a.keys.end(); });
-    if (without.empty()) return std::nullopt;
-    return Error{Errc::wrong_state,
-                 "the key is not held by all, and these could not read the others: " + base::listed(without),
-                 "install it everywhere first, or force it"};
-  }
-  const auto users = names_of(answers, [&](const auto& a) { return a.keys.front() == text; });
-  if (users.empty()) return std::nullopt;
-  return Error{Errc::wrong_state, "the key still encrypts what these send: " + base::listed(users),
-               "let all use another key first, or force it"};
-}
-
-std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKeys& command) const {
-  if (phase_ != Phase::none) {
-    return Error{Errc::wrong_state,
-                 std::string("another key command is running (") + name_of(command_.action) + ")",
+                 std::string("another key command is running (") +
+                     (run_->rotates ? "rotate" : name_of(run_->command.action)) + ")",
                  "wait for its end"};
   }
   if (const std::string why = keys_->why_not(); !why.empty()) {
@@ -103,9 +57,7 @@ std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKey
                      ? "start all members with keys (crypto.keys; an agent's are in its keyring_file)"
                      : "switch crypto.verify_outgoing on, everywhere"};
   }
-  if (!table::is_up(context.members.self_row().verdict)) {
-    return Error{Errc::wrong_state, "this node has left its cluster", "join again first"};
-  }
+  if (!table::is_up(context.members.self_row().verdict)) return left_cluster();
   if (command.action == KeyAction::list ? !command.key.empty() : !wire::Keyring::valid_key(command.key)) {
     return Error{Errc::invalid_argument,
                  command.action == KeyAction::list
@@ -113,196 +65,191 @@ std::optional<Error> KeyRounds::fault_of(const Context& context, const ManageKey
                      : "the key is " + std::to_string(command.key.size()) + " bytes long, not 16, 24 or 32",
                  "take 32 random bytes (`hearsay keygen` makes them)"};
   }
+  if (command.action == KeyAction::list) return std::nullopt;
+  // If our own keyring refuses the change, the others are not asked.
+  if (auto plan = plan_key_change(keys_->keyring(), command.action, command.key); !plan.refusal.empty())
+    return Error{Errc::wrong_state, std::move(plan.refusal), "`hearsay keys list` shows who holds what"};
+  if ((rotates || command.action != KeyAction::install) && !command.force && keys_->is_outside()) {
+    return Error{Errc::wrong_state, "this node has not reached its cluster yet, and would lock itself out",
+                 "wait until it has joined, or force it"};
+  }
   return std::nullopt;
 }
 
-void KeyRounds::on_command(Context& context, const ManageKeys& command) {
-  if (auto fault = fault_of(context, command)) {
+void KeyRounds::start(Context& context, const ManageKeys& command, bool rotates) {
+  if (auto fault = fault_of(context, command, rotates)) {
     context.out.notify({context.now, CommandDone{command.id, 0, std::move(fault)}});
     return;
   }
-  // If our own keyring refuses the change, the others are not asked.
-  if (command.action != KeyAction::list) {
-    if (auto plan = plan_key_change(keys_->keyring(), command.action, command.key); !plan.refusal.empty()) {
-      context.out.notify({context.now, CommandDone{command.id, 0,
-                                                   Error{Errc::wrong_state, std::move(plan.refusal),
-                                                         "`hearsay keys list` shows who holds what"}}});
-      return;
-    }
-  }
-  command_ = command;
-  const bool look_first = command.action == KeyAction::use || command.action == KeyAction::remove;
-  if (look_first && !command.force) {
-    begin(context, Phase::checking, KeyAction::list);
+  run_ = Run{command, rotates, context.after(kKeyPatience)};
+  if (rotates || command.action == KeyAction::use || command.action == KeyAction::remove) {
+    keys_->set_turn(KeyTurn::checking);
+    check(context);
   } else {
-    begin(context, Phase::asking, command.action);
+    poll_.begin(context, {command.action, command.key}, KeyPoll::Self::first);
   }
+  advance(context);
 }
 
-// Asks all members that are up.
-void KeyRounds::begin(Context& context, Phase phase, KeyAction action) {
-  phase_ = phase;
-  asked_ = action;
-  sent_.clear();
-  attempt_ = 0;
-  told_ = false;
-  silent_ = 0;
-  answers_.clear();
-  for (const MemberId id : context.members.order()) {
-    if (!table::is_up(context.members.row(id).verdict)) continue;
-    const std::string name(context.members.name(id));
-    answers_.emplace(name, KeyAnswer{command_.id, name, Said::silent, std::string(kNoAnswer), {}});
-    if (!context.members.is_self(id)) ++silent_;
-  }
-  if (action == KeyAction::install || action == KeyAction::list) return ask_self(context);
-  told_ = true;
-  if (silent_ == 0) return ask_self(context);
-  tell(context);
-}
-
-void KeyRounds::ask_self(Context& context) {
-  if (phase_ == Phase::asking) phase_ = Phase::asking_self;
-  deadline_ = context.after(kOwnDisk);
-  keys_->change_own(context, asked_, command_.key);
-  on_own_keys(context);
-}
-
-void KeyRounds::on_own_keys(Context& context) {
-  auto response = keys_->take_own();
-  if (!response || phase_ == Phase::none) return;
-  KeyAnswer& own = answers_.find(context.config.name)->second;
-  own.result = response->result ? Said::done : Said::failed;
-  own.message = std::move(response->message);
-  own.keys = std::move(response->keys);
-  if (phase_ == Phase::asking_self) phase_ = Phase::asking;
-  if (told_ || silent_ == 0) return on_all_answers(context);
-  if (own.result == Said::failed) {
-    for (auto& [name, answer] : answers_) {
-      if (answer.result == Said::silent) answer.message = "not asked, because it failed here";
-    }
-    return on_all_answers(context);
-  }
-  told_ = true;
-  tell(context);
-}
-
-// The first attempt is gossiped, as Serf does. Later ones go directly to members that have not answered.
-void KeyRounds::tell(Context& context) {
-  Bytes payload;
-  base::ByteWriter inside(payload);
-  wire::encode(inside, wire::KeyRequest{asked_ == KeyAction::list ? ByteView() : ByteView(command_.key)});
-  wire::Query query;
-  query.id = static_cast<std::uint32_t>(rng_.bounded(std::uint64_t{1} << 31));
-  query.flags = attempt_ == 0 ? 0 : wire::kDoNotTellOn;
-  query.name = key_query_name(asked_);
-  query.payload = payload;
-  const Bytes message = queries_->begin(context, query);
-  sent_.push_back({query.time, query.id});
-  deadline_ = context.after(Duration(query.timeout_ns));
-  if (attempt_++ == 0) return component::gossip(context, broadcast::RumorClass::query, message);
-  std::size_t asked = 0;
-  for (const auto& [name, answer] : answers_) {
-    const MemberId id = context.members.find(name);
-    if (answer.result != Said::silent || !id.valid() || context.members.is_self(id)) continue;
-    if (asked++ == kAskedDirectlyMax) break;
-    context.out.send_bare(component::peer_of(context.members, id), wire::User{message});
-  }
+bool KeyRounds::on_withdraw(Context& context, CommandId id) {
+  if (!run_ || !run_->rotates || run_->command.id != id) return false;
+  end(context, 0, Error{Errc::wrong_state, "it was withdrawn", {}});
+  return true;
 }
 
 void KeyRounds::on_message(Context& context, const Origin& origin, const wire::QueryResponse& response) {
-  const auto ours = [&](const Sent& sent) { return sent.time == response.time && sent.id == response.id; };
-  const auto found = answers_.find(response.from);
-  if (phase_ == Phase::none || std::ranges::none_of(sent_, ours) || found == answers_.end() || !origin.sealed ||
-      response.from == context.config.name || (response.flags & component::kIsAck) != 0) {
-    context.counters.add(Count::dropped_unexpected);
-    return;
-  }
-  KeyAnswer& answer = found->second;
-  if (answer.result != Said::silent) return;  // relayed answers come more than once
-  answer = read_answer(response.from, response.payload);
-  answer.id = command_.id;
-  if (--silent_ == 0 && phase_ != Phase::asking_self) on_all_answers(context);
+  poll_.on_message(context, origin, response);
+  advance(context);
 }
 
-// A member that leaves or fails during a command counts like one that was down before: it is not part of the
-// result.
 void KeyRounds::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (phase_ == Phase::none || !context.members.contains(outcome.member)) return;
-  if (table::is_up(context.members.row(outcome.member).verdict)) return;
-  const auto found = answers_.find(context.members.name(outcome.member));
-  if (found == answers_.end() || found->second.result != Said::silent || context.members.is_self(outcome.member))
-    return;
-  answers_.erase(found);
-  if (--silent_ == 0 && phase_ != Phase::asking_self) on_all_answers(context);
+  if (!run_) return;
+  poll_.on_outcome(context, outcome);
+  advance(context);
+}
+
+void KeyRounds::on_own_keys(Context& context) {
+  poll_.on_own_keys(context);
+  advance(context);
 }
 
 void KeyRounds::on_time(Context& context) {
-  if (context.now.steady < deadline_) return;
-  if (phase_ == Phase::asking_self) {
-    answers_.find(context.config.name)->second = {
-        command_.id, context.config.name, Said::failed, "its keyring was not saved in time", {}};
-    return finish(context);
-  }
-  if (attempt_ < kAttempts) return tell(context);
-  on_all_answers(context);
+  if (run_ && context.now.steady >= run_->check_again) check(context);
+  poll_.on_time(context);
+  advance(context);
 }
 
-// No further answers will come.
-void KeyRounds::on_all_answers(Context& context) {
-  for (auto& [name, answer] : answers_) {
-    if (answer.result != Said::silent || !told_) continue;
-    if (const auto why = silence_of(context, name); !why.empty()) answer.message = why;
-  }
-  if (phase_ == Phase::checking) {
-    // A member that restarts and has installed the key comes back with it.
-    if (command_.action == KeyAction::use && installed_ == command_.key) {
-      std::erase_if(answers_, [&](const auto& entry) {
-        return entry.second.message == kRestarts && holders_.contains(entry.first);
-      });
-    }
-    if (auto error = unsafe_key_change(command_.action, command_.key, answers_))
-      return end(context, 0, std::move(error));
-    return begin(context, Phase::asking, command_.action);
-  }
-  const bool own_last = command_.action == KeyAction::use || command_.action == KeyAction::remove;
-  if (own_last && answers_.find(context.config.name)->second.result == Said::silent) return ask_self(context);
-  finish(context);
-}
-
-void KeyRounds::finish(Context& context) {
-  if (command_.action == KeyAction::install) {
-    if (installed_ != command_.key) holders_.clear();
-    installed_ = command_.key;
-    for (const auto& [name, answer] : answers_) {
-      if (answer.result == Said::done) holders_.insert(name);
+void KeyRounds::advance(Context& context) {
+  while (auto ended = poll_.take_ended()) {
+    if (ended->step.action == KeyAction::list && run_->command.action != KeyAction::list) {
+      on_checked(context, std::move(ended->answers), ended->standings);
+    } else {
+      on_asked(context, ended->step, std::move(ended->answers));
     }
   }
-  const auto failed = names_of(answers_, [](const auto& a) { return a.result == Said::failed; });
-  const auto silent = with_reasons(answers_, [](const auto& a) { return a.result == Said::silent; });
-  std::optional<Error> error;
-  const std::string of_all = " of " + std::to_string(answers_.size()) + " members ";
-  if (!failed.empty()) {
-    error = Error{Errc::refused, std::to_string(failed.size()) + of_all + "failed: " + base::listed(failed),
-                  "mend what they say, then give the same command again"};
-  } else if (!silent.empty()) {
-    error =
-        Error{Errc::timed_out, std::to_string(silent.size()) + of_all + "did not answer: " + base::listed(silent),
-              "see whether they are reachable, then give the same command again"};
-  }
-  const auto done = static_cast<std::uint32_t>(answers_.size() - failed.size() - silent.size());
-  for (auto& [name, answer] : answers_) context.out.notify({context.now, std::move(answer)});
-  end(context, done, std::move(error));
 }
 
-void KeyRounds::end(Context& context, std::uint32_t value, std::optional<Error> error) {
-  const CommandId id = command_.id;
-  phase_ = Phase::none;
-  deadline_ = kNever;
-  command_ = {};
-  answers_.clear();
-  sent_.clear();
-  silent_ = 0;
-  context.out.notify({context.now, CommandDone{id, value, std::move(error)}});
+void KeyRounds::check(Context& context) {
+  run_->check_again = kNever;
+  poll_.begin(context, {KeyAction::list, hash_of_known(context.members, keys_->missed())}, KeyPoll::Self::first);
+}
+
+bool KeyRounds::wait(const Context& context) {
+  if (context.now.steady >= run_->waits_until) return false;
+  run_->check_again = context.after(kCheckPause);
+  return true;
+}
+
+void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandings& standings) {
+  Run& run = *run_;
+  const ManageKeys& command = run.command;
+  if (!table::is_up(context.members.self_row().verdict)) return end(context, 0, left_cluster());
+  if (answers.at(context.config.name).result != Said::done) return end(context, 0, error_in(answers));
+  if (const auto rival = find_rival(context.config.name, keys_->turn(), standings)) {
+    if (!rival->has_priority && wait(context)) return;
+    return end(context, 0, Error{Errc::wrong_state, rival->name + " is changing the keys", "wait for its end"});
+  }
+
+  const auto step = run.rotates ? next_rotation_step(command.key, answers) : KeyStep{command.action, command.key};
+  add_absent(context, keys_->missed(), standings, answers);
+  // A member that has done the last step may go down afterwards.
+  if (!step) std::erase_if(answers, [&](const auto& entry) { return run.finished.contains(entry.first); });
+  std::size_t unknown = 0;
+  std::size_t expected = 0;
+  for (const auto& [name, answer] : answers) {
+    unknown += tells_keys(answer) ? 0u : 1u;
+    expected += is_expected_soon(answer) ? 1u : 0u;
+  }
+  const bool waiting_helps = command.force ? run.rotates : expected == unknown;
+  if (expected > 0 && waiting_helps && wait(context)) return;
+  if (auto error = unsafe_key_change(step.value_or(KeyStep{}), answers); error && !command.force)
+    return end(context, 0, std::move(error));
+
+  run.checked = std::move(answers);
+  for (const auto& [name, standing] : standings) {
+    if (!standing.saves) run.unsaved.insert(name);
+  }
+  name_left_out(context, step.value_or(KeyStep{KeyAction::use, command.key}));
+  if (!step) {
+    RotateKeys::Answer answer;
+    for (const auto& [name, one] : run.checked) {
+      if (!tells_keys(one)) answer.left_out.push_back({name, one.message});
+    }
+    return end(context, 0, std::nullopt, std::move(answer));
+  }
+  if (++run.changes > kRotationChangesMax) {
+    return end(context, 0,
+               Error{Errc::timed_out, "members keep appearing with other keys",
+                     "`hearsay keys list` shows who holds what"});
+  }
+  if (!command.force) run.waits_until = context.after(kKeyPatience);
+  keys_->set_turn(KeyTurn::changing);
+  // A forced step that cuts members off comes last here, so that they can still read the query and answer it.
+  const bool cuts_off =
+      std::ranges::any_of(run.checked, [&](const auto& entry) { return is_cut_off_by(*step, entry.second); });
+  poll_.begin(context, *step, cuts_off ? KeyPoll::Self::last : KeyPoll::Self::first, &run.checked);
+}
+
+void KeyRounds::name_left_out(Context& context, const KeyStep& step) {
+  MembersLeftOut notice;
+  const auto add = [&](std::string_view name, std::string reason) {
+    if (run_->named.emplace(name).second) notice.members.push_back({std::string(name), std::move(reason)});
+  };
+  for (const auto& [name, answer] : run_->checked) {
+    if (!tells_keys(answer)) add(name, answer.message);
+    if (is_cut_off_by(step, answer))
+      add(name, step.action == KeyAction::use ? "it lacks the key" : "it encrypts with the key");
+  }
+  for (const MemberId id : context.members.order()) {
+    if (table::status_of(context.members.row(id)) == Status::left) add(context.members.name(id), "it has left");
+  }
+  for (const std::string& name : run_->unsaved) add(name, kUnsaved);
+  if (notice.members.empty()) return;
+  context.out.notify({context.now, Warning{notice.line()}});
+  context.out.notify({context.now, Told(std::move(notice))});
+}
+
+void KeyRounds::on_asked(Context& context, const KeyStep& step, KeyAnswers answers) {
+  Run& run = *run_;
+  // A rotation finds members that have joined meanwhile with its next check.
+  if (!run.rotates && !run.checked.empty()) {
+    for (const MemberId id : context.members.order()) {
+      const std::string name(context.members.name(id));
+      if (!run.checked.contains(name) && table::status_of(context.members.row(id)) != Status::left)
+        answers.emplace(name, KeyAnswer{{}, name, Said::silent, "it joined during the change", {}});
+    }
+  }
+  auto error = error_in(answers);
+  const auto done = static_cast<std::uint32_t>(count_of(answers, Said::done));
+  for (const auto& [name, answer] : run.checked) {
+    if (!tells_keys(answer)) answers.emplace(name, KeyAnswer{{}, name, Said::silent, answer.message, {}});
+  }
+  run.finished.clear();
+  std::vector<KeyAnswer> all;
+  for (auto& [name, answer] : answers) {
+    if (step.action == KeyAction::remove && answer.result == Said::done) {
+      run.finished.insert(name);
+      if (run.unsaved.contains(name)) answer.message = kUnsaved;
+    }
+    answer.id = run.command.id;
+    all.push_back(std::move(answer));
+  }
+  if (!run.rotates) {
+    for (KeyAnswer& answer : all) context.out.notify({context.now, std::move(answer)});
+    return end(context, done, std::move(error));
+  }
+  services::tell_part<RotateKeys>(context, run.command.id,
+                                  {step.action, key_fingerprint(step.key), std::move(all)});
+  if (error && error->code == Errc::refused) return end(context, 0, std::move(error));
+  check(context);
+}
+
+void KeyRounds::end(Context& context, std::uint32_t value, std::optional<Error> error, std::any answer) {
+  const CommandId id = run_->command.id;
+  run_.reset();
+  poll_.cancel();
+  keys_->set_turn(KeyTurn::none);
+  context.out.notify({context.now, CommandDone{id, value, std::move(error), std::move(answer)}});
 }
 
 }  // namespace hearsay::serf

@@ -1,87 +1,93 @@
-// Changes the keys of the whole cluster (Serf keymanager.go): asks all members, collects their answers, and reports
-// who has not done it. One command runs at a time.
+// Runs the key commands of this node, one at a time: ManageKeys and RotateKeys.
 //
-//   checking ----> asking_self ----> asking ----> asking_self ----> CommandDone
-//   (use, remove)  (install)                      (use, remove)
+//   list, install:  ask ----> end
+//   use, remove:    check ----> change ----> end
+//   rotation:       check ----> change ----> check ----> ... ----> end, when a check finds nothing left to do
 //
-// Removing a key that a member still encrypts with, or using one that a member lacks, would split the cluster. So
-// all keyrings are listed first. This node installs a key before it asks the others, because an error here spares
-// them the query. It begins to use a key after the others, so that they can read what it sends.
-//
-// A query is gossiped once. Members that do not answer within Serf's timeout are asked directly, twice. Repeating a
-// query does no harm. Only the first encrypted answer of each member counts. Members that leave or fail meanwhile
-// are not waited for.
+// Members can talk as long as each has the keys that the others encrypt with. Three rules keep it so
+// (docs/decisions/0055):
+// 1. A change needs the keys of every known member (serf/key_check). A forced one names the others before it
+// begins.
+// 2. From its first check to its end, a command shows in this node's answers to other checks. So of two commands
+// that
+//    overlap, at least one sees the other, and they take turns.
+// 3. This node saves a change before it asks the others. If it then crashes while its query is still on the way,
+//    later checks find the change here.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/rng.h"
 #include "hearsay/command.h"
+#include "hearsay/keys.h"
+#include "membership/serf/key_check.h"
+#include "membership/serf/key_poll.h"
 #include "membership/serf/keys.h"
 #include "services/queries/queries.h"
 
 namespace hearsay::serf {
 
-// Returns why this step would split the cluster, or nothing if it would not. REQUIRES: action is use or remove; the
-// answers are those to `list`.
-using KeyAnswers = std::map<std::string, KeyAnswer, std::less<>>;
-std::optional<Error> unsafe_key_change(KeyAction action, ByteView key, const KeyAnswers& answers);
+// How long a command waits for members that restart or join, and for a rival that is to give up.
+inline constexpr Duration kKeyPatience = std::chrono::seconds(60);
 
 class KeyRounds {
  public:
-  // The most members that one attempt asks directly.
-  static constexpr std::size_t kAskedDirectlyMax = 256;
+  KeyRounds(base::Rng rng, services::Queries& queries, Keys& keys) : keys_(&keys), poll_(rng, queries, keys) {}
 
-  KeyRounds(base::Rng rng, services::Queries& queries, Keys& keys) : rng_(rng), queries_(&queries), keys_(&keys) {}
+  void on_command(component::Context& context, const ManageKeys& command) { start(context, command, false); }
+  void on_command(component::Context& context, CommandId id, const RotateKeys& command) {
+    start(context, {id, KeyAction::install, command.key, command.force}, true);
+  }
+  // Ends this rotation where it is. Returns false if it is not running.
+  bool on_withdraw(component::Context& context, CommandId id);
 
-  void on_command(component::Context& context, const ManageKeys& command);
   void on_message(component::Context& context, const component::Origin& origin,
                   const wire::QueryResponse& response);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   // Call this after anything that may have answered a change of our own keyring.
   void on_own_keys(component::Context& context);
   void on_time(component::Context& context);
-  Time next_deadline() const { return deadline_; }
+  Time next_deadline() const { return run_ ? first_of(poll_.next_deadline(), run_->check_again) : kNever; }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, phase_, command_.action, command_.key, deadline_, attempt_, silent_, installed_, holders_);
+    archive(poll_, run_);
   }
 
  private:
-  enum class Phase : std::uint8_t { none, checking, asking_self, asking };
-  struct Sent {
-    LamportTime time;
-    std::uint32_t id = 0;
+  struct Run {
+    ManageKeys command;
+    bool rotates = false;
+    Time waits_until{};
+    Time check_again = kNever;
+    unsigned changes = 0;
+    KeyAnswers checked{};              // the check that allowed the latest change
+    std::set<std::string> unsaved{};   // members that lose changes when they restart
+    std::set<std::string> named{};     // in a MembersLeftOut
+    std::set<std::string> finished{};  // members that have done the latest change, if that was a removal
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(command.action, command.key, rotates, waits_until, check_again, changes);
+    }
   };
 
-  std::optional<Error> fault_of(const component::Context& context, const ManageKeys& command) const;
-  void begin(component::Context& context, Phase phase, KeyAction action);
-  void ask_self(component::Context& context);
-  void tell(component::Context& context);
-  void on_all_answers(component::Context& context);
-  void finish(component::Context& context);
-  void end(component::Context& context, std::uint32_t value, std::optional<Error> error);
+  std::optional<Error> fault_of(const component::Context& context, const ManageKeys& command, bool rotates) const;
+  void start(component::Context& context, const ManageKeys& command, bool rotates);
+  // Handles the end of polls, until one has to be waited for.
+  void advance(component::Context& context);
+  void check(component::Context& context);
+  // Plans another check. Returns false if the command has waited long enough.
+  bool wait(const component::Context& context);
+  void on_checked(component::Context& context, KeyAnswers answers, const KeyStandings& standings);
+  void name_left_out(component::Context& context, const KeyStep& step);
+  void on_asked(component::Context& context, const KeyStep& step, KeyAnswers answers);
+  void end(component::Context& context, std::uint32_t value, std::optional<Error> error, std::any answer = {});
 
-  base::Rng rng_;
-  services::Queries* queries_;
   Keys* keys_;
-  Phase phase_ = Phase::none;
-  ManageKeys command_;
-  KeyAction asked_ = KeyAction::list;  // what the current query asks for
-  std::vector<Sent> sent_;             // the attempts of that query
-  unsigned attempt_ = 0;
-  Time deadline_ = kNever;  // of the current query, or of our own disk
-  KeyAnswers answers_;      // of all members that were asked; `silent` until an answer comes
-  std::size_t silent_ = 0;  // how many others have not answered
-  bool told_ = false;       // the others have been asked, or need not be
-  // The key that was installed last, and the members that have it. They still have it after a restart.
-  Bytes installed_;
-  std::set<std::string> holders_;
+  KeyPoll poll_;
+  std::optional<Run> run_;
 };
 
 }  // namespace hearsay::serf

@@ -1,5 +1,7 @@
 #include "membership/serf/key_rounds.h"
 
+#include <gmock/gmock.h>
+
 #include "base/base64.h"
 #include "support/component_fixture.h"
 #include "support/openssl_aead.h"
@@ -10,6 +12,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+using testing::HasSubstr;
 using tests::counting_key;
 
 const Bytes kA = counting_key(32, 1);
@@ -36,7 +39,7 @@ TEST(KeyRounds, a_step_is_unsafe_while_somebody_could_not_follow) {
       {KeyAction::remove, {{"a", holds({kTextA})}, {"b", silent}}, "they have: b"},
   };
   for (const Row& row : rows) {
-    const auto error = unsafe_key_change(row.action, kB, row.answers);
+    const auto error = unsafe_key_change({row.action, kB}, row.answers);
     ASSERT_EQ(error.has_value(), row.named != nullptr) << name_of(row.action);
     if (!error) continue;
     EXPECT_EQ(error->code, Errc::wrong_state);
@@ -91,6 +94,17 @@ class KeyRoundsTest : public tests::ComponentFixture {
     EXPECT_TRUE(table->apply(now(), excuse).accepted());
     submit(table::SuspectClaim{name, {1}, "self"});
   }
+  // The names in the notices that name members as left out.
+  std::vector<std::string> left_out() const {
+    std::vector<std::string> names;
+    for (const auto& item : out->items()) {
+      const auto* notice = std::get_if<Notice>(&item);
+      const auto* named = notice == nullptr ? nullptr : notice->as<MembersLeftOut>();
+      if (named == nullptr) continue;
+      for (const LeftOutMember& member : named->members) names.push_back(member.name);
+    }
+    return names;
+  }
   void pass(Duration duration) {
     steady += duration;
     auto now_context = context();
@@ -100,6 +114,11 @@ class KeyRoundsTest : public tests::ComponentFixture {
   wire::KeyResponse list(std::vector<std::string> held) const {
     const std::string primary = held.front();
     return {true, "", std::move(held), primary};
+  }
+  wire::KeyResponse list(std::vector<std::string> held, wire::KeyStanding standing) const {
+    wire::KeyResponse response = list(std::move(held));
+    response.standing = std::move(standing);
+    return response;
   }
   // Notices only, without the word in front of each.
   std::vector<std::string> notices() {
@@ -166,54 +185,94 @@ TEST_F(KeyRoundsTest, a_member_that_stays_silent_is_asked_again_directly_and_the
   EXPECT_EQ(lines[3], "command 7 failed timed_out: 1 of 3 members did not answer: n3");
 }
 
-TEST_F(KeyRoundsTest, members_that_leave_or_fail_meanwhile_are_not_waited_for) {
+TEST_F(KeyRoundsTest, a_member_that_fails_during_the_check_stops_the_change_and_one_that_leaves_is_named) {
   hold({kA, kB});
   add(2);
   add(3);
-  add(4);
   command(KeyAction::use, kB);
-  answer("n2", query(), list({kTextA, kTextB}));
-  rumors->clear();
-  sent();
-  dies("n3", "n2");
-  EXPECT_TRUE(rumors->empty()) << "n4 is still to answer";
-  dies("n4", "n4");
-  const auto asked = query();
-  EXPECT_EQ(asked.name, "_serf_use-key");
-  answer("n2", asked, done());
-  EXPECT_EQ(notices().back(), "command 7 done value=2");
+  dies("n2", "n2");
+  dies("n3", "self");
+  EXPECT_THAT(notices().back(), testing::EndsWith("which keys they have: n3 (it has failed)"));
+  EXPECT_EQ(envelope.keyring.keys().front(), kA);
+  command(KeyAction::use, kB, true);
+  EXPECT_THAT(left_out(), testing::IsSupersetOf({"n2", "n3"}));
+  EXPECT_EQ(notices().back(), "command 7 done value=1");
 }
 
-TEST_F(KeyRoundsTest, a_restarting_member_that_has_installed_the_key_does_not_stop_its_use) {
+TEST_F(KeyRoundsTest, a_member_that_fails_after_the_check_is_not_waited_for) {
+  hold({kA, kB});
   add(2);
-  add(3);
-  command(KeyAction::install, kB);
-  const auto asked = query();
-  answer("n2", asked, done());
-  answer("n3", asked, done());
-  sent();
-  restarts("n3");
-  rumors->clear();
   command(KeyAction::use, kB);
   answer("n2", query(), list({kTextA, kTextB}));
-  rumors->clear();
-  for (int attempt = 0; attempt < 3; ++attempt) pass(key_rounds.next_deadline() - steady);
-  const auto use = query();
-  EXPECT_EQ(use.name, "_serf_use-key");
-  answer("n2", use, done());
-  for (int attempt = 0; attempt < 3; ++attempt) pass(key_rounds.next_deadline() - steady);
-  EXPECT_EQ(notices().back(), "command 7 failed timed_out: 1 of 3 members did not answer: n3 (it restarts)");
-  EXPECT_EQ(envelope.keyring.keys().front(), kB);
+  dies("n2", "self");
+  EXPECT_EQ(notices().back(), "command 7 done value=1");
 }
 
-TEST_F(KeyRoundsTest, a_restarting_member_that_may_lack_the_key_is_named) {
+TEST_F(KeyRoundsTest, a_member_that_returns_during_the_check_is_checked_too) {
+  hold({kA, kB});
+  add(2);
+  command(KeyAction::use, kB);
+  add(3);
+  answer("n2", query(), list({kTextA, kTextB}));
+  rumors->clear();
+  pass(key_rounds.next_deadline() - steady);
+  const auto again = query();
+  answer("n2", again, list({kTextA, kTextB}));
+  answer("n3", again, list({kTextA}));
+  EXPECT_THAT(notices().back(), HasSubstr("could not read the others: n3"));
+  EXPECT_EQ(envelope.keyring.keys().front(), kA);
+}
+
+TEST_F(KeyRoundsTest, a_member_that_joins_during_the_change_is_named) {
+  hold({kA, kB});
+  add(2);
+  command(KeyAction::use, kB);
+  const auto look = query();
+  rumors->clear();
+  answer("n2", look, list({kTextA, kTextB}));
+  add(3);
+  answer("n2", query(), done());
+  EXPECT_THAT(notices().back(), HasSubstr("did not answer: n3 (it joined during the change)"));
+}
+
+TEST_F(KeyRoundsTest, members_that_only_others_know_count_too) {
+  hold({kB, kA});
+  add(2);
+  command(KeyAction::remove, kA);
+  answer("n2", query(), list({kTextB, kTextA}, {.known = 3, .down = {"n9"}}));
+  EXPECT_THAT(notices().back(), HasSubstr("n9 (it is down, and known only to n2)"));
+  command(KeyAction::remove, kA);
+  while (key_rounds.next_deadline() != kNever) {
+    answer("n2", query(), list({kTextB, kTextA}, {.known = 500}));
+    rumors->clear();
+    if (key_rounds.next_deadline() != kNever) pass(seconds(20));
+  }
+  EXPECT_THAT(notices().back(), HasSubstr("n2 (it knows more members than this node)"));
+  EXPECT_EQ(envelope.keyring.keys().size(), 2u);
+}
+
+TEST_F(KeyRoundsTest, a_restarting_member_is_waited_for_and_then_named) {
   hold({kA, kB});
   add(2);
   restarts("n2");
+  const Time began = steady;
   command(KeyAction::use, kB);
-  for (int attempt = 0; attempt < 3; ++attempt) pass(key_rounds.next_deadline() - steady);
-  EXPECT_NE(notices().back().find("which keys they have: n2 (it restarts)"), std::string::npos);
+  while (key_rounds.next_deadline() != kNever) pass(key_rounds.next_deadline() - steady);
+  EXPECT_GE(steady - began, kKeyPatience);
+  EXPECT_THAT(notices().back(), HasSubstr("which keys they have: n2 (it restarts)"));
   EXPECT_EQ(envelope.keyring.keys().front(), kA);
+}
+
+TEST_F(KeyRoundsTest, a_query_that_a_member_finds_too_old_is_repeated_with_a_later_time) {
+  add(2);
+  command(KeyAction::install, kB);
+  answer("n2", query(), {false, "it is outdated: ask again", {}, {}, wire::KeyStanding{{40}}});
+  rumors->clear();
+  pass(seconds(1));
+  const auto again = query();
+  EXPECT_GE(again.time.value, 40u);
+  answer("n2", again, done());
+  EXPECT_EQ(notices().back(), "command 7 done value=2");
 }
 
 TEST_F(KeyRoundsTest, a_late_answer_to_an_earlier_attempt_counts) {
@@ -225,7 +284,7 @@ TEST_F(KeyRoundsTest, a_late_answer_to_an_earlier_attempt_counts) {
   EXPECT_EQ(notices().back(), "command 7 done value=2");
 }
 
-TEST_F(KeyRoundsTest, use_looks_first_and_changes_ourselves_last) {
+TEST_F(KeyRoundsTest, use_checks_first_and_changes_this_node_before_the_others) {
   hold({kA, kB});
   add(2);
   command(KeyAction::use, kB);
@@ -235,11 +294,10 @@ TEST_F(KeyRoundsTest, use_looks_first_and_changes_ourselves_last) {
   answer("n2", look, list({kTextA, kTextB}));
   const auto asked = query();
   EXPECT_EQ(asked.name, "_serf_use-key");
-  EXPECT_EQ(envelope.keyring.keys().front(), kA) << "the others are still being told";
+  EXPECT_EQ(envelope.keyring.keys().front(), kB) << "a later check finds it here, even after a crash";
   answer("n2", look, done());
-  EXPECT_EQ(envelope.keyring.keys().front(), kA) << "an answer to the look is none to the change";
+  EXPECT_NE(key_rounds.next_deadline(), kNever) << "an answer to the check is none to the change";
   answer("n2", asked, done());
-  EXPECT_EQ(envelope.keyring.keys().front(), kB);
   EXPECT_EQ(notices().back(), "command 7 done value=2");
 }
 
@@ -256,7 +314,12 @@ TEST_F(KeyRoundsTest, an_unsafe_step_asks_nobody_for_the_change) {
   EXPECT_TRUE(rumors->empty());
   EXPECT_EQ(envelope.keyring.keys().front(), kA);
   command(KeyAction::use, kB, true);
-  EXPECT_EQ(query().name, "_serf_use-key") << "forced";
+  const auto forced = query();
+  rumors->clear();
+  answer("n2", forced, list({kTextA}));
+  EXPECT_EQ(query().name, "_serf_use-key");
+  EXPECT_THAT(left_out(), testing::Contains("n2"));
+  EXPECT_EQ(envelope.keyring.keys().front(), kA) << "n2 could not read the query otherwise";
 }
 
 TEST_F(KeyRoundsTest, list_tells_the_primary_key_first) {

@@ -1,6 +1,9 @@
 #include "membership/serf/keys.h"
 
+#include <algorithm>
+
 #include "base/base64.h"
+#include "membership/serf/key_check.h"
 
 namespace hearsay::serf {
 
@@ -91,23 +94,34 @@ void Keys::on_query(Context& context, const Origin& origin, const Asker& asker, 
   if (!envelope_->keyring.empty() && !origin.sealed) {
     return answer(context, change, refused("the key query came unencrypted"));
   }
-  if (action == KeyAction::list) return answer(context, change, listed(context, change.asker));
+  if (action != KeyAction::list) {
+    if (asker.time < changes_from_ && asker.id != latest_query_) return refuse_old(context, asker, action);
+    changes_from_ = std::max(changes_from_, LamportTime{asker.time.value + 1});
+    latest_query_ = asker.id;
+  }
   queue(context, std::move(change));
 }
 
 void Keys::refuse_old(Context& context, const Asker& asker, KeyAction action) {
   context.counters.add(Count::dropped_replays);
-  answer(context, {action, {}, asker}, refused("this node has started since, or just now: ask again"));
+  KeyResponse response = refused("this node has started or changed its keys since: " + std::string(kAskAgain));
+  response.standing = wire::KeyStanding{queries_->reading()};
+  answer(context, {action, {}, asker}, std::move(response));
 }
 
 void Keys::change_own(Context& context, KeyAction action, ByteView key) {
   own_.reset();
   Change change{action, to_bytes(key), {}, ++tickets_};
-  if (action == KeyAction::list) return answer(context, change, listed(context, {}));
+  if (action != KeyAction::list) {
+    changes_from_ = queries_->reading();
+    latest_query_.reset();
+  }
   queue(context, std::move(change));
 }
 
 void Keys::queue(Context& context, Change change) {
+  if (change.action == KeyAction::list && change.key.empty())
+    return answer(context, change, listed(context, change));
   if (waiting_.size() == kKeyChangesMax) {
     context.counters.add(Count::dropped_key_changes);
     return answer(context, change, refused("too many key changes wait to be saved: try again later"));
@@ -127,7 +141,9 @@ void Keys::advance(Context& context) {
     }
     const Change done = std::move(waiting_.front());
     waiting_.pop_front();
-    if (plan.changed) {
+    if (done.action == KeyAction::list) {
+      answer(context, done, listed(context, done));
+    } else if (plan.changed) {
       commit(context, done, std::move(plan.keyring));
     } else {
       answer(context, done, {plan.refusal.empty(), plan.refusal, {}, {}});
@@ -166,12 +182,20 @@ void Keys::answer(Context& context, const Change& change, KeyResponse response) 
   queries_->answer(context, *change.asker, 0, encoded(response));
 }
 
-KeyResponse Keys::listed(const Context& context, const std::optional<Asker>& asker) const {
+KeyResponse Keys::listed(const Context& context, const Change& change) const {
   const auto& held = envelope_->keyring.keys();
   if (held.empty()) return refused("Keyring is empty (encryption not enabled)");
   KeyResponse response{true, {}, {}, base::to_base64(held.front())};
   for (const Bytes& key : held) response.keys.push_back(base::to_base64(key));
-  while (asker && !response.keys.empty() && !queries_->fits(context, *asker, encoded(response))) {
+  const auto fits = [&] { return !change.asker || queries_->fits(context, *change.asker, encoded(response)); };
+  if (!change.key.empty()) {
+    response.standing = wire::KeyStanding{queries_->reading(), turn_, context.config.crypto.save_keys};
+    wire::KeyStanding& standing = *response.standing;
+    if (change.key != hash_of_known(context.members, missed())) list_known(context.members, missed(), standing);
+    while (!standing.up.empty() && !fits()) standing.up.pop_back();
+    while (!standing.down.empty() && !fits()) standing.down.pop_back();
+  }
+  while (!response.keys.empty() && !fits()) {
     response.keys.pop_back();
     response.message = "truncated key list response, showing first " + std::to_string(response.keys.size()) +
                        " of " + std::to_string(held.size()) + " keys";

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "base/rng.h"
 #include "membership/serf/key_rounds.h"
 #include "membership/serf/keys.h"
 #include "membership/serf/name_vote.h"
@@ -14,8 +15,13 @@ namespace hearsay::serf {
 
 class OwnQueries final : public component::SerfQueries {
  public:
-  OwnQueries(services::Queries& queries, Keys& keys, KeyRounds& rounds, NameVote& vote)
-      : queries_(&queries), keys_(&keys), rounds_(&rounds), vote_(&vote) {
+  // `vote` is null in the heartbeat protocol, which has none.
+  OwnQueries(base::Rng rng, services::Queries& queries, Keys& keys, KeyRounds& rounds, NameVote* vote)
+      : queries_(&queries),
+        keys_(&keys),
+        rounds_(&rounds),
+        vote_(vote),
+        time_query_(static_cast<std::uint32_t>(rng.bounded(std::uint64_t{1} << 31))) {
     queries.serve(*this);
   }
   OwnQueries(const OwnQueries&) = delete;
@@ -24,9 +30,7 @@ class OwnQueries final : public component::SerfQueries {
   void on_query(component::Context& context, const component::Origin& origin, const component::Asker& asker,
                 const wire::Query& query) override;
   void on_response(component::Context& context, const component::Origin& origin,
-                   const wire::QueryResponse& response) override {
-    if (!vote_->on_message(context, origin, response)) rounds_->on_message(context, origin, response);
-  }
+                   const wire::QueryResponse& response) override;
 
   // Call when a peer has answered us, so that we know the cluster's present time. Older queries do not change keys:
   // an attacker may have recorded them, and replay them to a node that has forgotten them.
@@ -41,11 +45,14 @@ class OwnQueries final : public component::SerfQueries {
 
  private:
   void answer_conflict(component::Context& context, const component::Asker& asker, std::string_view name);
+  // Sends a check to this member, because the answer has its clock.
+  void ask_for_time(component::Context& context, const component::Asker& asker);
 
   services::Queries* queries_;
   Keys* keys_;
   KeyRounds* rounds_;
   NameVote* vote_;
+  std::uint32_t time_query_;               // the id of those checks; no answer from before this run has it
   std::optional<LamportTime> obeys_from_;  // keys change only from this time on; none: no peer has answered yet
 };
 

@@ -40,7 +40,7 @@ class OwnQueriesTest : public tests::ComponentFixture {
   Keys keys{envelope, queries};
   KeyRounds rounds{base::Rng(2), queries, keys};
   NameVote vote{base::Rng(3), queries};
-  OwnQueries own_queries{queries, keys, rounds, vote};
+  OwnQueries own_queries{base::Rng(4), queries, keys, rounds, &vote};
 
  private:
   Address address_ = tests::ip(2);
@@ -84,6 +84,13 @@ TEST_F(OwnQueriesTest, key_queries_of_before_this_node_knew_the_time_change_noth
   own_queries.on_present();
   EXPECT_EQ(held_after(20, "fedcba9876543210"), 1u);
   EXPECT_EQ(held_after(21, "fedcba9876543210"), 2u);
+}
+
+TEST_F(OwnQueriesTest, a_change_that_arrives_after_a_later_one_is_refused) {
+  own_queries.on_present();
+  EXPECT_EQ(held_after(30, "fedcba9876543210"), 2u);
+  EXPECT_EQ(held_after(29, "0000000000000000"), 2u);
+  EXPECT_EQ(held_after(31, "0000000000000000"), 3u);
 }
 
 // As `serf keys -list` of Serf 0.8 asks: user message, query, without SourceNode.
