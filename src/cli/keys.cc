@@ -1,7 +1,6 @@
 // `hearsay keys`: lists and changes the keys of the whole cluster. Keys are shown by their fingerprints.
 //
-// rotate runs install, use and remove one after the other. After each step all members can still read each other,
-// so a rotation may stop anywhere and be continued later.
+// The agent does the work (ManageKeys, RotateKeys). This file reads or makes the key, and prints the answers.
 #include <sys/random.h>
 #include <unistd.h>
 #include <CLI/CLI.hpp>
@@ -10,7 +9,6 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <iostream>
-#include <set>
 
 #include "base/base64.h"
 #include "base/listed.h"
@@ -51,13 +49,12 @@ void declare_keys(CLI::App& app, KeysOptions& options) {
          "read the key from this file, as `hearsay keygen` prints it; rotate makes the file if it is not there")
       ->type_name("FILE");
   app.add_flag("--show-keys", options.show_keys, "rotate: print the new key at the end");
-  app.add_flag("--force", options.force, "even if some members cannot read the others afterwards");
+  app.add_flag("--force", options.force, "continue without members that are down or do not answer, and name them");
 }
 
-// Each member may be asked three times, once before and once for the change itself.
+// A command may wait for members that restart, and asks each member three times for a check and for a change.
 constexpr std::chrono::seconds kKeyRoundMax{300};
-// By then a member that restarts is back or has failed (crash.pause_max).
-constexpr std::chrono::seconds kRestartMax{60};
+constexpr std::chrono::seconds kRotationMax{1800};
 
 // ---- the key ----
 
@@ -115,7 +112,7 @@ Result<json::value> list_keys(const ApiClient& client) { return client.call("GET
 Result<json::value> change_keys(const ApiClient& client, const std::string& action, const std::string& key,
                                 bool force) {
   return client.call("POST", "/v1/keys", json::serialize(json::object{{action, key}, {"force", force}}),
-                     kKeyRoundMax);
+                     action == "rotate" ? kRotationMax : kKeyRoundMax);
 }
 
 std::optional<Error> error_in(const json::value& answer) {
@@ -175,6 +172,9 @@ void print_keys(Terminal& terminal, const json::value& answer) {
     table.add(std::move(row));
   }
   terminal.out(table.render(terminal));
+  if (keys.size() < 2) return;
+  terminal.out(
+      "a rotation is unfinished: `hearsay keys rotate FINGERPRINT` keeps that key and removes the others\n");
 }
 
 // ---- members that are down ----
@@ -194,17 +194,19 @@ std::string way_to_the_keys(const ApiClient& client) {
          " of this agent's machine to the same place there (if it runs already, then `hearsay reload` there)";
 }
 
-// Names the members that are down and do not have the key. `holders` have installed it before they went down.
-void print_absent(Terminal& terminal, const ApiClient& client, const json::value& answer, const std::string& key,
-                  const std::set<std::string>& holders) {
+// "n3 (failed)" for each member that is down.
+std::vector<std::string> absent_in(const json::value& answer) {
   std::vector<std::string> names;
-  for (const auto& member : list_at(answer, "absent")) {
-    const std::string name = text_at(member, "name");
-    if (!holders.contains(name))
-      names.push_back(printable(name) + " (" + printable(text_at(member, "status")) + ")");
-  }
+  for (const auto& member : list_at(answer, "absent"))
+    names.push_back(printable(text_at(member, "name")) + " (" + printable(text_at(member, "status")) + ")");
+  return names;
+}
+
+// Names members that do not have the key.
+void print_absent(Terminal& terminal, const ApiClient& client, const std::vector<std::string>& names,
+                  const std::string& key) {
   if (names.empty()) return;
-  terminal.out("not there: " + base::listed(names) + "\n  " +
+  terminal.out("not there: " + listed(names) + "\n  " +
                (names.size() == 1 ? "If it comes back, it needs" : "Those that come back need") + " the key " +
                key + ". Before " + (names.size() == 1 ? "it starts" : "they start") + ", " +
                way_to_the_keys(client) + ".\n");
@@ -212,139 +214,67 @@ void print_absent(Terminal& terminal, const ApiClient& client, const json::value
 
 // ---- rotate ----
 
-class Rotation {
- public:
-  Rotation(const KeysOptions& options, const ApiClient& client, Terminal& terminal)
-      : options_(options), client_(client), terminal_(terminal) {}
-
-  int run() {
-    // If a member cannot be asked now, stop before there is one more key in the cluster.
-    auto now = list_keys(client_);
-    if (!now) return report(terminal_, "keys", now.error());
-    now = waited_for(*std::move(now), [&] { return list_keys(client_); });
-    if (!now) return report(terminal_, "keys", now.error());
-    if (auto error = error_in(*now)) {
-      if (!options_.json) print_members(terminal_, *now);
-      return stopped(*std::move(error), "nothing has changed");
-    }
-    auto given = read_key(options_);
-    if (!given) return report(terminal_, "keys", given.error());
-    key_ = *std::move(given);
-    name_ = name_of_key(key_);
-    say("changing to key " + name_ + "\n");
-
-    if (!step("install", key_)) return end("all encrypt with the old key as before");
-    if (!step("use", key_)) return end("all can read both keys");
-    now = list_keys(client_);
-    if (!now) return report(terminal_, "keys", now.error());
-    for (const auto& key : list_at(*now, "keys")) {
-      const std::string old = name_of_key(text_at(key, "key"));
-      if (old != name_ && !step("remove", text_at(key, "key")))
-        return end("all encrypt with the new key, and can read the old one");
-    }
-    return end("");
+void print_rotation(Terminal& terminal, const ApiClient& client, const json::value& answer,
+                    const std::string& key) {
+  for (const auto& step : list_at(answer, "steps")) {
+    terminal.out(printable(text_at(step, "fingerprint")) + " " + done_text(text_at(step, "action"), step));
+    print_members(terminal, step);
   }
-
- private:
-  void say(const std::string& text) {
-    if (!options_.json) terminal_.out(text);
+  if (error_in(answer)) return;
+  terminal.out("done: " + key + " is the only key\n");
+  std::vector<std::string> names = absent_in(answer);
+  for (const auto& member : list_at(answer, "left_out")) {
+    const std::string name = printable(text_at(member, "name")) + " (";
+    if (std::ranges::none_of(names, [&](const std::string& one) { return one.starts_with(name); }))
+      names.push_back(name + printable(text_at(member, "reason")) + ")");
   }
+  print_absent(terminal, client, names, key);
+}
 
-  // Repeats a request as long as nobody is missing but members that restart.
-  template <class Ask>
-  Result<json::value> waited_for(json::value answer, Ask ask) {
-    const auto end = std::chrono::steady_clock::now() + kRestartMax;
-    while (std::chrono::steady_clock::now() < end) {
-      std::vector<std::string> restart;
-      bool others = !error_in(answer);
-      for (const auto& member : list_at(answer, "members")) {
-        if (text_at(member, "result") == "done") continue;
-        const auto& restarts = at(member, "restarts");
-        if (restarts.is_bool() && restarts.get_bool()) {
-          restart.push_back(printable(text_at(member, "name")));
-        } else {
-          others = true;
-        }
-      }
-      if (others || restart.empty()) break;
-      terminal_.err("waiting for " + base::listed(restart) + ", which restarts\n");
-      auto again = ask();
-      if (!again) return again;
-      answer = *std::move(again);
-    }
-    return answer;
+int rotate(const KeysOptions& options, const ApiClient& client, Terminal& terminal) {
+  const auto before = list_keys(client);
+  if (!before) return report(terminal, "keys", before.error());
+  if (at(*before, "rotation_unfinished").is_null()) {
+    return report(
+        terminal, "keys rotate",
+        {Errc::wrong_state, "this agent runs hearsay 0.3 or older, which leaves the steps to its own command",
+         "ask an agent of this version, use the `hearsay` program of that agent, or run `hearsay keys "
+         "install`, `use` and `remove`"});
   }
-
-  bool step(const std::string& action, const std::string& key) {
-    const auto ask = [&] { return change_keys(client_, action, key, options_.force); };
-    auto answer = ask();
-    if (answer) answer = waited_for(*std::move(answer), ask);
-    if (!answer) {
-      error_ = answer.error();
-      return false;
-    }
-    last_ = *answer;
-    const std::string name = name_of_key(key);
-    for (const auto& member : list_at(last_, "members")) {
-      if (action == "install" && text_at(member, "result") == "done") holders_.insert(text_at(member, "name"));
-    }
-    error_ = error_in(last_);
-    if (number_at(last_, "asked") != 0) say(name + " " + done_text(action, last_));
-    if (!options_.json) print_members(terminal_, last_);
-    if (last_.is_object()) {
-      json::object told = last_.get_object();
-      told["fingerprint"] = name;
-      steps_.push_back(std::move(told));
-    }
-    return !error_;
+  const auto key = read_key(options);
+  if (!key) return report(terminal, "keys", key.error());
+  const std::string name = name_of_key(*key);
+  if (!options.json) {
+    terminal.out("changing to key " + name + "\n");
+    // Named now, because the agent may end before it answers.
+    if (const auto down = absent_in(*before); !down.empty()) terminal.out("down: " + listed(down) + "\n");
+    print_members(terminal, *before);
   }
-
-  int stopped(Error error, const std::string& state) {
-    const std::string again = name_.empty() ? "the same command again"
-                                            : "`hearsay keys rotate " + name_ + "`, which goes on with this key";
-    error.cause += "; " + state;
-    error.cure = (error.cure.empty() ? "" : error.cure + "; ") + "then " + again;
-    if (options_.json) {
-      print_json(error);
-      return kFailed;
-    }
-    return report(terminal_, "keys rotate", error);
+  const auto asked = change_keys(client, "rotate", *key, options.force);
+  json::value answer = json::object{{"action", "rotate"},
+                                    {"fingerprint", name},
+                                    {"steps", json::array()},
+                                    {"absent", list_at(*before, "absent")}};
+  if (asked && asked->is_object()) answer = *asked;
+  auto error = asked ? error_in(answer) : asked.error();
+  if (error) {
+    if (asked) error->cause += "; the rotation is unfinished";
+    error->cure += std::string(error->cure.empty() ? "" : "; ") +
+                   (asked ? "`hearsay keys rotate " + name + "` finishes it" : "then run the same command again");
   }
-
-  int end(const std::string& state) {
-    if (!options_.json) {
-      if (!error_) terminal_.out("done: " + name_ + " is the only key\n");
-      print_absent(terminal_, client_, last_, name_, holders_);
-      if (options_.show_keys && !is_key_fingerprint(key_)) terminal_.out(key_ + "\n");
-    }
-    if (error_) return stopped(*error_, state);
-    if (options_.json) print_json(std::nullopt);
-    return kDone;
-  }
-
-  void print_json(const std::optional<Error>& error) {
-    json::object out{{"action", "rotate"}, {"fingerprint", name_}, {"steps", steps_}};
-    if (options_.show_keys && !is_key_fingerprint(key_)) out["key"] = key_;
-    json::array absent;
-    for (const auto& member : list_at(last_, "absent")) {
-      if (!holders_.contains(text_at(member, "name"))) absent.push_back(member);
-    }
-    out["absent"] = std::move(absent);
+  const bool shows_key = options.show_keys && !is_key_fingerprint(*key);
+  if (options.json) {
+    json::object& out = answer.get_object();
+    if (shows_key) out["key"] = *key;
     out["error"] =
         error ? json::value(json::object{{"cause", error->cause}, {"cure", error->cure}}) : json::value();
-    terminal_.out(http::pretty(out) + "\n");
+    terminal.out(http::pretty(out) + "\n");
+    return error ? kFailed : kDone;
   }
-
-  const KeysOptions& options_;
-  const ApiClient& client_;
-  Terminal& terminal_;
-  std::string key_;
-  std::string name_;
-  std::set<std::string> holders_;  // who has installed it
-  json::value last_;               // the answer to the last step
-  json::array steps_;
-  std::optional<Error> error_;
-};
+  if (asked) print_rotation(terminal, client, answer, name);
+  if (shows_key) terminal.out(*key + "\n");
+  return error ? report(terminal, "keys rotate", *error) : kDone;
+}
 
 int run_keys(const KeysOptions& options, Terminal& terminal) {
   const auto client = ApiClient::create(options);
@@ -355,7 +285,7 @@ int run_keys(const KeysOptions& options, Terminal& terminal) {
   if (list && given) return wrong_usage(terminal, "keys", "list takes no key", "leave it out");
   if (!options.key.empty() && !options.key_file.empty())
     return wrong_usage(terminal, "keys", "there is a key, and --key-file", "give one of the two");
-  if (action == "rotate") return Rotation(options, *client, terminal).run();
+  if (action == "rotate") return rotate(options, *client, terminal);
   if (!list && !given)
     return wrong_usage(terminal, "keys", action + " needs a key", "name it, or - to read it from standard input");
 
@@ -374,7 +304,11 @@ int run_keys(const KeysOptions& options, Terminal& terminal) {
     terminal.out(done_text(action, *answer));
   }
   print_members(terminal, *answer);
-  if (action == "install") print_absent(terminal, *client, *answer, name_of_key(*key), {});
+  if (const auto down = absent_in(*answer); action == "install" || action == "use") {
+    print_absent(terminal, *client, down, name_of_key(*key));
+  } else if (!down.empty()) {
+    terminal.out("not there: " + listed(down) + "\n");
+  }
   return error ? report(terminal, "keys", *error) : kDone;
 }
 

@@ -495,9 +495,18 @@ TEST_F(CliTest, keys_are_a_table_and_a_silent_member_is_a_failure) {
             "KEY       HELD BY    ENCRYPTS FOR  LACKED BY  IN BASE64\n"
             "fc2e2c73  2 of 3     2 of 3        -          EBESExQVFhcYGRobHB0eHw==\n"
             "be45cb26  1 of 3: b  0 of 3        a          AAECAwQFBgcICQoLDA0ODw==\n"
+            "a rotation is unfinished: `hearsay keys rotate FINGERPRINT` keeps that key and removes the others\n"
             "  c  silent  no answer came\n");
   EXPECT_THAT(said.err, AllOf(HasSubstr("did not answer: c"), HasSubstr("reachable")));
   EXPECT_EQ(ask({"keys", "list", "--format", "json"}).status, kFailed);
+}
+
+TEST_F(CliTest, rotate_says_why_an_older_agent_cannot_do_it) {
+  will_answer(200, kKeyReport);
+  const auto said = ask({"keys", "rotate"});
+  EXPECT_EQ(said.status, kFailed);
+  EXPECT_THAT(said.err, HasSubstr("hearsay 0.3 or older"));
+  EXPECT_THAT(asked_, StartsWith("GET /v1/keys"));
 }
 
 TEST_F(CliTest, a_key_change_tells_how_many_did_it) {

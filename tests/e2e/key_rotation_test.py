@@ -40,6 +40,12 @@ def with_files(cluster, count, keys, *flags):
     return agents
 
 
+def test_the_heartbeat_protocol_rotates_its_keys(cluster):
+    agents = with_files(cluster, 3, [OLD], "--family", "heartbeat")
+    assert "is the only key" in agents[1].ask("keys", "rotate", NEW).stdout
+    assert [keys_of(agent) for agent in agents] == [[NEW]] * 3
+
+
 @pytest.mark.quick
 def test_a_key_is_replaced_and_a_restart_begins_with_the_new_one(cluster):
     a, b, c = agents = with_files(cluster, 3, [OLD])
@@ -104,6 +110,9 @@ def test_a_rotation_that_cannot_be_finished_stops_where_all_read_each_other(clus
     assert f"hearsay keys rotate {name_of(new)}" in ended.stderr and new not in ended.stdout + ended.stderr
     assert [keys_of(agent) for agent in agents] == [[OLD, new], [OLD, new], [OLD]]
     cluster.agree({agent.name: "alive" for agent in agents})
+    assert "a rotation is unfinished" in agents[2].ask("keys", "list").stdout
+    assert "key rotation unfinished" in agents[1].ask("summary", check=False).stdout
+    assert agents[1].info()["node"]["keys"]["rotation_unfinished"] == 1
     in_the_way.rmdir()
     in_the_way.parent.rmdir()
     agents[1].ask("keys", "rotate", name_of(new))
@@ -114,7 +123,10 @@ def test_a_member_that_was_down_while_the_keys_changed_is_named_with_what_it_nee
     a, b, c = agents = with_files(cluster, 3, [OLD])
     c.kill()
     cluster.agree({"n1": "alive", "n2": "alive", "n3": "failed"}, [a, b])
-    said = a.ask("keys", "rotate").stdout
+    refused = a.ask("keys", "rotate", check=False)
+    assert refused.returncode == 1 and "n3 (it has failed)" in refused.stderr and keys_of(a) == [OLD]
+    said = a.ask("keys", "rotate", "--force").stdout
+    a.says("may lock out n3")
     (new,) = keys_of(a)
     for part in ("not there: n3 (failed)", f"needs the key {name_of(new)}", str(a.keyring)):
         assert part in said, said
@@ -141,14 +153,14 @@ def test_a_member_that_has_only_the_old_key_is_told_from_one_that_does_not_answe
     c.kill()
     cluster.agree({"n1": "alive", "n2": "alive", "n3": "failed"}, [a, b])
     a.ask("keys", "install", NEW)
-    a.ask("keys", "use", NEW)
+    a.ask("keys", "use", NEW, "--force")
     c.flags += ["--join", a.address]
     c.start()
     a.says(f"n3 still uses the old key {name_of(OLD)}", f"without the new key {name_of(NEW)}")
     assert f"encrypted with an old key, {name_of(OLD)}" in a.ask("why", "n3").stdout
 
 
-def test_a_member_that_hangs_keeps_the_others_from_a_new_key_and_one_that_ended_does_not(cluster):
+def test_a_member_that_hangs_or_has_ended_keeps_the_others_from_a_new_key(cluster):
     a, b, c, d = with_files(cluster, 4, [OLD], "--set", "swim.suspicion_mult=100")  # a silent member does not fail
     a.ask("keys", "install", NEW)
     os.kill(d.process.pid, signal.SIGSTOP)
@@ -158,10 +170,10 @@ def test_a_member_that_hangs_keeps_the_others_from_a_new_key_and_one_that_ended_
     os.kill(d.process.pid, signal.SIGCONT)
     cluster.agree({agent.name: "alive" for agent in (a, b, c, d)})
     d.kill()  # the others find out while they wait for its answer
+    assert "n4 (it has failed)" in a.ask("keys", "use", NEW, check=False).stderr
+    a.ask("force-leave", "--prune", "n4")
+    wait_until("all have forgotten it", lambda: not any("n4" in agent.members() for agent in (a, b, c)))
     assert "used by 3 of 3" in a.ask("keys", "use", NEW).stdout
-    # c has installed the key, and is stopped for a restart.
-    c.end(signal.SIGTERM)
-    assert a.ask("keys", "use", NEW, check=False).stdout.startswith("used by 2 of ")
 
 
 def test_without_keys_there_is_nothing_to_list(cluster):

@@ -124,6 +124,12 @@ def test_hearsay_changes_the_keys_of_all(mixed):
     mixed.agree()
 
 
+def test_hearsay_rotates_the_keys_of_all(mixed):
+    assert "is the only key" in mixed.hearsay("rotate", NEW).stdout
+    assert mixed.held() == dict.fromkeys(mixed.files, [NEW])
+    mixed.agree()
+
+
 def test_serf_hears_why_our_nodes_refuse(cluster):
     """Removing the primary key, and installing one of a wrong length."""
     s1 = cluster.serf("s1", encrypt=OLD, profile="lan").start()

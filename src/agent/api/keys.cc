@@ -1,7 +1,8 @@
-// /v1/keys lists and changes the keys of the whole cluster (ManageKeys).
+// /v1/keys lists and changes the keys of the whole cluster (ManageKeys, RotateKeys).
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <iterator>
 #include <map>
 
 #include "agent/api/service_api.h"
@@ -16,14 +17,14 @@ namespace {
 namespace json = boost::json;
 
 constexpr const char* kExample =
-    R"({"install":"KEY"}, {"use":"KEY"} or {"remove":"KEY"}, with "force":true if need be)";
+    R"({"rotate":"KEY"}, {"install":"KEY"}, {"use":"KEY"} or {"remove":"KEY"}, with "force":true if need be)";
 
 struct KeyChange {
   KeyAction action = KeyAction::list;
   Bytes key;
   std::string fingerprint;  // given instead of the key, if some member has it
-
   bool force = false;
+  bool rotates = false;  // then the action is install
 };
 
 Result<KeyChange> read_change(const std::string& body) {
@@ -43,6 +44,8 @@ Result<KeyChange> read_change(const std::string& body) {
     for (const KeyAction known : {KeyAction::install, KeyAction::use, KeyAction::remove}) {
       if (name == name_of(known)) action = known;
     }
+    change.rotates = name == "rotate";
+    if (change.rotates) action = KeyAction::install;
     if (action == KeyAction::list || change.action != KeyAction::list || !entry.value().is_string()) {
       return wrong("the body is not one change of a key");
     }
@@ -61,6 +64,11 @@ Result<KeyChange> read_change(const std::string& body) {
   if (change.action == KeyAction::list) return wrong("the body names no change");
   return change;
 }
+
+struct Known {
+  Cluster::Members members;
+  std::vector<FormerMember> missed;
+};
 
 std::string fingerprint_of(const std::string& text) {
   const auto key = base::from_base64(text);
@@ -98,8 +106,25 @@ json::array keys_view(const std::vector<KeyAnswer>& answers) {
   return out;
 }
 
+// The members that are known to be down, and are not among the answers.
+json::array absent_view(const std::vector<KeyAnswer>& answers, const Known& known) {
+  json::array absent;
+  const auto add = [&](const std::string& name, const Address& address, const char* status) {
+    const auto answer = std::ranges::find(answers, name, &KeyAnswer::member);
+    if (answer == answers.end())
+      absent.push_back(
+          json::object{{"name", http::clean_text(name)}, {"addr", to_string(address)}, {"status", status}});
+  };
+  for (const Member& member : *known.members) {
+    if (member.status == Status::failed || member.status == Status::left)
+      add(member.name, member.address, name_of(member.status));
+  }
+  for (const FormerMember& member : known.missed) add(member.name, member.address, "missed");
+  return absent;
+}
+
 json::object report_view(KeyAction action, const Result<std::uint32_t>& done, const std::vector<KeyAnswer>& answers,
-                         const std::vector<Member>& known) {
+                         const Known& known) {
   std::map<KeyAnswer::Result, std::uint64_t> counts;
   json::array members;
   for (const KeyAnswer& answer : answers) {
@@ -108,9 +133,9 @@ json::object report_view(KeyAction action, const Result<std::uint32_t>& done, co
                      {"result", name_of(answer.result)},
                      {"message", http::clean_text(answer.message)}};
     if (action == KeyAction::list) row["keys"] = list_view(answer.keys);
-    const auto member = std::ranges::find(known, answer.member, &Member::name);
+    const auto member = std::ranges::find(*known.members, answer.member, &Member::name);
     if (answer.result == KeyAnswer::Result::silent)
-      row["restarts"] = member != known.end() && member->excuse && member->excuse->restarts;
+      row["restarts"] = member != known.members->end() && member->excuse && member->excuse->restarts;
     members.push_back(std::move(row));
   }
   json::object out{{"action", name_of(action)}, {"asked", answers.size()}};
@@ -118,16 +143,40 @@ json::object report_view(KeyAction action, const Result<std::uint32_t>& done, co
     out[name_of(result)] = counts[result];
   }
   out["members"] = std::move(members);
-  if (action == KeyAction::list) out["keys"] = keys_view(answers);
-  json::array absent;
-  for (const Member& member : known) {
-    const bool asked = std::ranges::find(answers, member.name, &KeyAnswer::member) != answers.end();
-    if (asked || (member.status != Status::failed && member.status != Status::left)) continue;
-    absent.push_back(json::object{{"name", http::clean_text(member.name)},
-                                  {"addr", to_string(member.address)},
-                                  {"status", name_of(member.status)}});
+  if (action == KeyAction::list) {
+    json::array keys = keys_view(answers);
+    out["rotation_unfinished"] = keys.size() > 1;
+    out["keys"] = std::move(keys);
   }
-  out["absent"] = std::move(absent);
+  out["absent"] = absent_view(answers, known);
+  out["error"] = nullptr;
+  if (!done) out["error"] = error_view(done.error());
+  return out;
+}
+
+json::object rotation_view(const std::string& fingerprint, const std::vector<RotateKeys::Part>& steps,
+                           const Result<RotateKeys::Answer>& done, const Known& known) {
+  json::array views;
+  std::vector<KeyAnswer> holders;
+  for (const RotateKeys::Part& step : steps) {
+    json::object view = report_view(step.action, std::uint32_t{0}, step.answers, known);
+    view["fingerprint"] = step.fingerprint;
+    if (!done && &step == &steps.back() && done.error().code == Errc::refused)
+      view["error"] = error_view(done.error());
+    views.push_back(std::move(view));
+    std::ranges::copy_if(step.answers, std::back_inserter(holders),
+                         [](const KeyAnswer& answer) { return answer.result == KeyAnswer::Result::done; });
+  }
+  json::array left_out;
+  if (done) {
+    for (const LeftOutMember& member : done->left_out)
+      left_out.push_back(
+          json::object{{"name", http::clean_text(member.name)}, {"reason", http::clean_text(member.reason)}});
+  }
+  json::object out{{"action", "rotate"}, {"fingerprint", fingerprint}};
+  out["steps"] = std::move(views);
+  out["absent"] = absent_view(holders, known);
+  out["left_out"] = std::move(left_out);
   out["error"] = nullptr;
   if (!done) out["error"] = error_view(done.error());
   return out;
@@ -172,14 +221,36 @@ class KeysApi final : public ServiceApi {
   // If any member was asked, the status is 200, and the answer lists the result of each. "error" says what is still
   // missing.
   void manage(const KeyChange& change, const Reply& reply) {
+    if (change.rotates) return rotate(change, reply);
     cluster_.manage_keys(change.action, change.key, change.force,
                          [this, reply, action = change.action](const Result<std::uint32_t>& done,
                                                                const std::vector<KeyAnswer>& answers) {
                            if (answers.empty() && !done) return reply->respond(http::error_response(done.error()));
-                           cluster_.members([=](const Cluster::Members& members, Now) {
-                             reply->respond(http::ok_json(report_view(action, done, answers, *members)));
+                           with_known([=](const Known& known) {
+                             reply->respond(http::ok_json(report_view(action, done, answers, known)));
                            });
                          });
+  }
+
+  // The rotation continues if the client goes away.
+  void rotate(const KeyChange& change, const Reply& reply) {
+    const auto steps = std::make_shared<std::vector<RotateKeys::Part>>();
+    cluster_.ask(
+        RotateKeys{change.key, change.force},
+        [this, reply, steps, name = key_fingerprint(change.key)](const Result<RotateKeys::Answer>& done) {
+          if (steps->empty() && !done) return reply->respond(http::error_response(done.error()));
+          with_known(
+              [=](const Known& known) { reply->respond(http::ok_json(rotation_view(name, *steps, done, known))); });
+        },
+        [steps](const RotateKeys::Part& step) { steps->push_back(step); });
+  }
+
+  void with_known(std::function<void(const Known&)> use) {
+    cluster_.info([this, use = std::move(use)](const NodeInfo& info, const SocketCounters&, Now) {
+      cluster_.members([use, missed = info.missed](const Cluster::Members& members, Now) {
+        use({members, missed});
+      });
+    });
   }
 
   Cluster& cluster_;

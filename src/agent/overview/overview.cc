@@ -8,6 +8,7 @@
 #include "agent/overview/other_view.h"
 #include "agent/text.h"
 #include "agent/views.h"
+#include "hearsay/keys.h"
 #include "hearsay/state.h"
 #include "http/json.h"
 
@@ -171,9 +172,10 @@ void Overview::make_summary(std::function<void(json::object, Now)> done) {
   maybe_begin_survey();
   cluster_.info(while_alive([this, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
     const bool cut_off = info.cut_off.has_value();
-    cluster_.members(while_alive([this, done, cut_off](const Cluster::Members& members, Now now) {
+    const bool rotates = info.of<KeyFigures>().rotation_unfinished;
+    cluster_.members(while_alive([this, done, cut_off, rotates](const Cluster::Members& members, Now now) {
       done(summary_view(*members, troubles_, cut_off, survey_ && *survey_ ? &**survey_ : nullptr,
-                        cluster_.read(ListServices{}).services),
+                        cluster_.read(ListServices{}).services, rotates),
            now);
     }));
   }));

@@ -121,7 +121,8 @@ std::size_t Troubles::accusers_of(const Names& suspects) const {
 }
 
 json::object summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
-                          const Survey* survey, const std::vector<ServiceSummary>& services) {
+                          const Survey* survey, const std::vector<ServiceSummary>& services,
+                          bool rotation_unfinished) {
   using Level = Sentence::Level;
   std::map<Status, Names> with;
   Names unreachable;
@@ -151,6 +152,7 @@ json::object summary_view(const std::vector<Member>& members, const Troubles& tr
     sentence.add("services", Level::bad, down,
                  std::to_string(down) + (down == 1 ? " service" : " services") + " without a healthy instance");
   }
+  if (rotation_unfinished) sentence.add("keys", Level::warn, 1, "key rotation unfinished", {self});
   if (survey != nullptr) add_survey(*survey, alive, sentence);
   return sentence.view(self);
 }

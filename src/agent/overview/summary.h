@@ -32,6 +32,7 @@ class Troubles {
 
 // {"seen_by","level","line","parts"}. Without a survey, the parts about lines and stores are missing.
 boost::json::object summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
-                                 const Survey* survey, const std::vector<ServiceSummary>& services = {});
+                                 const Survey* survey, const std::vector<ServiceSummary>& services = {},
+                                 bool rotation_unfinished = false);
 
 }  // namespace hearsay::agent::overview
