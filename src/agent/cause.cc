@@ -110,8 +110,10 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
     return name + " is " + name_of(row->status) + ", but its process runs: what it sends is " +
            (told.unreadable->plaintext ? "not encrypted"
             : old_key.empty()          ? "encrypted with a key that this agent does not have"
-                                       : "encrypted with an old key, " + old_key + ": it has missed a change") +
-           " (the last of it " + duration_text(ago) + " ago). Give it the keys of this cluster, and restart it";
+                                       : "encrypted with an old key, " + old_key) +
+           " (the last of it " + duration_text(ago) +
+           " ago). Give the side that missed the last change of the keys the keyring file of the other, and "
+           "restart it";
   }
   if (row->unreachable_since && row->incarnation.value == 0) {
     return name + " is unreachable: it is only remembered from before a restart, and its zone " + row->zone +

@@ -109,11 +109,12 @@ TEST_F(Cause, a_member_that_sends_what_cannot_be_read_runs) {
   EXPECT_EQ(
       said(),
       "n7 is failed, but its process runs: what it sends is encrypted with a key that this agent does not have "
-      "(the last of it 3s ago). Give it the keys of this cluster, and restart it");
+      "(the last of it 3s ago). Give the side that missed the last change of the keys the keyring file of the "
+      "other, and restart it");
   told_.unreadable->plaintext = true;
   EXPECT_NE(said().find("what it sends is not encrypted"), std::string::npos);
   told_.unreadable = Unreadable{kThen.steady, false, "8d9f3a01"};
-  EXPECT_NE(said().find("encrypted with an old key, 8d9f3a01: it has missed a change"), std::string::npos);
+  EXPECT_NE(said().find("encrypted with an old key, 8d9f3a01 ("), std::string::npos);
 }
 
 TEST_F(Cause, a_member_that_did_not_return_with_this_agent_is_told_as_such) {

@@ -114,7 +114,7 @@ Unread::Groups Unread::groups(Time now, const MemberTable& members) const {
     if (std::ranges::find(group, name) != group.end()) continue;  // it sent datagrams and opened streams
     group.push_back(name);
     if (!one.what.old_key.empty()) groups.old = one.what.old_key;
-    if (one.what.old_key.empty()) groups.since = std::min(groups.since, one.since);
+    groups.since = std::min(groups.since, one.since);
   }
   return groups;
 }
@@ -122,30 +122,46 @@ Unread::Groups Unread::groups(Time now, const MemberTable& members) const {
 std::string Unread::describe(const Groups& groups, const MemberTable& members, const Counters& counters) const {
   const auto& [other_key, plaintext, old_key, old, since] = groups;
   const auto& keys = keyring_->keys();
+  std::size_t with_us = 1;
+  bool heard = false;
+  for (const MemberId id : members.order()) {
+    if (members.is_self(id) || table::status_of(members.row(id)) != Status::alive) continue;
+    if (std::ranges::find(other_key, members.name(id)) != other_key.end()) continue;
+    ++with_us;
+    heard = heard || members.row(id).last_contact > since;
+  }
+  const bool in_majority =
+      heard && with_us > groups.size() && 2 * with_us > members.size() - members.count(Status::left);
+  const auto advice = [&](const std::vector<std::string>& names) -> std::string {
+    if (in_majority) return give(names) + ", unless the keys were last changed there";
+    // This node may have taken part in all of the last change, or only in its beginning.
+    if (counters[Count::key_changes] != 0)
+      return "Find out which side missed the last change of the keys, give it the keyring file of the other, and "
+             "restart it";
+    return "Give this node the keys of " + (names.size() == 1 ? names.front() : "one of them") +
+           " (its keyring file), and restart it, unless the keys were last changed here";
+  };
   std::vector<std::string> parts;
   if (!other_key.empty()) {
     const bool one = other_key.size() == 1;
     std::vector<std::string> own;
     for (const Bytes& key : keys) own.push_back(key_fingerprint(key));
-    // A node whose own keys have changed did not miss the change.
-    std::size_t read = counters[Count::key_changes] != 0 ? 1 : 0;
-    for (const MemberId id : members.order()) {
-      if (!members.is_self(id) && members.row(id).last_contact > since) ++read;
-    }
-    parts.push_back(
-        base::listed(other_key) + (one ? " uses" : " use") + " a key that this node does not have (it has " +
-        (own.empty() ? "none" : base::in_words(own)) + "). " +
-        (other_key.size() <= read ? give(other_key)
-                                  : "Give this node the keys of " + (one ? other_key.front() : "one of them") +
-                                        " (its keyring file), and restart it"));
+    parts.push_back(base::listed(other_key) + (one ? " uses" : " use") +
+                    " a key that this node does not have (it has " + (own.empty() ? "none" : base::in_words(own)) +
+                    "). " + advice(other_key));
   }
   if (!plaintext.empty())
     parts.push_back(base::listed(plaintext) + (plaintext.size() == 1 ? " does" : " do") +
                     " not encrypt, and this node reads only encrypted messages. " + give(plaintext));
-  if (!old_key.empty())
+  if (!old_key.empty() && in_majority) {
     parts.push_back(base::listed(old_key) + " still " + (old_key.size() == 1 ? "uses" : "use") + " the old key " +
                     old + " and cannot be reached, probably without the new key " + key_fingerprint(keys.front()) +
-                    ". " + give(old_key));
+                    ". " + advice(old_key));
+  } else if (!old_key.empty()) {
+    parts.push_back(base::listed(old_key) + (old_key.size() == 1 ? " uses" : " use") + " the key " + old +
+                    " and cannot be reached, probably without this node's key " + key_fingerprint(keys.front()) +
+                    ". " + advice(old_key));
+  }
   std::string text;
   for (const auto& part : parts) text += (text.empty() ? "" : ". ") + part;
   return text;

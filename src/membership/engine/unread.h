@@ -1,9 +1,8 @@
 // Finds nodes that use other keys than this one, and tells people what to do.
 //
 // A member that missed a change of the keys cannot read the others' messages, and they cannot read its messages.
-// Each side takes the other for failed, although all processes run. Packets do not say which key encrypts them. So
-// this node compares how many others it can still read with how many it cannot. If it can read fewer, it has
-// probably missed the change itself.
+// Each side takes the other for failed, although all processes run. Keys do not say which of them is newer. So a
+// node offers its own keys only while it can talk to a majority, and the advice always names its exception.
 #pragma once
 
 #include <optional>
@@ -57,7 +56,7 @@ class Unread {
   struct Groups {
     std::vector<std::string> other_key, plaintext, old_key;
     std::string old;      // the fingerprint that the last of old_key uses
-    Time since = kNever;  // the earliest of other_key
+    Time since = kNever;  // the earliest of them
     std::size_t size() const { return other_key.size() + plaintext.size() + old_key.size(); }
   };
 

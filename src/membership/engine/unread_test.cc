@@ -112,6 +112,15 @@ TEST_F(UnreadTest, a_node_that_can_read_nobody_has_missed_it_itself) {
   EXPECT_THAT(figures().trouble, HasSubstr("n2, n3 use a key"));
 }
 
+TEST_F(UnreadTest, a_node_that_missed_the_end_of_a_rotation_does_not_offer_its_keys) {
+  counters.add(Count::key_changes);
+  for_a_while([&] { read(tests::ip(2), 1); });
+  EXPECT_THAT(figures().trouble, HasSubstr("n2 uses the key"));
+  EXPECT_THAT(figures().trouble, testing::Not(HasSubstr("the keys of this node")));
+  for_a_while([&] { fault(tests::ip(2), Fault::not_opened); });
+  EXPECT_THAT(figures().trouble, testing::Not(HasSubstr("the keys of this node")));
+}
+
 TEST_F(UnreadTest, one_packet_that_was_under_way_is_no_trouble) {
   fault(tests::ip(3), Fault::not_opened);
   steady += milliseconds(100);
@@ -122,6 +131,7 @@ TEST_F(UnreadTest, one_packet_that_was_under_way_is_no_trouble) {
 
 TEST_F(UnreadTest, an_old_key_is_trouble_only_of_a_member_that_does_not_answer) {
   for_a_while([&] {
+    table->heard_from(id("n3"), steady);
     read(tests::ip(3), 1);
     read(tests::ip(2), 1);
   });
