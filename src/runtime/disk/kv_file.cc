@@ -60,7 +60,7 @@ CREATE TABLE IF NOT EXISTS former (
 CREATE TABLE IF NOT EXISTS meta (
   format INTEGER PRIMARY KEY, -- the greatest counts; all have these three columns
   life INTEGER NOT NULL,      -- of this node's store; 0: it has written nothing itself
-  sum INTEGER NOT NULL
+  sum INTEGER NOT NULL        -- may be text: the sum, a space, and the number of entries
 );
 )";
 
@@ -215,6 +215,7 @@ class KvFile::Connection {
   bool run(const char* sql) const { return sqlite3_exec(db_, sql, nullptr, nullptr, nullptr) == SQLITE_OK; }
   // The result of the last operation, with SQLite's detailed reason.
   int code() const { return sqlite3_extended_errcode(db_); }
+  int changed_rows() const { return sqlite3_changes(db_); }
   bool failed() const { return code() != SQLITE_OK && code() != SQLITE_DONE && code() != SQLITE_ROW; }
   // errno of the last error; 0: unknown. After a failed COMMIT, only SQLite's log file still has it.
   int system_error() const {
@@ -245,28 +246,39 @@ class KvFile::Connection {
 
 class KvFile::Writer {
  public:
-  explicit Writer(std::unique_ptr<Connection> file) : file_(std::move(file)) {}
+  Writer(std::unique_ptr<Connection> file, std::int64_t entries) : file_(std::move(file)), entries_(entries) {}
   const Connection& file() const { return *file_; }
 
   // False: nothing was saved, and the transaction may still be open.
   bool write(const KvToKeep& what) {
+    const std::int64_t before = entries_;
     const bool is_kept =
-        begin_.run() && write_meta(what.life) &&
-        std::ranges::all_of(what.entries, [&](const KeptKv& entry) { return put(entry); }) &&
-        std::ranges::all_of(what.forgotten, [&](const auto& key) { return forget_.run(key); }) &&
+        begin_.run() && std::ranges::all_of(what.entries, [&](const KeptKv& entry) { return put(entry); }) &&
+        std::ranges::all_of(what.forgotten, [&](const auto& key) { return forget(key); }) &&
+        ((what.life == life_ && entries_ == before) || write_meta(what.life)) &&
         std::ranges::all_of(what.known, [&](const KnownKv& known) { return put(known); }) &&
         std::ranges::all_of(what.former, [&](const FormerKv& former) { return put(former); }) &&
         std::ranges::all_of(what.former_forgotten, [&](auto number) { return drop_.run(number); }) && commit_.run();
     if (is_kept) life_ = what.life;
+    if (!is_kept) entries_ = before;
     return is_kept;
   }
 
  private:
   using Statement = Connection::Statement;
+  // The number of entries follows the sum. Release 0.3 does not count entries: it reads only the sum, and its first
+  // write removes the number.
   bool write_meta(std::uint32_t life) {
-    return life == life_ || put_meta_.run(kKvFormat, life, sum_of(kKvFormat, life));
+    return put_meta_.run(kKvFormat, life, std::to_string(sum_of(kKvFormat, life)) + " " + std::to_string(entries_));
+  }
+  bool forget(const std::string& key) {
+    if (!forget_.run(key)) return false;
+    entries_ -= file_->changed_rows();
+    return true;
   }
   bool put(const KeptKv& entry) {
+    if (!forget(entry.key)) return false;
+    ++entries_;
     const KvVersion& version = entry.version;
     return put_entry_.run(entry.key, entry.value, version.time, version.writer, version.life, entry.ends_ms,
                           std::int64_t{entry.together}, sum_of(entry));
@@ -282,6 +294,7 @@ class KvFile::Writer {
   }
 
   const std::unique_ptr<Connection> file_;
+  std::int64_t entries_;               // in the file
   std::optional<std::uint32_t> life_;  // as last written; none: not yet
   Statement begin_{*file_, "BEGIN IMMEDIATE"};
   Statement put_meta_{*file_, "INSERT OR REPLACE INTO meta VALUES (?, ?, ?)"};
@@ -353,7 +366,7 @@ Result<KvFile::Pieces> KvFile::load() {
   return kept;
 }
 
-Result<KvFile::Pieces> KvFile::read() const {
+Result<KvFile::Pieces> KvFile::read() {
   {
     const Connection file(path_, SQLITE_OPEN_READWRITE);
     auto kept = read(file);
@@ -371,7 +384,7 @@ Result<KvFile::Pieces> KvFile::read() const {
   return read(Connection(unchanging(path_), SQLITE_OPEN_READONLY | SQLITE_OPEN_URI));
 }
 
-Result<KvFile::Pieces> KvFile::read(const Connection& file) const {
+Result<KvFile::Pieces> KvFile::read(const Connection& file) {
   using Statement = Connection::Statement;
   constexpr const char* kCannot = "cannot read ";
   if (!file.run("PRAGMA cell_size_check=ON; BEGIN")) return fault(kCannot, file);
@@ -381,12 +394,15 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) const {
     if (tables.number(0) == 0) return damaged("it is empty");
   }
   std::uint32_t life = 0;
+  std::string counted;  // empty: the entries were not counted
   {
     Statement meta(file, "SELECT format, life, sum FROM meta ORDER BY format DESC");
     if (meta.next()) {
       life = static_cast<std::uint32_t>(meta.number(1));
       if (meta.signed_number(2) != sum_of(meta.number(0), life))
         return damaged("its format is not as it was written");
+      if (const std::string sum = meta.bytes(2); sum.find(' ') != std::string::npos)
+        counted = sum.substr(sum.find(' ') + 1);
       if (meta.number(0) > kKvFormat) {
         return fail(Errc::wrong_state, "a later version of hearsay has made " + path_,
                     "start that version; or remove the file, and other members fill a new one");
@@ -450,6 +466,11 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) const {
     }
     if (file.failed()) return fault(kCannot, file);
   }
+  std::size_t found = 0;
+  for (const auto& one : pieces) found += one->entries.size();
+  if (!counted.empty() && counted != std::to_string(found))
+    return damaged("the number of its entries is " + std::to_string(found) + ", and should be " +
+                   clean_text(counted));
   Statement known(file, "SELECT writer, life, until, later, sum FROM known");
   while (known.next()) {
     KnownKv& writer = piece->known.emplace_back();
@@ -459,6 +480,7 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) const {
       return damaged("what is known of " + clean_text(writer.writer) + " is not as it was written");
   }
   if (file.failed()) return fault(kCannot, file);
+  entries_ = static_cast<std::int64_t>(found);
   return pieces;
 }
 
@@ -482,7 +504,7 @@ Result<void> KvFile::open_to_write() {
     if (makes) is_new_ = ::unlink(path_.c_str()) == 0;
     return why;
   }
-  writer_ = std::make_unique<Writer>(std::move(file));
+  writer_ = std::make_unique<Writer>(std::move(file), entries_);
   return {};
 }
 

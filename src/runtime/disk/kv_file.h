@@ -2,7 +2,8 @@
 // programs may read and copy it while the node runs. `sqlite3 kv.db .schema` shows its tables with comments.
 //
 // load() returns everything or nothing: if a writer's counter were known without its entries, these would count as
-// deleted. SQLite finds damaged pages, but not damaged values. So each row has its own checksum.
+// deleted. SQLite finds damaged pages, but not damaged values. So each row has its own checksum,
+// and the entries are counted.
 //
 // The file is made when there is something to save. On a full or read-only disk it can still be read.
 #pragma once
@@ -45,8 +46,8 @@ class KvFile {
  private:
   class Connection;
   class Writer;
-  Result<Pieces> read() const;
-  Result<Pieces> read(const Connection& file) const;
+  Result<Pieces> read();
+  Result<Pieces> read(const Connection& file);
   Result<void> open_to_write();
   void look_at_log();
   Failure<Error> damaged(const std::string& how) const;
@@ -56,6 +57,7 @@ class KvFile {
   const std::string path_;
   const std::string setting_;
   bool is_new_ = true;
+  std::int64_t entries_ = 0;        // how many load() has found
   std::unique_ptr<Writer> writer_;  // null: nothing was saved yet, or the file could not be written
   std::string warning_;
   bool has_warned_ = false;

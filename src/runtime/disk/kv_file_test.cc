@@ -104,6 +104,21 @@ TEST_F(KvFileTest, the_latest_counts_and_what_is_forgotten_is_gone) {
   EXPECT_EQ(kept().life, 4u);
 }
 
+TEST_F(KvFileTest, entries_are_counted_again_after_an_older_release_has_written) {
+  ASSERT_TRUE(KvFile(path_, "data_dir").keep({1, 4, {entry("a", "1"), entry("b", "1"), entry("c", "1")}, {}, {}}));
+  ASSERT_EQ(as_others("UPDATE meta SET sum = CAST(sum AS INTEGER); DELETE FROM entries WHERE key = 'a'"), "");
+  {
+    KvFile file(path_, "data_dir");
+    ASSERT_EQ(joined(file.load().value()).entries.size(), 2u);
+    ASSERT_TRUE(file.keep({1, 4, {entry("b", "2", 2)}, {}, {}}));
+  }
+  EXPECT_EQ(kept().entries.size(), 2u);
+  ASSERT_EQ(as_others("DELETE FROM entries WHERE key = 'b'"), "");
+  const auto loaded = KvFile(path_, "data_dir").load();
+  ASSERT_FALSE(loaded);
+  EXPECT_THAT(loaded.error().cause, HasSubstr("the number of its entries is 1, and should be 2"));
+}
+
 TEST_F(KvFileTest, former_values_are_kept_until_they_are_forgotten) {
   const auto ended = WallTime(std::chrono::milliseconds(5));
   const std::vector<FormerKv> former{{1, {"a", std::string("\0\xff", 2), {7, "n1\xff", 3}}},
@@ -189,7 +204,8 @@ TEST_F(KvFileTest, what_others_changed_is_not_taken_for_ours) {
   for (const char* sql :
        {"UPDATE entries SET value = '2'", "UPDATE entries SET value = NULL", "UPDATE entries SET writer = 'n2'",
         "UPDATE known SET until = 5", "UPDATE known SET later = '1'", "UPDATE known SET later = 'x'",
-        "UPDATE meta SET life = 5", "DROP TABLE known", "ALTER TABLE entries RENAME value TO other"}) {
+        "UPDATE meta SET life = 5", "DELETE FROM entries", "DROP TABLE known",
+        "ALTER TABLE entries RENAME value TO other"}) {
     fs::copy(whole, path_, fs::copy_options::overwrite_existing);
     ASSERT_EQ(as_others(sql), "");
     const auto loaded = KvFile(path_, "data_dir").load();
