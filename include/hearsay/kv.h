@@ -42,7 +42,7 @@ struct KvVersion {
   // than everything that its writer had seen, even if clocks differ.
   std::uint64_t time = 0;
   std::string writer;      // the member that was asked to write
-  std::uint32_t life = 0;  // of the writer's store; changes when it starts again with an empty disk
+  std::uint32_t life = 0;  // of the writer's store; may change whenever the writer starts again
   auto operator<=>(const KvVersion&) const = default;
   WallTime written() const { return WallTime(std::chrono::milliseconds(time >> 16)); }
 };
@@ -198,13 +198,16 @@ struct KvRepair {
   std::string peer;
   std::uint64_t received = 0;  // entries that only the other member had
   std::uint64_t sent = 0;      // entries that only this node had
-  std::uint64_t dropped = 0;   // entries that were deleted long ago, while this node was away
+  std::uint64_t dropped = 0;   // entries that were deleted while this node was away
   // Entries of the other member that this node refuses, because none of their signers (KvConfig::signers) has
   // signed them. Counts up to about 65,000.
   std::uint64_t not_signed = 0;
   std::uint64_t bytes = 0;  // both ways, before compression and encryption
   std::uint32_t round_trips = 0;
   Duration took{};
+  // The two still had different entries at the end: one of them refuses some, the other member has yet to drop
+  // deleted ones, or somebody was writing.
+  bool differs = false;
 };
 // Starts a comparison now. Nodes also do that themselves when they find that they differ. If a node's clock was
 // more than a day ahead, nobody else accepts its entries. Then it takes the others' values of these keys, and
@@ -295,6 +298,12 @@ struct KvKept {
   struct Answer {};
   std::uint64_t number = 0;
   std::string fault{};  // empty: it is on the disk
+};
+// Everything that is not known to be on the disk yet; null: nothing. A driver that ends the node in order reads
+// this after the node's last input, and saves it after the last SaveKv, whether that succeeded or not.
+struct ReadUnsavedKv {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::shared_ptr<const KvToKeep>;
 };
 // The saved store, to be passed at the start before anything else. May come in several pieces.
 struct RestoreKv {

@@ -478,16 +478,20 @@ int run_kv_repair(const KvOptions& options, Terminal& terminal) {
   const std::int64_t not_signed = number_at(*answer, "not_signed");
   const std::string peer = printable(text_at(*answer, "peer"));
   std::string text = "nothing differs from " + peer + "\n";
-  if (received + sent + dropped + not_signed > 0) {
+  const bool differs = at(*answer, "differs") == true;
+  if (differs || received + sent + dropped + not_signed > 0) {
     text = "compared with " + peer + ": " + counted(received, "entry", "entries") + " came, " +
-           counted(sent, "entry", "entries") + " went there, " + std::to_string(dropped) +
-           " had been deleted long ago\n";
+           counted(sent, "entry", "entries") + " went there, " + std::to_string(dropped) + " had been deleted\n";
   }
   if (not_signed > 0) {
     text += terminal.paint(Style::warn, counted(not_signed, "entry was", "entries were") +
                                             " not taken, because nobody in this agent's kv.signers has signed " +
                                             (not_signed == 1 ? "it" : "them")) +
             "; set the same kv.signers on all members\n";
+  } else if (differs) {
+    text += terminal.paint(Style::warn, "the two still differ") +
+            "; repeat the command, and if that stays while nobody writes, compare kv.signers, kv.bytes_max and the "
+            "clocks of both\n";
   }
   terminal.out(text + std::to_string(number_at(*answer, "bytes")) + " bytes, " +
                counted(number_at(*answer, "round_trips"), "round trip", "round trips") + ", " +

@@ -228,7 +228,7 @@ TEST_F(SharedConfiguration,
   }
 }
 
-TEST_F(SharedConfiguration, a_member_that_was_alone_for_long_is_believed_in_the_end) {
+TEST_F(SharedConfiguration, one_member_that_has_forgotten_a_deletion_is_enough_to_delete_the_key_everywhere) {
   tombstone_age_ = minutes(5);
   SimulatedCluster& cluster = build(4);
   put(1, "dead", "old");
@@ -237,13 +237,26 @@ TEST_F(SharedConfiguration, a_member_that_was_alone_for_long_is_believed_in_the_
   put(0, "dead", std::nullopt);
   cluster.run_for(minutes(6));
   cluster.network().heal();
-  cluster.run_for(minutes(1));
-  const std::uint64_t repairs = figures(2).repairs;
-  cluster.run_for(minutes(2));
-  EXPECT_EQ(get(2, "dead"), "old") << "one member may be wrong";
-  EXPECT_EQ(figures(2).repairs, repairs) << "it does not ask and tell all the time";
-  EXPECT_LT(until_equal(minutes(10)), minutes(5));
+  EXPECT_LT(until_equal(minutes(10)), minutes(1));
   EXPECT_EQ(get(2, "dead"), "-");
+}
+
+TEST_F(SharedConfiguration, a_deletion_outlives_the_only_member_that_remembers_it) {
+  SimulatedCluster& cluster = build(3);
+  put(1, "dead", "old");
+  put(1, "kept", "here");
+  until_equal(seconds(10));
+  cut([](Place place) { return place == 1 || place == 2; });
+  put(0, "dead", std::nullopt);
+  const Place newcomer = add();
+  cut([](Place place) { return place == 1 || place == 2; });
+  join(newcomer);
+  cluster.run_for(seconds(10));
+  cluster.crash(0);
+  cluster.network().heal();
+  cluster.command(newcomer, Join{CommandId{}, {to_string(cluster.node(1).info().self.address)}});
+  EXPECT_LT(until_equal(minutes(10)), minutes(1));
+  EXPECT_EQ(get(2, "dead") + get(2, "kept"), "-here");
 }
 
 TEST_F(SharedConfiguration, a_crash_loses_no_write_that_was_answered_and_a_lost_disk_is_filled_again) {

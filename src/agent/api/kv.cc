@@ -390,6 +390,7 @@ class KvApi final : public ServiceApi {
                                                 {"sent", done->sent},
                                                 {"dropped", done->dropped},
                                                 {"not_signed", done->not_signed},
+                                                {"differs", done->differs},
                                                 {"bytes", done->bytes},
                                                 {"round_trips", done->round_trips},
                                                 {"took_ms", done->took / std::chrono::milliseconds(1)}}));

@@ -61,10 +61,18 @@ std::uint64_t History::latest_ms(std::string_view key) const {
   return found == by_key_.end() ? 0 : found->second.back()->what.version.time >> 16;
 }
 
+History::All::const_iterator History::first_unsaved() const {
+  return std::find_if(all_.rbegin(), all_.rend(), [&](const auto& one) { return one.number <= saved_; }).base();
+}
+
+void History::copy_unsaved(KvToKeep& to) const {
+  to.former.insert(to.former.end(), first_unsaved(), all_.end());
+  to.former_forgotten.insert(to.former_forgotten.end(), forgotten_.begin(), forgotten_.end());
+}
+
 void History::take_unsaved(KvToKeep& to, std::size_t most) {
-  auto next =
-      std::find_if(all_.rbegin(), all_.rend(), [&](const auto& one) { return one.number <= saved_; }).base();
-  for (; next != all_.end() && to.former.size() < most; ++next) to.former.push_back(*next);
+  for (auto next = first_unsaved(); next != all_.end() && to.former.size() < most; ++next)
+    to.former.push_back(*next);
   if (!to.former.empty()) saved_ = to.former.back().number;
   const auto count = static_cast<std::ptrdiff_t>(std::min(most, forgotten_.size()));
   to.former_forgotten.assign(forgotten_.begin(), forgotten_.begin() + count);

@@ -33,6 +33,11 @@ class History {
   // Adds former values that are not on the disk yet, and numbers of forgotten ones to delete there: at most `most`
   // of each.
   void take_unsaved(KvToKeep& to, std::size_t most);
+  // The same without a limit, and without counting them as saved.
+  void copy_unsaved(KvToKeep& to) const;
+  bool has_unsaved() const { return !all_.empty() && all_.back().number > saved_; }
+  // The number of the latest former value.
+  std::uint64_t last() const { return last_; }
   // Undoes take_unsaved() after the disk has failed.
   void put_back(const KvToKeep& what);
   // Restores former values from the disk, in their order.
@@ -43,6 +48,7 @@ class History {
   // False: it is larger than the whole history may be.
   bool insert(FormerKv former);
   void forget(All::iterator one);
+  All::const_iterator first_unsaved() const;
 
   std::uint64_t bytes_max_ = 0;
   std::uint64_t bytes_ = 0;

@@ -1,5 +1,7 @@
 #include "services/kv/holder_queries.h"
 
+#include <utility>
+
 namespace hearsay::services::kv {
 
 using component::Context;
@@ -55,22 +57,31 @@ bool HolderQueries::holds(std::string_view payload, bool same) const {
   return store_->knows(as_text(in.rest()), life, time);
 }
 
+bool HolderQueries::can_answer(Asked& asked) const {
+  if (!holds(asked.payload, asked.same)) return false;
+  if (asked.same) return true;
+  if (!asked.group) asked.group = saving_->group_for(*store_);
+  return saving_->has_saved(*asked.group);
+}
+
 ServiceRegistry::Reply HolderQueries::on_own_query(std::uint64_t ticket, std::string_view name, ByteView payload) {
   if (name != kHaveQuery && name != kSameQuery) return ServiceRegistry::Reply::none;
-  const bool same = name == kSameQuery;
-  if (holds(as_text(payload), same)) return ServiceRegistry::Reply::yes;
+  Asked asked{ticket, std::string(as_text(payload)), name == kSameQuery};
+  if (can_answer(asked)) return ServiceRegistry::Reply::yes;
   if (asked_.size() >= kAskedMax) asked_.erase(asked_.begin());
-  asked_.push_back({ticket, std::string(as_text(payload)), same});
+  asked_.push_back(std::move(asked));
   return ServiceRegistry::Reply::later;
 }
 
 void HolderQueries::answer(Context& context) {
   std::vector<std::uint64_t> answered;
-  std::erase_if(asked_, [&](const Asked& asked) {
-    if (!holds(asked.payload, asked.same)) return false;
-    answered.push_back(asked.ticket);
-    return true;
-  });
+  for (Asked& asked : std::exchange(asked_, {})) {
+    if (can_answer(asked)) {
+      answered.push_back(asked.ticket);
+    } else {
+      asked_.push_back(std::move(asked));
+    }
+  }
   for (const std::uint64_t ticket : answered)
     registry_->on_command(context, Ask(CommandId{}, AnswerQuery{ticket, ""}));
 }

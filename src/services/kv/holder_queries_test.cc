@@ -13,7 +13,7 @@ class KvHolders : public tests::ComponentFixture, public ServiceRegistry {
   enum class Input : std::uint8_t { query, comparison, rumor };
 
   // How often a new node answers the query.
-  int answers_after(const std::array<Input, 3>& inputs) {
+  int answers_after(const std::array<Input, 3>& inputs, bool disk_answers = false) {
     rebuild();
     add(2);
     answers_ = 0;
@@ -22,6 +22,10 @@ class KvHolders : public tests::ComponentFixture, public ServiceRegistry {
     const auto milliseconds = now().wall.time_since_epoch() / std::chrono::milliseconds(1);
     const wire::KvRecord record{"a", "1", false, false, 0, "n2", 7, static_cast<std::uint64_t>(milliseconds) << 16};
     for (const Input input : inputs) give(node, input, record);
+    if (disk_answers) {
+      auto now_context = context();
+      node.on_command(now_context, CommandId{}, KvKept{1});
+    }
     return answers_;
   }
 
@@ -61,6 +65,15 @@ TEST_F(KvHolders, the_query_is_answered_once_in_every_order_of_query_comparison_
   std::array inputs{Input::query, Input::comparison, Input::rumor};
   do {
     EXPECT_EQ(answers_after(inputs), 1) << testing::PrintToString(inputs);
+  } while (std::ranges::next_permutation(inputs).found);
+}
+
+TEST_F(KvHolders, a_member_with_a_disk_answers_when_the_write_is_there) {
+  config.kv.keep = true;
+  std::array inputs{Input::query, Input::comparison, Input::rumor};
+  do {
+    EXPECT_EQ(answers_after(inputs), 0) << testing::PrintToString(inputs);
+    EXPECT_EQ(answers_after(inputs, true), 1) << testing::PrintToString(inputs);
   } while (std::ranges::next_permutation(inputs).found);
 }
 

@@ -29,6 +29,15 @@ bool Known::has(Writer writer, std::uint64_t time) const {
   return time <= row.until || std::ranges::binary_search(row.later, time, {}, &KnownKv::Later::time);
 }
 
+bool Known::has_all_of(const Known& other) const {
+  return std::ranges::all_of(other.rows_, [&](const KnownKv& row) {
+    const Writer writer = find(row.writer, row.life);
+    if (writer == kNobody) return row.until == 0 && row.later.empty();
+    return rows_[writer].until >= row.until &&
+           std::ranges::all_of(row.later, [&](const KnownKv::Later& later) { return has(writer, later.time); });
+  });
+}
+
 void Known::add(Writer writer, std::uint64_t time, std::uint64_t before) {
   KnownKv& row = rows_[writer];
   if (time <= row.until) return;

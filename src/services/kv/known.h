@@ -5,6 +5,9 @@
 // however long ago that was. So a member that was away for a year cannot bring back deleted entries, although
 // nobody remembers the deletions. A held entry need not be known. But an entry that was held and is gone must be
 // known.
+//
+// Others delete what a node knows and does not hold, so a write must never become known by mistake
+// (docs/decisions/0058).
 #pragma once
 
 #include <cstdint>
@@ -18,9 +21,12 @@
 
 namespace hearsay::services::kv {
 
-// Limit for writers, counting each restart without data. Each costs about 100 bytes for ever. Writes of further
-// ones are refused.
+// Limit for writers, counting each of their lives. Each costs about 100 bytes for ever. Writes of further ones are
+// refused.
 inline constexpr std::size_t kWritersMax = 65536;
+// With fewer writers than this, a node begins a new life in each run in which it writes. With more, it continues
+// the life on its disk, which may be a backup that lacks some writes of that life.
+inline constexpr std::size_t kExactWritersMax = 4096;
 // Limit for later writes of one writer. If there are more, the oldest is forgotten. Then the write that replaced
 // its entry protects against it.
 inline constexpr std::size_t kLaterMax = 4096;
@@ -41,7 +47,11 @@ class Known {
   const KnownKv& row(Writer writer) const { return rows_[writer]; }
   std::size_t size() const { return rows_.size(); }
 
+  // Whether no life is continued from a disk, so that only writes are known that were really seen.
+  bool is_exact() const { return rows_.size() < kExactWritersMax; }
+
   bool has(Writer writer, std::uint64_t time) const;
+  bool has_all_of(const Known& other) const;
   // `before`: the writer's previous write; 0: there was none.
   void add(Writer writer, std::uint64_t time, std::uint64_t before);
   // The same if the previous write is unknown.
@@ -56,6 +66,7 @@ class Known {
   std::uint64_t hash() const;
   // The writers with new writes since the last call.
   std::set<Writer> take_changed() { return std::exchange(changed_, {}); }
+  const std::set<Writer>& changed() const { return changed_; }
 
  private:
   // Merges later writes that continue the complete ones.

@@ -69,6 +69,7 @@ wire::KvAnswer answer_to(const Store& store, const wire::KvAsk& ask, const std::
   wire::KvAnswer answer;
   answer.tells_known = ask.known;
   if (ask.known) answer.known = store.known.all();
+  answer.known_is_exact = store.known.is_exact();
   for (const wire::KvAsk::Range& range : ask.ranges) {
     const unsigned level = range.level + 1u;
     auto& hashes = answer.ranges.emplace_back();
@@ -131,6 +132,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   to_send_.clear();
   theirs_ = {};
   knows_theirs_ = false;
+  gone_.clear();
   complete_ = true;
   not_signed_.clear();
   doubts_anew_ = false;
@@ -155,7 +157,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
 void Repair::ask(Context& context, const Store& store) {
   wire::KvAsk question;
   question.sender = context.config.name;
-  question.known = !knows_theirs_;
+  question.known = !knows_theirs_ || theirs_.is_exact();  // each time, to notice a restart
   ranges_.clear();
   lists_.clear();
   while (!to_ask_.empty() && ranges_.size() + lists_.size() < kRangesAsked) {
@@ -213,8 +215,8 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
     to_send_.insert(key);
     return;
   }
-  // A single faulty member must not delete an entry that all others hold, so a second one must confirm the
-  // deletion. If only two members are up, one is enough.
+  // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
+  // confirm the deletion. If only two members are up, one is enough.
   const Doubt now{entry->time, entry->writer, peer_, context.now.steady};
   const auto doubt = doubts_.find(key);
   const bool is_old = doubt != doubts_.end() && doubt->second.is_about(*entry);
@@ -226,17 +228,49 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
       for_long || (may_be_forgotten && (context.members.up() <= 2 || (is_old && doubt->second.peer != peer_)));
   if (is_sure) {
     if (doubt != doubts_.end()) doubts_.erase(doubt);
-    ++found_.dropped;
-    changed.push_back(key);
-    store.drop(key);
+    return drop(store, key, changed);
+  }
+  // An entry with a time to live may only have expired by a clock that is ahead.
+  if (theirs_is_exact_ && (entry->ends_ms == 0 || may_be_forgotten)) {
+    gone_[key] = now;
+  } else if (may_be_forgotten && (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax))) {
     return;
   }
-  if (may_be_forgotten && (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax))) return;
   to_send_.insert(key);  // if the peer remembers the deletion, it answers with that
   if (is_old) ++again_;
   if (is_old || (doubt == doubts_.end() && doubts_.size() >= kDoubtsMax)) return;
   doubts_[key] = now;
   doubts_anew_ = doubts_anew_ || may_be_forgotten;
+}
+
+void Repair::drop(Store& store, const std::string& key, std::vector<std::string>& changed) {
+  ++found_.dropped;
+  changed.push_back(key);
+  store.drop(key);
+}
+
+void Repair::look_at_known(const wire::KvAnswer& answer, std::uint64_t latest) {
+  if (!answer.tells_known) return;
+  Known told;
+  told.merge(answer.known, latest);
+  if (!std::exchange(knows_theirs_, true)) {
+    theirs_ = std::move(told);
+    theirs_is_exact_ = answer.known_is_exact;
+  } else if (!told.has_all_of(theirs_)) {
+    // It has restarted and lost entries. They are not deleted, and must not become known here without arriving.
+    theirs_ = {};
+    gone_.clear();
+  }
+}
+
+void Repair::look_at_wanted(const Store& store, const wire::KvAnswer& answer) {
+  for (std::uint32_t i = 0; i < answer.done && !wanted_.empty(); ++i) {
+    const std::uint64_t id = wanted_.front();
+    wanted_.pop_front();
+    // It may have been replaced meanwhile. It becomes known at the end, so the new value must come.
+    if (answer.hash != symbols_of_ && store.tree().find(id) == nullptr)
+      to_ask_.push_back({id & ~HashTree::kTail, id | HashTree::kTail, 0, true});
+  }
 }
 
 void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
@@ -265,9 +299,11 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
                        std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed) {
   stream_ = {};
   now_ms_ = now_ms;
-  if (answer.tells_known && !knows_theirs_) {
-    theirs_.merge(answer.known, latest);
-    knows_theirs_ = true;
+  look_at_known(answer, latest);
+  if (bytes >= kPieceBytesAim) gone_.clear();  // later values may have been left out
+  for (const wire::KvRecord& record : answer.records) {
+    if (const auto gone = gone_.find(record.key); gone != gone_.end() && record.time >= gone->second.time)
+      gone_.erase(gone);
   }
   found_.bytes += bytes;
   const std::size_t before = changed.size();
@@ -309,7 +345,7 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
     });
     for (const std::string& key : lacking) look_at(context, store, key, changed);
   }
-  wanted_.erase(wanted_.begin(), wanted_.begin() + std::min<std::ptrdiff_t>(answer.done, std::ssize(wanted_)));
+  look_at_wanted(store, answer);
   if (symbols_to_ != 0) look_at(store, answer);
   if (wanted_.empty()) {
     for (const std::uint64_t id : std::exchange(lacking_, {})) {
@@ -318,6 +354,13 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
     }
   }
   if (to_ask_.empty() && to_send_.empty() && wanted_.empty() && symbols_to_ == 0) {
+    for (const auto& [key, gone] : std::exchange(gone_, {})) {
+      const Entry* entry = store.find(key);
+      if (entry == nullptr || entry->deleted || !gone.is_about(*entry)) continue;
+      if (found_.sent > 0) --found_.sent;  // the other side did not take it
+      drop(store, key, changed);
+    }
+    found_.differs = store.tree().all().hash != answer.hash;
     if (complete_) store.known.merge(theirs_.all(), latest);
     std::erase_if(doubts_, [&](const auto& doubt) {
       const Entry* entry = store.find(doubt.first);
@@ -331,6 +374,7 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
   if (found_.round_trips >= kRoundTripsMax) {
     context.counters.add(Count::dropped_unexpected);
     complete_ = false;
+    found_.differs = true;
     end();
     return true;
   }

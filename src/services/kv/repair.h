@@ -6,6 +6,10 @@
 // that the other side lacks, which it then sends. The other side keeps no state between the questions. A node
 // without entries gets all of them in this way, piece by piece. If the other member disappears, it can continue
 // with another one.
+//
+// An entry that the other side knows and lacks is sent as well. If the answer has neither its deletion nor a later
+// value, it is dropped. If the other side's known writes may be wrong (KvAnswer::known_is_exact), that needs a
+// second member or a long wait.
 #pragma once
 
 #include <deque>
@@ -58,8 +62,8 @@ class Repair {
   void begin(component::Context& context, const Store& store, MemberId peer, CommandId command,
              std::uint64_t differences = 0);
   bool owns(StreamId stream) const { return stream_.value != 0 && stream == stream_; }
-  // Handles the answer to the last question, which had `bytes` bytes. True: the comparison has ended, and both are
-  // equal, except for new writes.
+  // Handles the answer to the last question, which had `bytes` bytes. True: the comparison has ended, and found()
+  // has its result.
   bool on_answer(component::Context& context, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
                  std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed);
   // Ends the comparison: we stopped it, or nobody answers.
@@ -69,7 +73,7 @@ class Repair {
 
   const KvRepair& found() const { return found_; }
   // True if it found a difference that earlier comparisons had not.
-  bool differed() const { return found_.received + found_.sent + found_.dropped > again_; }
+  bool differed() const { return found_.dropped > 0 || found_.received + found_.sent > again_; }
   CommandId command() const { return command_; }
   // True if one member has said that entries are gone, and another must confirm that. doubts_anew(): it said so
   // during this comparison.
@@ -101,6 +105,11 @@ class Repair {
   };
   void ask(component::Context& context, const Store& store);
   void look_at(const Store& store, const Part& part, const std::array<std::uint64_t, wire::kKvChildren>& theirs);
+  // Handles the writes that the other side knows.
+  void look_at_known(const wire::KvAnswer& answer, std::uint64_t latest);
+  // Handles the answer for the entries that were wanted by id.
+  void look_at_wanted(const Store& store, const wire::KvAnswer& answer);
+  void drop(Store& store, const std::string& key, std::vector<std::string>& changed);
   // Handles symbols from the other side.
   void look_at(const Store& store, const wire::KvAnswer& answer);
   // Handles an entry that the other side lacks. It is sent, unless the other side knows that it is dead.
@@ -123,7 +132,9 @@ class Repair {
   std::deque<std::uint64_t> wanted_;    // ids that only the other side has
   Known theirs_;
   bool knows_theirs_ = false;
-  std::uint64_t now_ms_ = 0;  // of the last answer
+  bool theirs_is_exact_ = false;
+  std::map<std::string, Doubt, std::less<>> gone_;  // dropped at the end, unless the other side has something later
+  std::uint64_t now_ms_ = 0;                        // of the last answer
   bool complete_ = true;
   std::set<std::string, std::less<>> not_signed_;  // keys, because one may come twice
   std::map<std::string, Doubt> doubts_;            // by key

@@ -2,6 +2,7 @@
 #include "services/kv/repair.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "base/rng.h"
 #include "support/component_fixture.h"
@@ -84,10 +85,13 @@ class Histories : public tests::ComponentFixture {
       const NotTaken rest = take_all(other.store, ask->records, now_ms(), UINT64_MAX, changed);
       Bytes answered;
       base::ByteWriter writer(answered);
-      encode(writer, answer_to(other.store, *ask, rest.outranked));
+      wire::KvAnswer made = answer_to(other.store, *ask, rest.outranked);
+      made.known_is_exact = made.known_is_exact && !as_release_0_3_;
+      encode(writer, made);
       const auto answer = wire::decode_kv_answer(body_of(answered, wire::HearsayType::kv_answer));
       auto next = context();
       one.repair.on_answer(next, one.store, *answer, answered.size(), now_ms(), UINT64_MAX, changed);
+      if (after_first_answer_) std::exchange(after_first_answer_, nullptr)();
     }
     one.seen = other.seen = std::max(one.seen, other.seen);
     return one.repair.found();
@@ -118,6 +122,8 @@ class Histories : public tests::ComponentFixture {
   }
   static std::string name_of(std::size_t at) { return at == 0 ? "self" : "n" + std::to_string(at + 1); }
 
+  bool as_release_0_3_ = false;  // members answer like that
+  std::function<void()> after_first_answer_;
   base::Rng rng_{1};
   std::vector<std::unique_ptr<Member>> members_;
   struct Written {
@@ -140,6 +146,7 @@ TEST_F(Histories, in_the_end_all_hold_the_latest_write_of_each_key_however_long_
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     SCOPED_TRACE(seed);
     begin(2 + seed % 4, seed);
+    as_release_0_3_ = seed % 3 == 0;
     const double heard = rng_.unit();
     const auto anybody = [&] { return rng_.bounded(members_.size()); };
     for (int i = 0; i < 100; ++i) {
@@ -186,6 +193,45 @@ TEST_F(Histories, two_members_are_equal_when_each_has_asked_the_other_once) {
     EXPECT_EQ(again.received + again.sent + again.dropped, 0u);
     EXPECT_EQ(again.round_trips, 1u);
   }
+}
+
+TEST_F(Histories, a_member_of_an_older_release_needs_a_second_one_to_delete_and_the_difference_is_reported) {
+  begin(3, 1);
+  as_release_0_3_ = true;
+  write(0, {"a"}, false, 1);
+  write(1, {"a"}, true, 0);
+  steady += minutes(3);
+  expire();
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(compare(0, 1).differs);
+  EXPECT_TRUE(compare(1, 0).differs);
+  as_release_0_3_ = false;
+  const KvRepair found = compare(0, 1);
+  EXPECT_FALSE(found.differs);
+  EXPECT_EQ(found.dropped, 1u);
+  EXPECT_EQ(found.sent, 0u);
+}
+
+TEST_F(Histories, entries_that_a_member_loses_during_a_comparison_do_not_count_as_deleted) {
+  config.kv.repair_by = RepairBy::sketch;
+  begin(3, 1);
+  write(1, {"a"}, false, 0);
+  compare(2, 1);
+  after_first_answer_ = [&] { members_[1]->store = Store(config.kv); };
+  compare(0, 1);
+  compare(2, 0);
+  EXPECT_NE(store(0).find("a"), nullptr);
+  EXPECT_NE(store(2).find("a"), nullptr);
+}
+
+TEST_F(Histories, an_entry_that_is_replaced_during_a_comparison_does_not_count_as_deleted) {
+  config.kv.repair_by = RepairBy::sketch;
+  begin(3, 1);
+  write(1, {"a"}, false, 0);
+  compare(2, 1);
+  after_first_answer_ = [&] { write(1, {"a"}, false, 0); };
+  compare(0, 1);
+  compare(2, 0);
+  EXPECT_NE(store(2).find("a"), nullptr);
 }
 
 TEST_F(Histories, a_comparison_costs_what_differs_and_little_else) {

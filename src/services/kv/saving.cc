@@ -1,6 +1,7 @@
 #include "services/kv/saving.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace hearsay::services::kv {
@@ -18,34 +19,54 @@ bool is_empty(const KvToKeep& what) {
          what.former_forgotten.empty();
 }
 
+bool has_unsaved(const Store& store) { return store.unsaved() > 0 || store.history.has_unsaved(); }
+
+// Adds the present state of these keys, and writes of this node that are not in the store yet. Call after the known
+// writes were added.
+void add_entries(KvToKeep& to, const Store& store, const std::vector<std::string>& keys,
+                 const std::vector<Write>& writes) {
+  std::map<std::string_view, const KeptKv*> written;
+  for (const Write& write : writes) {
+    for (const KeptKv& entry : write.entries) written[entry.key] = &entry;
+  }
+  for (const std::string& key : keys) {
+    const Entry* entry = store.find(key);
+    if (const auto ours = written.find(key); ours != written.end()) {
+      if (entry == nullptr || store.is_guarded(key) || store.version_of(*entry) < ours->second->version) continue;
+      written.erase(ours);
+    }
+    if (entry == nullptr) {
+      to.forgotten.push_back(key);
+      continue;
+    }
+    to.entries.push_back({key, entry->deleted ? std::nullopt : std::optional(entry->value),
+                          store.version_of(*entry), entry->ends_ms, entry->together});
+  }
+  for (const auto& [key, entry] : written) to.entries.push_back(*entry);
+  if (writes.empty()) return;
+  // With these, all writes of this life are on the disk.
+  const KvVersion& last = writes.back().entries.front().version;
+  std::erase_if(to.known, [&](const KnownKv& row) { return row.life == last.life && row.writer == last.writer; });
+  to.known.push_back({last.writer, last.life, last.time, {}});
+}
+
 }  // namespace
 
 void Saving::save(Context& context, Store& store, std::uint32_t life, std::vector<Write> writes) {
   const Time now = context.now.steady;
-  if (writes.empty() && (now < pause_until_ || (store.unsaved() == 0 && now < known_due_))) return;
+  if (writes.empty() && (now < pause_until_ || (!has_unsaved(store) && now < known_due_))) return;
   auto what = std::make_shared<KvToKeep>();
   what->number = ++number_;
   what->life = life;
   keys_ = store.take_unsaved(kGroupMax);
-  std::set<std::string_view> written;
   for (const Write& write : writes) {
     for (const KeptKv& entry : write.entries) {
-      written.insert(entry.key);
-      if (const Entry* held = store.find(entry.key); held != nullptr) store.remember(entry.key, *held);
+      const Entry* held = store.find(entry.key);
+      if (held == nullptr) continue;
+      store.remember(entry.key, *held);
+      store.known.add(held->writer, held->time);  // so that it stays deleted after a crash
     }
   }
-  for (const std::string& key : keys_) {
-    if (written.contains(key)) continue;
-    const Entry* entry = store.find(key);
-    if (entry == nullptr) {
-      what->forgotten.push_back(key);
-      continue;
-    }
-    what->entries.push_back({key, entry->deleted ? std::nullopt : std::optional(entry->value),
-                             store.version_of(*entry), entry->ends_ms, entry->together});
-  }
-  for (const Write& write : writes)
-    what->entries.insert(what->entries.end(), write.entries.begin(), write.entries.end());
   // A write that is known without its entry counts as deleted. So the known writes are only saved together with all
   // entries.
   saves_known_ = store.unsaved() == 0;
@@ -54,6 +75,7 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
     known_.merge(store.known.take_changed());
     for (const Known::Writer writer : known_) what->known.push_back(store.known.row(writer));
   }
+  add_entries(*what, store, keys_, writes);
   store.history.take_unsaved(*what, kGroupMax);
   if (is_empty(*what)) return;
   writes_ = std::move(writes);
@@ -66,7 +88,10 @@ std::vector<Write> Saving::on_saved(const Context& context, Store& store, const 
   const std::vector<std::string> keys = std::exchange(keys_, {});
   fault_ = fault;
   if (fault.empty()) {
-    if (saves_known_) known_.clear();
+    if (saves_known_) {
+      known_.clear();
+      complete_ = number_;
+    }
   } else {
     pause_until_ = context.after(kDiskPause);
     known_due_ = first_of(known_due_, pause_until_);
@@ -76,13 +101,41 @@ std::vector<Write> Saving::on_saved(const Context& context, Store& store, const 
   return std::exchange(writes_, {});
 }
 
+std::shared_ptr<const KvToKeep> Saving::rest(const Store& store, std::uint32_t life) const {
+  if (!has_disk_) return nullptr;
+  auto what = std::make_shared<KvToKeep>();
+  what->number = number_ + 1;
+  what->life = life;
+  if (is_busy()) {  // the disk may still refuse that group
+    what->former = group_->former;
+    what->former_forgotten = group_->former_forgotten;
+  }
+  store.history.copy_unsaved(*what);
+  // Values that arrived while our write of their key was on its way to the disk.
+  std::uint64_t number = store.history.last();
+  for (const Write& write : writes_) {
+    for (const KeptKv& entry : write.entries) {
+      const Entry* held = store.find(entry.key);
+      if (held != nullptr && held->unsaved && store.history.is_kept() && store.version_of(*held) < entry.version)
+        what->former.push_back({++number, store.update_of(entry.key, *held)});
+    }
+  }
+  std::set<Known::Writer> writers = store.known.changed();
+  writers.insert(known_.begin(), known_.end());
+  for (const Known::Writer writer : writers) what->known.push_back(store.known.row(writer));
+  std::set<std::string> keys(keys_.begin(), keys_.end());
+  keys.insert(store.unsaved_keys().begin(), store.unsaved_keys().end());
+  add_entries(*what, store, {keys.begin(), keys.end()}, writes_);
+  return is_empty(*what) ? nullptr : what;
+}
+
 void Saving::note_known(const Context& context) {
   if (has_disk_) known_due_ = first_of(known_due_, context.after(kKnownPause));
 }
 
 Time Saving::next_deadline(const Store& store) const {
   if (!has_disk_ || is_busy()) return kNever;
-  return store.unsaved() > 0 ? pause_until_ : std::max(pause_until_, known_due_);
+  return has_unsaved(store) ? pause_until_ : std::max(pause_until_, known_due_);
 }
 
 }  // namespace hearsay::services::kv

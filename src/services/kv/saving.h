@@ -32,6 +32,14 @@ class Saving {
   // More writes are known. That is saved with the next entries, or after a while.
   void note_known(const component::Context& context);
   Time next_deadline(const Store& store) const;
+  // The store as it is now will be on the disk when has_saved() is true for this number. A disk that refuses groups
+  // is not waited for.
+  std::uint64_t group_for(const Store& store) const {
+    return store.unsaved() > 0 ? number_ + 1 : is_busy() ? number_ : 0;
+  }
+  bool has_saved(std::uint64_t group) const { return group <= complete_ || !fault_.empty(); }
+  // The answer to ReadUnsavedKv.
+  std::shared_ptr<const KvToKeep> rest(const Store& store, std::uint32_t life) const;
 
   std::size_t entries_of_others() const { return keys_.size(); }
   const std::string& fault() const { return fault_; }
@@ -45,6 +53,7 @@ class Saving {
  private:
   const bool has_disk_;
   std::uint64_t number_ = 0;               // of the last group
+  std::uint64_t complete_ = 0;             // the last saved group that left no entry waiting
   std::shared_ptr<const KvToKeep> group_;  // being saved; null: none
   std::vector<Write> writes_;              // in the group
   std::vector<std::string> keys_;          // keys of other nodes' entries in the group

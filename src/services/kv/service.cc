@@ -40,6 +40,7 @@ void Kv::on_command(Context& context, CommandId id, const KvKept& kept) {
       }
     }
     save(context);
+    holders_.answer(context);
   }
   done<KvKept>(context, id, {});
 }
@@ -77,7 +78,6 @@ void Kv::tell_application(Context& context) {
 void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   replica_.restore(context, *restored.what);
   writing_.restore(*restored.what);
-  replica_.store.known.take_changed();  // they are already on the disk
   ends_ = replica_.next_end(context);
   spreading_.wake(context);
   done<RestoreKv>(context, id, {});

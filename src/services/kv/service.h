@@ -32,7 +32,7 @@ class Kv final : public Service {
         writing_(replica_),
         saving_(config.kv.keep),
         spreading_(replica_),
-        holders_(replica_.store) {}
+        holders_(replica_.store, saving_) {}
 
   void on_command(Context& context, CommandId id, const WriteKv& write);
   void on_command(Context& context, CommandId id, const WatchKv& watch) {
@@ -58,6 +58,9 @@ class Kv final : public Service {
     return replica_.store.history_of(one.key);
   }
   KvPasts read(const ListKvHistory& some, Time /*now*/) const { return replica_.store.changed_since(some); }
+  ReadUnsavedKv::Answer read(const ReadUnsavedKv& /*question*/, Time /*now*/) const {
+    return saving_.rest(replica_.store, writing_.life());
+  }
 
   void meet(ServiceRegistry& registry) override { holders_.meet(registry); }
   bool on_withdraw(Context& context, CommandId command) override;

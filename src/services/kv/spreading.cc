@@ -211,7 +211,8 @@ void Spreading::end_repair(const Context& context, bool answered) {
 
 void Spreading::after_repair(Context& context) {
   const MemberId peer = context.members.find(repair_.found().peer);
-  if (repair_.holds_dead() && peer.valid()) replica_->tell_view(context, peer, true);
+  const bool user_waits = repair_.command().value != 0 && repair_.found().differs;
+  if ((repair_.holds_dead() || user_waits) && peer.valid()) replica_->tell_view(context, peer, true);
   // Other nodes may lack these entries, too, and no rumor carries them.
   if (repair_.differed() || repair_.doubts_anew()) hurry(context);
 }

@@ -333,6 +333,7 @@ void Store::drop(std::string_view key) {
   const auto place = entries_.find(key);
   if (place == entries_.end()) return;
   known.add(place->second.writer, place->second.time);
+  remember(key, place->second);
   lift(place);
   const std::string gone = place->first;
   const bool noted = place->second.unsaved;
@@ -518,8 +519,17 @@ std::vector<std::string> Store::take_unsaved(std::size_t most) {
   std::vector<std::string> taken(std::make_move_iterator(unsaved_.begin()),
                                  std::make_move_iterator(unsaved_.begin() + static_cast<std::ptrdiff_t>(count)));
   unsaved_.erase(unsaved_.begin(), unsaved_.begin() + static_cast<std::ptrdiff_t>(count));
+  std::set<std::pair<std::uint64_t, Known::Writer>> writes;
   for (const std::string& key : taken) {
-    if (const auto place = entries_.find(key); place != entries_.end()) place->second.unsaved = false;
+    const auto place = entries_.find(key);
+    if (place == entries_.end()) continue;
+    place->second.unsaved = false;
+    if (place->second.together) writes.insert({place->second.time, place->second.writer});
+  }
+  for (const auto& write : writes) {
+    for (const std::string* key : together_.at(write)) {
+      if (find(*key)->unsaved) taken.push_back(*key);  // it stays in the list, and is saved once more
+    }
   }
   return taken;
 }

@@ -81,7 +81,7 @@ class Store {
   // Entries that take_back() has changed, and that no write has replaced since.
   std::vector<std::string> taken_back() const;
   static bool is_taken_back(const Entry& entry) { return entry.time < kTakenBack && !entry.deleted; }
-  // Another node knows that this entry was deleted long ago.
+  // Another node knows that this entry was deleted.
   void drop(std::string_view key);
 
   const Entries& entries() const { return entries_; }
@@ -136,10 +136,12 @@ class Store {
   // Whether this write is here, or was.
   bool knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const;
 
-  // Keys whose entries were changed or removed since they were last saved.
+  // Keys whose entries were changed or removed since they were last saved: `most` of them, and the other keys of
+  // their writes. On the disk, too, a part of a write would make the rest count as deleted.
   std::vector<std::string> take_unsaved(std::size_t most);
   void note_unsaved(const std::string& key);
   std::size_t unsaved() const { return unsaved_.size(); }
+  const std::vector<std::string>& unsaved_keys() const { return unsaved_; }
 
   Known known;
   History history;

@@ -78,8 +78,10 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
 }
 
 Write Writing::prepare(const Context& context, Waiting waiting) {
-  if (life_ == 0) begin_life();
   Store& store = replica_->store;
+  // The disk may be a backup. A write that continued its life would make the writes since the backup known, and so
+  // deleted.
+  if (life_ == 0 || (is_from_disk_ && store.known.is_exact())) begin_life(context);
   const Known::Writer self = store.known.writer(replica_->self, life_, true);
   if (self != Known::kNobody) last_ = std::max(last_, store.known.row(self).until);
   Write write{waiting.id, last_, {}};
@@ -128,18 +130,25 @@ bool Writing::knows_time(Context& context) {
 
 // ---- new stores ----
 
-void Writing::begin_life() { life_ = static_cast<std::uint32_t>(1 + replica_->rng.bounded(UINT32_MAX - 1)); }
+void Writing::begin_life(const Context& context) {
+  // With the time, because a program may give each run the same seed.
+  const std::uint64_t number = replica_->rng.bounded(UINT32_MAX - 1) + replica_->now_ms(context);
+  life_ = static_cast<std::uint32_t>(1 + number % (UINT32_MAX - 1));
+  is_from_disk_ = false;
+  last_ = 0;
+}
 
 void Writing::restore(const KvToKeep& kept) {
   if (kept.life != 0) life_ = kept.life;
+  is_from_disk_ = true;
   for (const KeptKv& entry : kept.entries) {
     has_taken_back_ = has_taken_back_ || entry.version.time < kTakenBack;
     if (entry.version.writer == replica_->self && entry.version.life == life_)
       last_ = std::max(last_, entry.version.time);
   }
-  // It knows all of its own writes, also one that was on its way to the disk at the end of the last run.
+  // Release 0.3 saved a write before it was known. Earlier writes may be missing, if the disk is a backup.
   Known& known = replica_->store.known;
-  if (last_ != 0) known.add(known.writer(replica_->self, life_), last_, 0);
+  if (last_ != 0) known.add(known.writer(replica_->self, life_), last_);
 }
 
 void Writing::on_known(const std::vector<KnownKv>& known) {
@@ -153,8 +162,7 @@ void Writing::on_known(const std::vector<KnownKv>& known) {
 // ---- entries from a clock that was ahead ----
 
 void Writing::take_back(const Context& context) {
-  begin_life();
-  last_ = 0;
+  begin_life(context);
   Store& store = replica_->store;
   const Known::Writer self = store.known.writer(replica_->self, life_, true);
   has_taken_back_ = true;

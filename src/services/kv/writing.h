@@ -40,7 +40,7 @@ class Writing {
   bool on_clock() { return std::exchange(clock_due_, kNever) != kNever; }
   Time next_deadline() const { return clock_due_; }
 
-  // Identifies this node's store for others; changes if it starts again with an empty disk. 0: not chosen yet.
+  // Identifies a series of this node's writes, each of which names the previous one. 0: not chosen yet.
   std::uint32_t life() const { return life_; }
   void restore(const KvToKeep& kept);
   // The writes that another member knows.
@@ -64,11 +64,12 @@ class Writing {
   // Whether the time of the next write can be chosen. Otherwise asks others for their clocks, once.
   bool knows_time(component::Context& context);
   Write prepare(const component::Context& context, Waiting waiting);
-  void begin_life();
+  void begin_life(const component::Context& context);
 
   Replica* replica_;
   std::deque<Waiting> waiting_;
   std::uint32_t life_ = 0;
+  bool is_from_disk_ = false;    // life_ began in an earlier run
   std::uint64_t last_ = 0;       // time of the last write
   Time clock_due_ = kNever;      // writes wait for other clocks until then at the latest
   Time clocks_asked_{};          // when we last asked for them

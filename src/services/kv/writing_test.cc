@@ -12,7 +12,25 @@ class KvDisk : public tests::ComponentFixture {
     rebuild();
     restart();
   }
-  void restart() { kv_ = std::make_unique<Kv>(config, base::Rng(1)); }
+  void restart() {
+    steady += std::chrono::seconds(1);
+    kv_ = std::make_unique<Kv>(config, base::Rng(1));
+  }
+  std::uint64_t time_now() const {
+    return static_cast<std::uint64_t>(now().wall.time_since_epoch() / std::chrono::milliseconds(1)) << 16;
+  }
+  // n2 compares its entries with ours, and brings these.
+  void bring(std::vector<wire::KvRecord> records) {
+    wire::KvAsk ask;
+    ask.sender = "n2";
+    ask.records = std::move(records);
+    Bytes message;
+    base::ByteWriter writer(message);
+    encode(writer, ask);
+    auto now_context = context();
+    kv_->on_message(now_context, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask,
+                    ByteView(message).subspan(3));
+  }
   template <class T>
   void tell(const T& command) {
     auto now_context = context();
@@ -32,8 +50,8 @@ class KvDisk : public tests::ComponentFixture {
   void expect_no_gap() {
     pass(*kv_, std::chrono::seconds(20));
     const auto what = group();
-    ASSERT_TRUE(what && what->known.size() == 1);
-    EXPECT_TRUE(what->known[0].later.empty());
+    ASSERT_TRUE(what && !what->known.empty());
+    for (const KnownKv& known : what->known) EXPECT_TRUE(known.later.empty());
   }
   std::unique_ptr<Kv> kv_;
 };
@@ -79,6 +97,56 @@ TEST_F(KvDisk, a_write_that_it_had_when_the_node_ended_leaves_no_gap) {
   expect_no_gap();
 }
 
+TEST_F(KvDisk, writes_since_a_backup_are_accepted_after_it_was_restored) {
+  add(2);
+  put("a");
+  const auto backup = group();
+  const KvVersion first = backup->entries.at(0).version;
+  restart();
+  tell(RestoreKv{backup});
+  put("c");
+  tell(KvKept{group()->number});
+  bring({{"b", "since", false, false, 0, first.writer, first.life, first.time + 1}});
+  EXPECT_TRUE(kv_->read(ReadKv{"b"}, steady));
+}
+
+TEST_F(KvDisk, a_value_that_arrives_outdated_is_saved_at_once) {
+  add(2);
+  bring({{"a", "new", false, false, 0, "n2", 7, time_now()}});
+  tell(KvKept{group()->number});
+  bring({{"a", "old", false, false, 0, "n2", 7, time_now() - 5}});
+  const auto kept = group();
+  ASSERT_TRUE(kept);
+  EXPECT_EQ(kept->former.at(0).what.value, "old");
+}
+
+TEST_F(KvDisk, the_rest_at_the_end_has_all_that_waits_and_the_group_that_may_still_fail) {
+  add(2);
+  EXPECT_EQ(kv_->read(ReadUnsavedKv{}, steady), nullptr);
+  put("ours");
+  tell(KvKept{group()->number});
+  put("ours");
+  bring({{"a", "1", false, false, 0, "n2", 7, time_now()}});
+  bring({{"a", "2", false, false, 0, "n2", 7, time_now() + 1}});
+  bring({{"ours", "theirs", false, false, 0, "n2", 7, time_now() + 1}});
+  const auto rest = kv_->read(ReadUnsavedKv{}, steady);
+  restart();
+  tell(RestoreKv{rest});
+  EXPECT_EQ(kv_->read(ReadKvHistory{"a"}, steady).size(), 2u);
+  EXPECT_EQ(kv_->read(ReadKvHistory{"ours"}, steady).size(), 3u);
+}
+
+TEST_F(KvDisk, no_group_has_only_a_part_of_a_write) {
+  add(2);
+  std::vector<std::string> keys;
+  for (std::size_t i = 0; i <= kGroupMax; ++i) keys.push_back("k" + std::to_string(i));
+  std::vector<wire::KvRecord> records;
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    records.push_back({keys[i], "v", false, true, 0, "n2", 7, time_now() + i / 3});
+  bring(records);
+  EXPECT_EQ(group()->entries.size() % 3, 0u);
+}
+
 TEST_F(KvDisk, a_condition_is_judged_when_all_of_the_group_before_it_is_there) {
   put("first");
   put("a");
@@ -95,15 +163,7 @@ TEST_F(KvDisk, a_condition_is_judged_when_all_of_the_group_before_it_is_there) {
 
 TEST_F(KvDisk, a_deletion_of_what_was_never_here_is_kept_at_once) {
   add(2);
-  wire::KvAsk ask;
-  ask.sender = "n2";
-  const auto time = static_cast<std::uint64_t>(now().wall.time_since_epoch() / std::chrono::milliseconds(1)) << 16;
-  ask.records = {{"a", "", true, false, 0, "n2", 7, time}};
-  Bytes message;
-  base::ByteWriter writer(message);
-  encode(writer, ask);
-  auto now_context = context();
-  kv_->on_message(now_context, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
+  bring({{"a", "", true, false, 0, "n2", 7, time_now()}});
   const auto kept = group();
   ASSERT_TRUE(kept);
   EXPECT_EQ(kept->entries.size(), 1u);
@@ -114,14 +174,7 @@ TEST_F(KvDisk, a_write_is_later_than_what_somebody_who_compared_has_brought) {
   add(2);
   const std::uint64_t ahead =
       static_cast<std::uint64_t>(now().wall.time_since_epoch() / std::chrono::hours(1) + 11) * 3'600'000 << 16;
-  wire::KvAsk ask;
-  ask.sender = "n2";
-  ask.records = {{"a", "theirs", false, false, 0, "n2", 7, ahead}};
-  Bytes message;
-  base::ByteWriter writer(message);
-  encode(writer, ask);
-  auto now_context = context();
-  kv_->on_message(now_context, on_stream(tests::ip(2), 5), wire::HearsayType::kv_ask, ByteView(message).subspan(3));
+  bring({{"a", "theirs", false, false, 0, "n2", 7, ahead}});
   tell(KvKept{group()->number});
   put("a");
   const auto kept = group();
