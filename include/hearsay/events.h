@@ -5,6 +5,7 @@
 //   host->on<UserEvent>([](const UserEvent& event) { ... });
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -29,7 +30,8 @@ struct FiredEvent {
 
 // Sends an event to all members, and to this node's own application. Errors; then nobody gets it: invalid_argument
 // (the name), too_large (the cause says how many bytes fit), wrong_state (too many rumors are waiting, or this node
-// has sent 250 events within a second; try again soon).
+// has sent 250 events within a second; try again soon). A host with a data directory answers after it has saved the
+// event's time.
 struct FireEvent {
   using Answer = FiredEvent;
   std::string name;  // 1 .. 128 bytes of UTF-8 without control characters
@@ -42,8 +44,9 @@ struct FireEvent {
 };
 
 // Waits until enough members have one of our events. The others are asked again and again, and get it. In the
-// answer, `answered` members have it, `silent` ones may not, and `others` do not run hearsay, or run version 0.1.
-// Errors: not_found (not one of our last 64 events), and those of Query.
+// answer, `answered` members have it, `silent` ones may not, `quiet` ones take it for older than their join, and
+// `others` do not run hearsay, or run version 0.1. Errors: not_found (not one of our last 64 events), and those of
+// Query.
 struct WatchEvent {
   using Answer = QueryEnd;
   using Part = QueryReply;
@@ -78,6 +81,37 @@ struct UserEvent {
   std::string payload;
   bool coalesce = false;
   bool late = false;  // a later event was delivered before; only with EventsConfig::order_window
+  // Only in the answer to ReadEvents: it is older than this node's join, so the application did not get it.
+  bool skipped = false;
+  bool operator==(const UserEvent&) const = default;
+};
+
+// Distinguishes an event from all others.
+struct EventId {
+  LamportTime time;
+  std::uint64_t hash = 0;  // of name and payload; the same in every release
+  auto operator<=>(const EventId&) const = default;
+};
+EventId id_of(const UserEvent& event);
+
+// For drivers that keep a node's events across restarts. They also record which events the application got.
+struct EventProgress {
+  LamportTime since{};               // the application gets no events before this time
+  bool is_new = true;                // the node has not joined yet; the join will raise `since`
+  std::vector<UserEvent> waiting{};  // held back for their order, or for the end of a burst
+  std::vector<EventId> coalesced{};  // recent events that were dropped in favour of a later one
+};
+struct ReadEventProgress {
+  static constexpr bool kIsQuestion = true;
+  using Answer = EventProgress;
+};
+// For drivers, before the node joins: continues with the EventProgress of the last run. The application gets the
+// waiting events, and all since that time that other members still know, also those that it got in the last run.
+struct ResumeEvents {
+  struct Answer {};
+  LamportTime since{};
+  bool is_new = true;
+  std::vector<UserEvent> waiting{};
 };
 
 // Recent events that this node knows, by time. At most 512 times and 256 KiB, or four of the largest events.

@@ -53,8 +53,9 @@ constexpr Entry entry(std::string_view name, Messages messages, bool (*is_on)(co
 constexpr Entry kAll[] = {
     entry<StateService, WriteState, WatchState, ReadState, ReadStates>(
         "state", {HearsayType::state_hash, HearsayType::state_refused}),
-    entry<Events, FireEvent, WatchEvent, HandOverEvents, SkipMissedEvents, ReadEvents>(
-        "events", {HearsayType::event_view, HearsayType::event_wanted, {HearsayType::serf_user_event}}),
+    entry<Events, FireEvent, WatchEvent, HandOverEvents, SkipMissedEvents, ResumeEvents, ReadEvents,
+          ReadEventProgress>("events",
+                             {HearsayType::event_view, HearsayType::event_wanted, {HearsayType::serf_user_event}}),
     entry<Queries, Query, TakeQueries, AnswerQuery>(
         "queries", {HearsayType::query_ask,
                     HearsayType::query_answer,

@@ -131,7 +131,10 @@ json::object Arrivals::answer(const Cluster& cluster, const json::value& questio
     const std::uint64_t hash = number_in(field(question, "hash"));
     if (const auto age = age_of(hash)) return holds(true, age);
     const auto events = cluster.read(ReadEvents{});
-    return holds(std::ranges::find(events, hash, &event_hash) != events.end(), {});
+    const auto found = std::ranges::find(events, hash, &event_hash);
+    // This run has not handled it. An earlier one, or another agent on this machine, may have.
+    if (found != events.end() && found->skipped) return {{"has", false}, {"skipped", true}};
+    return holds(found != events.end(), {});
   }
   const std::string key = text_in(field(question, "key"));
   const auto entry = cluster.read(ReadKv{key});
@@ -168,6 +171,7 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
   std::size_t timed = 0;
   std::size_t silent = 0;
   std::size_t unable = 0;
+  std::size_t skipped = 0;
   std::vector<std::string> lacking;
   std::int64_t took_ms = -1;
   json::array rows;
@@ -181,6 +185,9 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
     } else if (field(heard.answer, "has") == true) {
       ++has;
       row["answer"] = "has";
+    } else if (field(heard.answer, "skipped") == true) {
+      ++skipped;
+      row["answer"] = name_of(Heard::What::unable);
     } else {
       lacking.push_back(name);
       row["answer"] = "lacks";
@@ -205,6 +212,7 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
   if (!lacking.empty()) line += "; " + lacking_text(lacking);
   if (silent > 0) line += "; " + std::to_string(silent) + " did not answer";
   if (unable > 0) line += "; " + std::to_string(unable) + " cannot say";
+  if (skipped > 0) line += "; " + std::to_string(skipped) + " skipped it as older than their join";
   return {{"kind", subject.kind},
           {"name", name},
           {"version", http::clean_text(subject.version)},
@@ -213,7 +221,7 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
           {"has", has},
           {"lacks", lacking.size()},
           {"silent", silent},
-          {"unable", unable},
+          {"unable", unable + skipped},
           {"took_ms", took_ms < 0 ? json::value() : json::value(took_ms)},
           {"line", line},
           {"members", std::move(rows)}};

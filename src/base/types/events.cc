@@ -1,5 +1,6 @@
 #include "hearsay/events.h"
 
+#include "base/hash.h"
 #include "base/utf8.h"
 
 namespace hearsay {
@@ -14,6 +15,13 @@ void UserEvent::fields(Fields& to) const {
 
 std::string UserEvent::line() const {
   return "event " + name + " time=" + std::to_string(time.value) + (payload.empty() ? "" : " payload=" + payload);
+}
+
+EventId id_of(const UserEvent& event) {
+  base::Hasher hasher;
+  hasher.add(std::string_view(event.name));
+  hasher.add(std::string_view(event.payload));
+  return {event.time, hasher.value()};
 }
 
 void EventFigures::fields(Fields& to) const {

@@ -13,7 +13,7 @@ bool Delivery::coalesces(Time now, const std::string& name) const {
 
 void Delivery::take(Context& context, UserEvent event) {
   if (const auto ended = ended_.find(event.name); event.coalesce && ended != ended_.end()) {
-    if (context.now.steady < ended->second.until && event.time < ended->second.newest) return;
+    if (context.now.steady < ended->second.until && event.time < ended->second.newest) return drop(event);
     ended_.erase(ended);
   }
   const auto known = event.coalesce ? bursts_.find(event.name) : bursts_.end();
@@ -27,9 +27,23 @@ void Delivery::take(Context& context, UserEvent event) {
   }
   Burst& burst = known->second;
   burst.until = std::min(until, burst.at_latest);
-  if (event.time < burst.newest) return;
+  if (event.time < burst.newest) return drop(event);
+  if (burst.last) drop(*burst.last);
   burst.newest = event.time;
   burst.last = std::move(event);
+}
+
+void Delivery::drop(const UserEvent& event) {
+  if (coalesced_.size() >= kCoalescedMax) coalesced_.pop_front();
+  coalesced_.push_back(id_of(event));
+}
+
+void Delivery::fill(EventProgress& progress) const {
+  for (const auto& [time, turn] : turns_) progress.waiting.push_back(turn.event);
+  for (const auto& [name, burst] : bursts_) {
+    if (burst.last) progress.waiting.push_back(*burst.last);
+  }
+  progress.coalesced.assign(coalesced_.begin(), coalesced_.end());
 }
 
 void Delivery::queue(Context& context, UserEvent event) {

@@ -5,6 +5,7 @@
 // events wait for earlier ones.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -23,12 +24,16 @@ inline constexpr Duration kBurstRemembered = std::chrono::minutes(1);
 // once.
 inline constexpr std::size_t kBurstsMax = 256;
 inline constexpr std::size_t kTurnsMax = 1024;
+// How many dropped events are remembered for the next run.
+inline constexpr std::size_t kCoalescedMax = 1024;
 
 class Delivery {
  public:
   void take(component::Context& context, UserEvent event);
   // True if events of this name have allowed coalescing lately.
   bool coalesces(Time now, const std::string& name) const;
+  // Adds the events that wait, and those that were dropped.
+  void fill(EventProgress& progress) const;
   void on_time(component::Context& context);
   Time next_deadline() const { return due_; }
 
@@ -52,12 +57,14 @@ class Delivery {
     LamportTime newest{};
     Time until{};  // when it is forgotten
   };
+  void drop(const UserEvent& event);
   void queue(component::Context& context, UserEvent event);
   void tell(component::Context& context, UserEvent event);
 
   std::map<std::string, Burst> bursts_;
   std::map<std::string, Ended> ended_;
   std::multimap<LamportTime, Turn> turns_;
+  std::deque<EventId> coalesced_;
   LamportTime told_{};  // the latest time that was delivered
   Time due_ = kNever;   // next time to check
 };

@@ -118,6 +118,18 @@ void Events::on_command(Context& context, CommandId id, const SkipMissedEvents& 
   done<SkipMissedEvents>(context, id, {});
 }
 
+void Events::on_command(Context& context, CommandId id, const ResumeEvents& last) {
+  since_ = last.since;
+  is_new_ = last.is_new;
+  for (const UserEvent& waited : last.waiting) {
+    const wire::UserEvent event{waited.time, waited.name, as_bytes(waited.payload), waited.coalesce};
+    clock_.follow(event.time);
+    take(context, event);
+    delivery_.take(context, notice_of(event));
+  }
+  done<ResumeEvents>(context, id, {});
+}
+
 // ---- which members have an event ----
 
 void Events::on_command(Context& context, CommandId id, const WatchEvent& watch) {
@@ -143,6 +155,7 @@ ServiceRegistry::Reply Events::on_own_query(Context& context, std::string_view a
   base::ByteReader in(payload);
   const LamportTime time{in.u64().value_or(0)};
   const std::uint64_t hash = in.u64().value_or(0);
+  if (skipped_.has(time, hash)) return ServiceRegistry::Reply::none;
   if (seen_.has(time, hash)) return ServiceRegistry::Reply::yes;
   if (asked_for_.size() >= kAskedForMax) asked_for_.erase(asked_for_.begin());
   asked_for_.push_back({time, hash, ticket});
@@ -192,9 +205,13 @@ bool Events::take(Context& context, const wire::UserEvent& event) {
     crowded_until_ = context.after(kCrowdedFor);
   wake(context);
   fetches_.on_event(context, event.time, hash);
+  const bool is_skipped = event.time < since_;
+  if (is_skipped) skipped_.is_new(event.time, hash, clock_.reading());
   std::erase_if(asked_for_, [&](const AskedFor& asked) {
     if (asked.time != event.time || asked.hash != hash) return false;
-    registry_->on_command(context, Ask(CommandId{}, AnswerQuery{asked.ticket, ""}));
+    AnswerQuery answer{asked.ticket, std::nullopt};
+    if (!is_skipped) answer.payload.emplace();
+    registry_->on_command(context, Ask(CommandId{}, std::move(answer)));
     return true;
   });
   return true;
@@ -309,9 +326,8 @@ void Events::learn(Context& context, const Origin& origin, LamportTime time) {
   if (time.value == 0) return;
   if (!clock_.learn(context.now.steady, time, origin.answers_us()))
     return context.counters.add(Count::dropped_malformed);
-  if (std::exchange(knows_clock_, true)) return;
-  if (!context.config.events.replay && is_new_) since_ = std::max(since_, time);
-  fire_waiting(context);
+  if (std::exchange(is_new_, false) && !context.config.events.replay) since_ = std::max(since_, time);
+  if (!std::exchange(knows_clock_, true)) fire_waiting(context);
 }
 
 // ---- events that rumors missed ----
@@ -332,7 +348,11 @@ void Events::look_again(const Context& context) {
 }
 
 void Events::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (outcome.claim->kind == table::Claim::Kind::known) knows_clock_ = true;  // this cluster has existed for long
+  if (outcome.claim->kind == table::Claim::Kind::known) {
+    knows_clock_ = true;  // this cluster has existed for long
+    // Members that a peer has named come with a join, and that peer's clock follows.
+    if (outcome.claim->evidence.heard_from == Address{}) is_new_ = false;
+  }
   // The member may have missed events while it was cut off.
   if (knows_clock_ && recent_.size() > 0 && outcome.accepted() &&
       (outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::refuted ||
@@ -407,9 +427,19 @@ Bytes Events::list_of(std::vector<wire::SerfEvents> events) const {
 std::vector<UserEvent> Events::read(const ReadEvents& /*all*/, Time /*now*/) const {
   std::vector<UserEvent> all;
   for (const auto& slot : recent_.all()) {
-    for (const auto& event : slot.events) all.push_back(notice_of({slot.time, event.name, event.payload, false}));
+    for (const auto& event : slot.events) {
+      all.push_back(notice_of({slot.time, event.name, event.payload, false}));
+      all.back().skipped =
+          slot.time < since_ && skipped_.has(slot.time, services::hash_of(event.name, event.payload));
+    }
   }
   return all;
+}
+
+EventProgress Events::read(const ReadEventProgress& /*question*/, Time /*now*/) const {
+  EventProgress progress{since_, is_new_};
+  delivery_.fill(progress);
+  return progress;
 }
 
 void Events::fill(NodeInfo& info) const {
@@ -419,7 +449,7 @@ void Events::fill(NodeInfo& info) const {
 void Events::hash(component::HashArchive& archive) {
   archive(rng_, clock_, seen_, recent_, fetches_, delivery_, knows_clock_, since_, clock_due_, fetch_due_, tick_,
           latest_, quiet_, fired_, own_pace_, pace_, crowded_until_, exchange_, exchange_after_, exchange_pause_,
-          hand_over_, is_new_);
+          hand_over_, is_new_, skipped_);
 }
 
 }  // namespace hearsay::services

@@ -10,7 +10,8 @@
 // other members have an event, a node asks them by a query of this service (WatchEvent).
 //
 // A new member first learns the clock. It ignores events that are older than its join. Other members would take its
-// own first events for old ones, so these wait until it knows the clock.
+// own first events for old ones, so these wait until it knows the clock. A member that restarts keeps the time
+// of its join (ResumeEvents), and saving/handled removes the events that its application got before.
 #pragma once
 
 #include <map>
@@ -73,7 +74,9 @@ class Events final : public Service {
   void on_command(Context& context, CommandId id, const WatchEvent& watch);
   void on_command(Context& context, CommandId id, const HandOverEvents& command);
   void on_command(Context& context, CommandId id, const SkipMissedEvents& command);
+  void on_command(Context& context, CommandId id, const ResumeEvents& last);
   std::vector<UserEvent> read(const ReadEvents& question, Time now) const;
+  EventProgress read(const ReadEventProgress& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
@@ -135,6 +138,7 @@ class Events final : public Service {
   base::Rng rng_;
   component::LamportClock clock_;
   component::Seen seen_;
+  component::Seen skipped_;  // those of seen_ that came before since_
   RecentEvents recent_;
   Fetches fetches_;
   Delivery delivery_;
@@ -150,9 +154,10 @@ class Events final : public Service {
   };
   std::vector<AskedFor> asked_for_;  // events that others asked for, and that are not here yet
   bool knows_clock_ = false;         // a peer has sent the cluster's clock
-  // Earlier events are ignored: those from before the join, or from before the end of the last run. 0: not known.
+  // Earlier events are ignored: those from before the join, or those that the last run may have handled. 0: not
+  // known.
   LamportTime since_{};
-  bool is_new_ = false;      // it does not continue an earlier run as a member
+  bool is_new_ = false;      // its join is still to come, and will raise since_
   std::vector<Fire> fires_;  // waiting for the clock
   Time clock_due_ = kNever;  // until then at the latest
   Time fetch_due_ = kNever;  // when to request the first missing event

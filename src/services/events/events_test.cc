@@ -188,6 +188,38 @@ TEST_F(EventsTest, after_a_restart_it_hears_what_it_missed_and_nothing_again) {
   EXPECT_EQ(again.reading(), LamportTime{45});
 }
 
+TEST_F(EventsTest, a_resumed_member_gets_what_waited_and_all_since_its_join) {
+  config.first_event_time = LamportTime{40};
+  Events again{config, base::Rng(1)};
+  auto now_context = context();
+  again.on_command(now_context, {}, ResumeEvents{{30}, false, {UserEvent{{38}, "waited", ""}}});
+  const wire::SerfUserEvent old{"old", {}}, waited{"waited", {}}, missed{"missed", {}};
+  again.merge(now_context, on_stream(tests::ip(2), 2), {45}, {{{29}, {old}}, {{38}, {missed, waited}}});
+  EXPECT_EQ(sent(), (Lines{"notify event waited time=38", "notify event missed time=38"}));
+}
+
+TEST_F(EventsTest, its_progress_has_the_events_that_wait_and_those_that_were_coalesced) {
+  add(2);
+  config.events.order_window = seconds(5);
+  for (const std::uint64_t time : {5u, 7u, 8u, 6u}) hear({{time}, "deploy", {}, true});
+  const auto at = [](std::uint64_t time) { return UserEvent{{time}, "deploy", "", true}; };
+  const EventProgress progress = events.read(ReadEventProgress{}, steady);
+  EXPECT_EQ(progress.waiting, (std::vector{at(5), at(8)}));
+  EXPECT_EQ(progress.coalesced, (std::vector{id_of(at(7)), id_of(at(6))}));
+}
+
+TEST_F(EventsTest, an_event_that_was_skipped_is_not_confirmed) {
+  meet_n2();
+  auto now_context = context();
+  events.merge(now_context, on_stream(tests::ip(2), 2), {40}, {{{39}, {wire::SerfUserEvent{"old", {}}}}});
+  Bytes question;
+  base::ByteWriter writer(question);
+  writer.u64(39);
+  writer.u64(hash_of("old", {}));
+  EXPECT_EQ(events.on_own_query(now_context, "n2", 1, "_hearsay_event", question), ServiceRegistry::Reply::none);
+  EXPECT_TRUE(events.read(ReadEvents{}, steady).at(0).skipped);
+}
+
 TEST_F(EventsTest, while_exchanges_bring_nothing_new_they_become_rare) {
   meet_n2();
   table->heard_extension(id("n2"), true, true);
