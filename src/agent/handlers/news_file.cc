@@ -1,7 +1,5 @@
 #include "agent/handlers/news_file.h"
 
-#include <unistd.h>
-
 #include "runtime/disk/file.h"
 
 namespace hearsay::agent {
@@ -10,7 +8,8 @@ void NewsFile::restore(Handlers& handlers) {
   if (data_dir_.empty()) return;
   const auto text = disk::read_file(path());
   if (!text) return;  // usually there is none
-  ::unlink(path().c_str());
+  if (const auto removed = disk::remove_file(path(), "--data-dir"); !removed)
+    log_.error("programs of [[on]] may run again after the next restart: " + describe(removed.error()));
   auto news = decode_news(*text);
   if (!news.empty()) log_.info(std::to_string(news.size()) + " pieces of news waited for programs of [[on]]");
   handlers.restore(std::move(news));

@@ -17,7 +17,7 @@ class NewsFile {
   // Without a data directory it does nothing.
   NewsFile(boost::asio::io_context& loop, std::string data_dir, Log& log)
       : data_dir_(std::move(data_dir)), log_(log), writer_(loop) {}
-  // Gives the handlers what the last run has saved, and removes the file.
+  // Gives the handlers what the last run has saved. Removes the file first, so that nothing runs twice.
   void restore(Handlers& handlers);
   // Takes what waits from the handlers. Calls `done` after `patience` at the latest.
   void save(Handlers& handlers, std::chrono::milliseconds patience, std::function<void()> done);

@@ -120,6 +120,14 @@ Result<void> replace_file(const std::string& path, std::string_view bytes, std::
   return replace_file_in(directory.get(), file, bytes, elsewhere);
 }
 
+Result<void> remove_file(const std::string& path, std::string_view elsewhere) {
+  if (::unlink(path.c_str()) != 0) return io_fault("cannot remove " + path, errno, elsewhere);
+  const net::Fd directory(::open(directory_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.get() < 0 || ::fsync(directory.get()) != 0)
+    return io_fault("cannot sync the directory of " + path, errno, elsewhere);
+  return {};
+}
+
 Result<void> save_json_file(const std::string& path, std::string json, bool keep_rights,
                             std::string_view elsewhere) {
   const bool overwrites = keep_rights || !may_write(directory_of(resolved(path)));

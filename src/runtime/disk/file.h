@@ -26,6 +26,8 @@ bool write_all(int fd, std::string_view bytes);
 // over it, and the directory is synced. Only the owner may read the file. Errors: io; the old file is unchanged,
 // unless only the last sync failed.
 Result<void> replace_file(const std::string& path, std::string_view bytes, std::string_view elsewhere);
+// Removes a file, and syncs its directory, so that a power cut does not bring it back. Errors: io.
+Result<void> remove_file(const std::string& path, std::string_view elsewhere);
 // For a file that other programs use, too. It is overwritten if it exists and its directory may not be written, or
 // with `keep_rights`; then it keeps its owner and mode. Otherwise it is replaced. REQUIRES: blanks may follow
 // `json`.
