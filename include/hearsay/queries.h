@@ -100,7 +100,8 @@ struct QueryAsked {
   std::string payload;
   std::string from;  // the member that asks
   LamportTime time;
-  Duration patience{};  // how long it waits for answers
+  Duration patience{};   // how long it waits for answers
+  std::uint32_t id = 0;  // the asker's random number, which stays the same when it repeats the query
 };
 
 // Sets which queries this application answers; "*": all. For all others, the node reports at once that no answer

@@ -25,6 +25,18 @@ bool is_far(const SavedPeer& peer, const std::string& own_zone) {
   return !own_zone.empty() && !peer.zone.empty() && peer.zone != own_zone;
 }
 
+// Without a record, all events before the saved time count as handled. So do those before the configured one.
+SavedEvents events_at_start(const SavedState& last, LamportTime configured) {
+  const bool has_record = last.events && last.events->event_time == last.event_time;
+  SavedEvents events = has_record ? *last.events : SavedEvents{};
+  events.event_time = std::max(configured, last.event_time);
+  if (const LamportTime since = has_record ? configured : events.event_time; since > LamportTime{1}) {
+    events.since = std::max(events.since, since);
+    events.is_new = false;
+  }
+  return events;
+}
+
 }  // namespace
 
 Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base::Rng rng) {
@@ -40,6 +52,8 @@ Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base
     config.first_generation =
         std::max(config.first_generation, std::min(saved_.generation, kFirstGenerationMax - 1) + 1);
   }
+  saved_.events = events_at_start(saved_, config.first_event_time);
+  handled_ = Handled(*saved_.events);
   config.first_lamport = std::max(config.first_lamport, saved_.lamport);
   config.first_event_time = std::max(config.first_event_time, saved_.event_time);
   config.first_query_time = std::max(config.first_query_time, saved_.query_time);
@@ -78,12 +92,14 @@ void Keeper::remember_peers(const std::string& own_zone, bool is_ours, base::Rng
 std::vector<Command> Keeper::begin(Time now) {
   save_by(now + kSaveDelay);
   std::vector<Command> commands;
+  const SavedEvents& events = *saved_.events;
+  commands.emplace_back(Ask(CommandId{}, ResumeEvents{events.since, events.is_new, events.waiting}));
   // Another agent may have run on this machine meanwhile, and handled them.
   if (has_left_) commands.emplace_back(Ask(CommandId{}, SkipMissedEvents{}));
   return commands;
 }
 
-void Keeper::on_notice(Time now, const Notice& notice) {
+bool Keeper::on_notice(Time now, const Notice& notice) {
   if (const auto* change = notice.as<MemberChange>()) {
     const std::string& name = change->member.name;
     if (change->what == MemberChange::What::left || change->what == MemberChange::What::forgotten) {
@@ -98,6 +114,16 @@ void Keeper::on_notice(Time now, const Notice& notice) {
   if (notice.as<UserEvent>() != nullptr || notice.as<QueryAsked>() != nullptr) save_by(now + kSaveDelay);
   const auto* changed = notice.as<StateChanged>();
   if (changed != nullptr && changed->member == saved_.name && changed->generation > saved_.generation) save_by(now);
+  latest_ = now;
+  const bool passes = handled_.admit(notice);
+  if (handled_.wants_write()) save_by(now);
+  return passes;
+}
+
+void Keeper::on_written(Time now, std::uint64_t taken) {
+  latest_ = now;
+  handled_.on_written(taken);
+  if (handled_.wants_write()) save_by(now);
 }
 
 void Keeper::keep_tags(Time now, std::optional<SavedTags> tags) {
@@ -151,7 +177,10 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   if (info.self.incarnation.value + kReserveLow > state.incarnation.value)
     state.incarnation.value = info.self.incarnation.value + kReserve;
   state.lamport = info.lamport;
-  if (follows_events_) state.event_time = info.of<EventFigures>().time;
+  state.event_time = last_event_time_.value_or(info.of<EventFigures>().time);
+  // Earlier releases, and Serf after a move back, catch up from this time. So it must not pass unhandled events.
+  if (handled_.is_stopped()) last_event_time_ = state.event_time;
+  state.events = handled_.take(now, ++taken_, node.read(ReadEventProgress{}), state.event_time);
   state.query_time = info.of<QueryFigures>().time;
   state.generation = std::min(std::max(state.generation, info.of<StateFigures>().generation), kFirstGenerationMax);
   if (members.size() > 1) has_left_ = false;

@@ -5,6 +5,8 @@
 // the disk, and after a crash the node starts above what peers have seen.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +14,7 @@
 
 #include "base/rng.h"
 #include "hearsay/node.h"
+#include "saving/handled.h"
 #include "saving/saved.h"
 
 namespace hearsay::saving {
@@ -37,16 +40,22 @@ class Keeper {
 
   // The node has started. Returns the commands to give it before it joins.
   std::vector<Command> begin(Time now);
-  void on_notice(Time now, const Notice& notice);
+  // False: the application must not get this notice now. If it is to get it at all, release() returns it.
+  bool on_notice(Time now, const Notice& notice);
   void keep_tags(Time now, std::optional<SavedTags> tags);
-  // Nobody handles further events, so the next run is to catch up on them. REQUIRES: take() was just called, and no
-  // event is fired any more.
-  void stop_following_events() { follows_events_ = false; }
+  // The application ends, so further events are left to the next run. Call take() afterwards. REQUIRES: no event is
+  // fired any more.
+  void stop_following_events() { handled_.stop(); }
 
-  // When to call take() at the latest.
-  Time next_deadline() const { return due_; }
+  // When to call take() and release() at the latest.
+  Time next_deadline() const { return std::min(due_, std::max(latest_, handled_.next_deadline())); }
   // The state to write to the disk; none: it has not changed.
   std::optional<SavedState> take(Time now, const Node& node);
+  // The number of the latest take(). Pass it to on_written() when state() of that moment is on the disk, or could
+  // not be written, even if it had not changed. Then call release().
+  std::uint64_t taken() const { return taken_; }
+  void on_written(Time now, std::uint64_t taken);
+  Released release(Time now) { return handled_.release(now); }
 
  private:
   void remember_peers(const std::string& own_zone, bool is_ours, base::Rng rng);
@@ -59,8 +68,11 @@ class Keeper {
   std::vector<std::string> contacts_;
   std::vector<FormerMember> former_;
   bool has_left_ = false;
-  bool follows_events_ = true;
-  std::set<std::string> gone_;  // members that left or were forgotten during this run
+  std::optional<LamportTime> last_event_time_;  // set when the application ends
+  std::set<std::string> gone_;                  // members that left or were forgotten during this run
+  Handled handled_;
+  std::uint64_t taken_ = 0;
+  Time latest_{};  // of a notice or a write
   Time due_ = kNever;
 };
 

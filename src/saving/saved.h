@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "hearsay/bytes.h"
+#include "hearsay/events.h"
 #include "hearsay/ids.h"
 #include "hearsay/member.h"
 
@@ -28,6 +29,22 @@ struct SavedTags {
   bool operator==(const SavedTags&) const = default;
 };
 
+// What the application has got (saving/handled).
+struct SavedEvents {
+  LamportTime since{};                   // it is to get no earlier events
+  bool is_new = true;                    // the node has not joined yet
+  std::vector<EventId> handled{};        // all since that time, sorted
+  std::vector<UserEvent> waiting{};      // it is still to get these
+  std::vector<std::uint64_t> queries{};  // hashes of the latest ones, the oldest first
+  // SavedState::event_time when this was saved. If they differ, another agent has handled events meanwhile.
+  LamportTime event_time{};
+  bool operator==(const SavedEvents&) const = default;
+};
+inline constexpr std::size_t kSavedHandledMax = 4096;
+inline constexpr std::size_t kSavedWaitingMax = 1024;
+inline constexpr std::size_t kSavedWaitingBytesMax = std::size_t{512} << 10;
+inline constexpr std::size_t kSavedQueriesMax = 256;
+
 struct SavedState {
   std::string name;
   Incarnation incarnation{1};
@@ -38,6 +55,7 @@ struct SavedState {
   std::optional<SavedTags> tags{};
   LamportTime event_time{1};
   LamportTime query_time{1};
+  std::optional<SavedEvents> events{};  // none: written by an earlier version
   bool operator==(const SavedState&) const = default;
 };
 

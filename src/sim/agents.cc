@@ -55,8 +55,8 @@ void Agents::stop(Place place, std::function<void()> end) {
   ask(place, HandOverEvents{}, [this, place, end = std::move(end)](const CommandDone&) {
     later(place, {}, [this, place, end] {
       for (const auto& feature : features_) feature->on_stopping(place);
-      save_state(place);
       keeper(place).stop_following_events();
+      save_state(place);
       // The time that handlers and servers take to end.
       later(place, rng_.within(std::chrono::milliseconds(200)), end);
     });
@@ -102,6 +102,17 @@ void Agents::save(Place place, const SaveKv& save) {
 void Agents::save_state(Place place) {
   auto state = keeper(place).take(cluster_.now(place).steady, node(place));
   if (state) disk(place).write_latest("state", [this, place, state] { disk(place).directory.state = state; });
+  disk(place).when_written("state", [this, place, taken = keeper(place).taken()] {
+    keeper(place).on_written(cluster_.now(place).steady, taken);
+    release_notices(place);
+  });
+}
+
+void Agents::release_notices(Place place) {
+  const saving::Released released = keeper(place).release(cluster_.now(place).steady);
+  for (const Notice& notice : released.notices) pass_on(place, notice);
+  for (const Command& one : released.commands) cluster_.command(place, one);
+  plan_save(place);
 }
 
 void Agents::when_saved(Place place, std::function<void()> done) {
@@ -114,10 +125,11 @@ void Agents::plan_save(Place place) {
   const Time due = agent.keeper->next_deadline();
   if (due == agent.save_at) return;
   agent.save_at = due;
-  later(place, due - cluster_.now(place).steady, [this, place, due] {
+  later(place, std::max(Duration{}, due - cluster_.now(place).steady), [this, place, due] {
     if (agents_[place].save_at != due) return;
+    agents_[place].save_at = kNever;
     save_state(place);
-    plan_save(place);
+    release_notices(place);
   });
 }
 
@@ -142,7 +154,10 @@ bool Agents::act(const Fault& fault, const base::Rng& rng) {
 }
 
 void Agents::on_notice(Place place, const Notice& notice) {
-  keeper(place).on_notice(cluster_.now(place).steady, notice);
+  if (keeper(place).on_notice(cluster_.now(place).steady, notice)) pass_on(place, notice);
+}
+
+void Agents::pass_on(Place place, const Notice& notice) {
   for (const auto& feature : features_) feature->on_notice(place, notice);
   const auto* end = std::get_if<CommandDone>(&notice.body);
   if (end == nullptr) return;

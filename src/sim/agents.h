@@ -93,6 +93,9 @@ class Agents final : public SimulatedCluster::Driver {
   void save(Place place, const SaveKv& save) override;
   void save_state(Place place);
   void plan_save(Place place);
+  // Passes on the notices that have waited for the disk.
+  void release_notices(Place place);
+  void pass_on(Place place, const Notice& notice);
 
   const ClusterPlan& plan_;
   SimulatedCluster& cluster_;

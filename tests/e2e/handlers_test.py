@@ -1,5 +1,6 @@
 """`[[on]]` with real programs, good and bad: what they are given, what happens with their output, and that they
 never delay the agent or each other."""
+import concurrent.futures
 import json
 import shlex
 import signal
@@ -309,6 +310,36 @@ def test_only_a_member_that_did_not_leave_catches_up(cluster, machine, end, repl
     wait_until("it knows the event", lambda: "meanwhile" in [event["name"] for event in agent.api("GET", "/v1/events")["events"]])
     agent.ask("event", "after")
     machine.wrote("out", handled)
+
+
+@pytest.mark.parametrize("kind", ["event", "query"])
+def test_a_handler_that_kills_its_agent_does_not_run_again(cluster, machine, kind):
+    once = machine.script("once", "echo once >> here/out; kill -9 $(head -n 1 here/data/lock)")
+    machine.configure(machine.on(f'{kind} = "deploy"', once) +
+                      machine.on('event = "after"', machine.script("note", "echo after >> here/out")))
+    n2 = cluster.hearsay("n2").start()
+    agent = machine.agent
+    agent.flags += ["--data-dir", machine.directory / "data", "--join", n2.address]
+    agent.start().ask("wait", "--members", "2")
+    n2.ask("event", "before", "--wait", "all", "--timeout", "29s")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(n2.ask, kind, "deploy", *(["--timeout", "3s"] if kind == "query" else []))
+        agent.process.wait(timeout=30)
+        agent.start().ask("wait", "--members", "2")
+    n2.ask("event", "after")
+    machine.wrote("out", "once\nafter\n")
+
+
+def test_an_event_that_waits_for_its_turn_outlives_a_crash(machine):
+    note = machine.on('event = "*"', machine.script("note", "echo $SERF_USER_EVENT >> here/out"))
+    machine.configure('events.order_window = "1m"\n' + note)
+    agent = machine.agent
+    agent.flags += ["--data-dir", machine.directory / "data"]
+    agent.start().ask("event", "deploy")
+    agent.kill()
+    machine.configure(note)
+    agent.start()
+    machine.wrote("out", "deploy\n")
 
 
 def test_an_event_that_comes_while_the_agent_ends_is_handled_by_its_next_run(cluster, machine):

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "base/base64.h"
+#include "base/byte_io.h"
 #include "hearsay/state.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
@@ -118,6 +119,80 @@ std::optional<Tags> tags_at(const boost::json::object& object, const char* key) 
   return tags;
 }
 
+// Hashes are numbers of 64 bits, which many readers of JSON round. So they are bytes in base64.
+boost::json::object encode_events(const saving::SavedEvents& events) {
+  Bytes handled;
+  for (const EventId& id : events.handled) {
+    base::ByteWriter writer(handled);
+    writer.u64(id.time.value);
+    writer.u64(id.hash);
+  }
+  Bytes queries;
+  for (const std::uint64_t hash : events.queries) base::ByteWriter(queries).u64(hash);
+  boost::json::array waiting;
+  for (const UserEvent& event : events.waiting) {
+    waiting.push_back(boost::json::object{{"time", event.time.value},
+                                          {"name", base::to_base64(as_bytes(event.name))},
+                                          {"payload", base::to_base64(as_bytes(event.payload))},
+                                          {"coalesce", event.coalesce}});
+  }
+  return {{"event_time", events.event_time.value},
+          {"since", events.since.value},
+          {"new", events.is_new},
+          {"handled", base::to_base64(handled)},
+          {"queries", base::to_base64(queries)},
+          {"waiting", std::move(waiting)}};
+}
+
+std::optional<Bytes> bytes_at(const boost::json::object& object, const char* key) {
+  const auto text = text_at(object, key);
+  return text ? base::from_base64(*text) : std::nullopt;
+}
+
+std::optional<bool> flag_at(const boost::json::object& object, const char* key) {
+  const auto* value = object.if_contains(key);
+  return value != nullptr && value->is_bool() ? std::optional(value->get_bool()) : std::nullopt;
+}
+
+std::optional<UserEvent> decode_waiting(const boost::json::value& value) {
+  if (!value.is_object()) return std::nullopt;
+  const auto& object = value.get_object();
+  const auto time = number_at(object, "time", std::numeric_limits<std::uint64_t>::max());
+  const auto name = bytes_at(object, "name");
+  const auto payload = bytes_at(object, "payload");
+  const auto coalesce = flag_at(object, "coalesce");
+  if (!time || !name || !payload || !coalesce) return std::nullopt;
+  return UserEvent{{*time}, std::string(as_text(*name)), std::string(as_text(*payload)), *coalesce};
+}
+
+std::optional<saving::SavedEvents> decode_events(const boost::json::value& value) {
+  if (!value.is_object()) return std::nullopt;
+  const auto& object = value.get_object();
+  const auto event_time = number_at(object, "event_time", std::numeric_limits<std::uint64_t>::max());
+  const auto since = number_at(object, "since", std::numeric_limits<std::uint64_t>::max());
+  const auto is_new = flag_at(object, "new");
+  const auto handled = bytes_at(object, "handled");
+  const auto queries = bytes_at(object, "queries");
+  const auto* waiting = object.if_contains("waiting");
+  if (!event_time || !since || !is_new || !handled || handled->size() % 16 != 0 || !queries ||
+      queries->size() % 8 != 0 || waiting == nullptr || !waiting->is_array()) {
+    return std::nullopt;
+  }
+  saving::SavedEvents events{{*since}, *is_new};
+  events.event_time.value = *event_time;
+  for (base::ByteReader in(*handled); !in.empty();) {
+    const LamportTime time{in.u64().value_or(0)};
+    events.handled.push_back({time, in.u64().value_or(0)});
+  }
+  for (base::ByteReader in(*queries); !in.empty();) events.queries.push_back(in.u64().value_or(0));
+  for (const auto& entry : waiting->get_array()) {
+    auto event = decode_waiting(entry);
+    if (!event) return std::nullopt;
+    events.waiting.push_back(*std::move(event));
+  }
+  return events;
+}
+
 Result<SavedKeys> decode_keys(std::string_view text) {
   const auto parsed = parse_json(text);
   if (!parsed) return Failure(parsed.error());
@@ -160,6 +235,7 @@ std::string encode_state(const SavedState& state) {
     object["tags"] = encode_tags(state.tags->tags);
     object["configured_tags"] = encode_tags(state.tags->configured);
   }
+  if (state.events) object["events"] = encode_events(*state.events);
   return pretty(object) + "\n";
 }
 
@@ -216,6 +292,10 @@ Result<SavedState> decode_state(std::string_view text) {
     auto configured = tags_at(object, "configured_tags");
     if (!tags || !configured) return fail(Errc::invalid_argument, "its tags are not tables of texts");
     state.tags = SavedTags{std::move(*tags), std::move(*configured)};
+  }
+  if (const auto* events = object.if_contains("events")) {  // missing in files of earlier versions
+    state.events = decode_events(*events);
+    if (!state.events) return fail(Errc::invalid_argument, "its record of events is incomplete");
   }
   return state;
 }

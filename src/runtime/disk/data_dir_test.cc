@@ -32,6 +32,16 @@ TEST(SavedState, clocks_and_tags_that_were_changed_at_run_time_are_kept) {
   EXPECT_FALSE(decode_state(text));
 }
 
+TEST(SavedState, the_record_of_events_is_kept_with_any_bytes) {
+  SavedState state = kState;
+  state.events = {{3},    false, {{{4}, UINT64_MAX}, {{5}, 1}}, {{{6}, "\xff", std::string(2, '\0'), true}},
+                  {7, 8}, {9}};
+  std::string text = encode_state(state);
+  EXPECT_EQ(decode_state(text).value(), state);
+  text.replace(text.find("handled"), 7, "handed_");
+  EXPECT_FALSE(decode_state(text));
+}
+
 TEST(SavedState, members_of_other_zones_are_kept_with_their_meta_beside_all_other_peers) {
   SavedState state = kState;
   state.peers.assign(kSavedPeersMax, {"n2", "10.0.0.2:7946", "eu"});

@@ -148,7 +148,10 @@ void Core::begin() {
     const auto log = [callbacks = callbacks_](LogLevel level, std::string_view line) {
       callbacks->log(level, line);
     };
-    for (const Command& first : persistence_->begin(loop_, pooled_->node(), log)) pooled_->command(first);
+    const auto release = [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->release_notices();
+    };
+    for (const Command& first : persistence_->begin(loop_, pooled_->node(), log, release)) pooled_->command(first);
   }
   restore_kv();
   pool_.start();
@@ -459,7 +462,18 @@ void Core::on_notice(const Notice& notice) {
         "the changed keys are not kept: a restart begins with the old ones; a data_dir or a keyring_file "
         "keeps them");
   }
-  if (persistence_ != nullptr) persistence_->on_notice(notice);
+  if (persistence_ == nullptr || persistence_->on_notice(notice)) pass_on(notice);
+}
+
+void Core::release_notices() {
+  if (stopping_) return;
+  const saving::Released released = persistence_->release();
+  for (const Notice& notice : released.notices) pass_on(notice);
+  for (const Command& one : released.commands) pooled_->command(one);
+}
+
+void Core::pass_on(const Notice& notice) {
+  if (stopping_) return;
   if (const auto companion = companion_.lock()) companion->on_notice(notice);
   expire_snapshot();
   if (const auto* answer = std::get_if<KeyAnswer>(&notice.body);

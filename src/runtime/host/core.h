@@ -114,6 +114,9 @@ class Core : public std::enable_shared_from_this<Core> {
   // Addresses of a few peers: of those that this node looks for.
   std::vector<Address> some_peers() const;
   void on_notice(const Notice& notice);
+  // Passes on the notices that have waited for the disk.
+  void release_notices();
+  void pass_on(const Notice& notice);
   void tell(const Notice& notice);
   // Gives the node the saved shared configuration.
   void restore_kv();

@@ -118,7 +118,9 @@ void Persistence::log_save(const Result<void>& result) {
   last_fault_ = fault;
 }
 
-std::vector<Command> Persistence::begin(asio::io_context& loop, const Node& node, LogSink log) {
+std::vector<Command> Persistence::begin(asio::io_context& loop, const Node& node, LogSink log,
+                                        std::function<void()> on_release) {
+  on_release_ = std::move(on_release);
   node_ = &node;
   log_ = std::move(log);
   timer_.emplace(loop);
@@ -135,9 +137,16 @@ std::vector<Command> Persistence::begin(asio::io_context& loop, const Node& node
   return commands;
 }
 
-void Persistence::on_notice(const Notice& notice) {
-  keeper_->on_notice(clock_.now().steady, notice);
+bool Persistence::on_notice(const Notice& notice) {
+  const bool passes = keeper_->on_notice(clock_.now().steady, notice);
   set_timer();
+  return passes;
+}
+
+saving::Released Persistence::release() {
+  saving::Released released = keeper_->release(clock_.now().steady);
+  set_timer();
+  return released;
 }
 
 void Persistence::keep_tags(std::optional<disk::SavedTags> tags) {
@@ -151,19 +160,38 @@ void Persistence::set_timer() {
   timer_->expires_after(timer_due_ - clock_.now().steady);
   timer_->async_wait([weak = weak_from_this()](const boost::system::error_code& cancelled) {
     const auto self = weak.lock();
-    if (self != nullptr && !cancelled) self->save();
+    if (self == nullptr || cancelled || self->node_ == nullptr) return;
+    self->timer_due_ = kNever;
+    self->save();
+    self->on_release_();
   });
 }
 
 void Persistence::save() {
   if (node_ == nullptr) return;
   if (auto state = keeper_->take(clock_.now().steady, *node_)) writer_->save(*std::move(state));
+  await_write();
   set_timer();
 }
 
+// One request at a time, so that none pile up while the disk hangs.
+void Persistence::await_write() {
+  if (std::exchange(awaits_write_, true)) return;
+  const auto on_written = [weak = weak_from_this(), taken = keeper_->taken()] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->node_ == nullptr) return;
+    self->awaits_write_ = false;
+    self->keeper_->on_written(self->clock_.now().steady, taken);
+    if (self->keeper_->taken() != taken) self->await_write();
+    self->on_release_();
+  };
+  writer_->when_saved(
+      [loop = timer_->get_executor(), on_written](const Result<void>&) { asio::post(loop, on_written); });
+}
+
 void Persistence::save_last_event_time() {
-  save();
   keeper_->stop_following_events();
+  save();
 }
 
 void Persistence::when_saved(std::function<void(const Result<void>&)> done) {
@@ -175,7 +203,7 @@ void Persistence::when_saved(std::function<void(const Result<void>&)> done) {
 }
 
 void Persistence::end() {
-  save();
+  save_last_event_time();
   node_ = nullptr;
   timer_.reset();
   writer_.reset();

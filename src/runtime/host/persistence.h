@@ -44,9 +44,13 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
 
   // ---- on the loop's thread ----
 
-  // Starts saving the state of `node`, until end(). Returns the commands to give it before it joins.
-  std::vector<Command> begin(asio::io_context& loop, const Node& node, LogSink log);
-  void on_notice(const Notice& notice);
+  // Starts saving the state of `node`, until end(). Returns the commands to give it before it joins. `on_release`
+  // is called whenever release() may have something.
+  std::vector<Command> begin(asio::io_context& loop, const Node& node, LogSink log,
+                             std::function<void()> on_release);
+  // False: the application must not get this notice now (saving::Keeper::on_notice).
+  bool on_notice(const Notice& notice);
+  saving::Released release();
   void keep_tags(std::optional<disk::SavedTags> tags);
   // Passes the current state to the writer.
   void save();
@@ -73,6 +77,7 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   std::optional<Error> read_keys(HostOptions& options);
   std::optional<Error> read_kv();
   void set_timer();
+  void await_write();
   void log_save(const Result<void>& result);
 
   std::shared_ptr<const disk::DataDir> dir_;
@@ -82,9 +87,11 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   disk::KvFile::Pieces kv_;
   std::string last_fault_;
   LogSink log_;
+  std::function<void()> on_release_;
   const Node* node_ = nullptr;  // null: before begin() and after end()
   std::optional<asio::steady_timer> timer_;
   Time timer_due_ = kNever;
+  bool awaits_write_ = false;
   net::SystemClock clock_;
   std::unique_ptr<disk::StateWriter> writer_;
 };
