@@ -67,7 +67,8 @@ constexpr Entry kAll[] = {
     entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
-          ListKv, ReadKvHistory, ListKvHistory>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+          ListKv, ReadKvHistory, ListKvHistory, ReadUnsavedKv>("kv",
+                                                               {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
 };

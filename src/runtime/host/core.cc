@@ -426,9 +426,14 @@ void Core::close() {
   if (pooled_ != nullptr && !leaves_) pooled_->command(Goodbye{});
   address_timer_.cancel();
   host_timer_.cancel();
+  const auto unsaved_kv = pooled_ == nullptr || defunct_ ? nullptr : pooled_->node().read(ReadUnsavedKv{});
   pool_.close();
   if (disk_) disk_->join();  // writes what waits
   disk_.reset();
+  if (unsaved_kv != nullptr) {
+    if (const auto kept = persistence_->kv_file()->keep(*unsaved_kv); !kept)
+      callbacks_->log(LogLevel::error, describe(kept.error()));
+  }
   keep_keys_ = nullptr;
   if (persistence_ != nullptr) persistence_->end();
 }
