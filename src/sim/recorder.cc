@@ -68,6 +68,7 @@ void Recorder::start(const Config& config, const Resources& resources, Now now) 
   resources_ = resources;
   resources_.interner = nullptr;  // an interner of its own: sharing one must make no difference
   resources_.scratch = nullptr;
+  nonces_ = SeededNonces(base::Rng(resources.seed).fork("nonces"));
   born_ = now;
   entries_.clear();
   bytes_ = 0;
@@ -101,7 +102,10 @@ void Recorder::did(std::span<const Action> actions) {
 
 std::string Recorder::replay(const Node* original) const {
   if (!config_) return {};
-  auto made = Node::create(*config_, resources_, born_);
+  SeededNonces nonces(base::Rng(resources_.seed).fork("nonces"));
+  Resources resources = resources_;
+  resources.nonces = &nonces;
+  auto made = Node::create(*config_, resources, born_);
   if (!made) return "it could not be started again: " + made.error().cause;
   Node& node = **made;
   if (hash_of(node.actions()) != did_first_) return "it did something else already when it was started";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "hearsay/node.h"
+#include "sim/toy_seal.h"
 
 namespace hearsay::sim {
 
@@ -33,6 +34,8 @@ class Recorder {
 
   // A node is started with these values. Drops the recording of its previous run.
   void start(const Config& config, const Resources& resources, Now now);
+  // The recorded node must take its nonces from here, so that the replay encrypts in the same way.
+  NonceSource* nonce_source() { return &nonces_; }
   void hear(Now now, const Datagram& input);
   void hear(Now now, const StreamInput& input);
   void hear(Now now, const Command& input) { add(now, input); }
@@ -90,6 +93,7 @@ class Recorder {
 
   std::optional<Config> config_;
   Resources resources_;
+  SeededNonces nonces_{base::Rng(0)};
   Now born_{};
   std::uint64_t did_first_ = 0;
   std::vector<Entry> entries_;

@@ -121,7 +121,10 @@ void SimulatedCluster::start(Place place, std::span<const Member> known) {
   actor.busy_until = now_;
   Config config = actor.config;
   if (driver_ != nullptr) driver_->before_start(place, config, resources);
-  if (recorder_ != nullptr && place == recorded_) recorder_->start(config, resources, now(actor));
+  if (recorder_ != nullptr && place == recorded_) {
+    recorder_->start(config, resources, now(actor));
+    resources.nonces = recorder_->nonce_source();
+  }
   auto node = Node::create(config, resources, now(actor));
   CHECK(node.has_value());
   actor.node = std::move(*node);
