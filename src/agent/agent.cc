@@ -216,6 +216,8 @@ Result<std::unique_ptr<Agent>> Agent::start(asio::io_context& loop, AgentConfig 
                           &Impl::start_serf_rpc, &Impl::start_elections}) {
     if (auto done = (*impl.*step)(); !done) return Failure(done.error());
   }
+  // Only now, so that a start that fails keeps the file.
+  impl->news_file.restore(*impl->handlers);
   // Services must be read on the loop's thread, which may not run yet.
   asio::post(loop, [weak = std::weak_ptr(impl)] {
     const auto self = weak.lock();
@@ -277,7 +279,7 @@ void Agent::stop(std::function<void()> done) {
   };
   impl_->elections->stop(stepped_down);
   impl_->voted_elections->stop(stepped_down);
-  if (impl_->persistence != nullptr) impl_->persistence->save_last_event_time();
+  if (impl_->persistence != nullptr) impl_->persistence->leave_events_to_next_run();
   if (impl_->consul) {
     impl_->consul->stop(kStopGrace, one_done);
   } else {

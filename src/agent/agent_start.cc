@@ -189,7 +189,6 @@ Result<void> Agent::Impl::start_handlers() {
         if (const auto self = weak.lock()) self->on_handler_notice(std::move(told));
       });
   configure_handlers({});
-  news_file.restore(*handlers);
   api->set_figures([this] {
     std::vector<Told> all{handlers->figures(), log.figures()};
     if (files->engine()) all.emplace_back(files->engine()->figures());

@@ -189,7 +189,7 @@ void Persistence::await_write() {
       [loop = timer_->get_executor(), on_written](const Result<void>&) { asio::post(loop, on_written); });
 }
 
-void Persistence::save_last_event_time() {
+void Persistence::leave_events_to_next_run() {
   keeper_->stop_following_events();
   save();
 }
@@ -203,7 +203,7 @@ void Persistence::when_saved(std::function<void(const Result<void>&)> done) {
 }
 
 void Persistence::end() {
-  save_last_event_time();
+  leave_events_to_next_run();
   node_ = nullptr;
   timer_.reset();
   writer_.reset();

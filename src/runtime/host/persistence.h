@@ -56,7 +56,7 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   void save();
   // The same. Nobody handles further events, so the next run is to catch up on them. REQUIRES: none is fired any
   // more.
-  void save_last_event_time();
+  void leave_events_to_next_run();
   // `done` is called on the loop after the state is on the disk, or could not be written.
   void when_saved(std::function<void(const Result<void>&)> done);
   // Saves for the last time, waits for that, and unlocks the directory.

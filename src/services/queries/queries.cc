@@ -154,7 +154,7 @@ Queries::Heard Queries::take(Context& context, const Asker& asker, const wire::Q
     if (full || heard.is_open != takes(query.name)) context.counters.add(Count::dropped_queries);
     context.out.notify({context.now, QueryAsked{heard.is_open ? ticket : 0, std::string(query.name),
                                                 std::string(as_text(query.payload)), asker.name, query.time,
-                                                asker.deadline - context.now.steady}});
+                                                asker.deadline - context.now.steady, asker.id}});
   }
   if (full) return heard;
   open_ += heard.is_open ? 1 : 0;
