@@ -14,6 +14,7 @@
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
 #include "hearsay/state_values.h"
+#include "runtime/host/on_loop.h"
 
 namespace hearsay::agent {
 namespace asio = boost::asio;
@@ -248,7 +249,7 @@ Agent::~Agent() {
   impl_->tags_file.reset();
   impl_->live.set_cluster(nullptr);
   impl_->cluster.reset();
-  if (impl_->persistence != nullptr) impl_->persistence->end();
+  if (impl_->host != nullptr) host::OnLoop::finish_saving(*impl_->host);
   impl_->host.reset();
 }
 

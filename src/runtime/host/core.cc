@@ -426,16 +426,21 @@ void Core::close() {
   if (pooled_ != nullptr && !leaves_) pooled_->command(Goodbye{});
   address_timer_.cancel();
   host_timer_.cancel();
-  const auto unsaved_kv = pooled_ == nullptr || defunct_ ? nullptr : pooled_->node().read(ReadUnsavedKv{});
   pool_.close();
+  finish_saving();
+}
+
+void Core::finish_saving() {
   if (disk_) disk_->join();  // writes what waits
   disk_.reset();
-  if (unsaved_kv != nullptr) {
-    if (const auto kept = persistence_->kv_file()->keep(*unsaved_kv); !kept)
+  keep_keys_ = nullptr;
+  if (persistence_ == nullptr) return;
+  const bool saves_kv = pooled_ != nullptr && !defunct_ && persistence_->kv_file() != nullptr;
+  if (const auto unsaved = saves_kv ? pooled_->node().read(ReadUnsavedKv{}) : nullptr) {
+    if (const auto kept = persistence_->kv_file()->keep(*unsaved); !kept)
       callbacks_->log(LogLevel::error, describe(kept.error()));
   }
-  keep_keys_ = nullptr;
-  if (persistence_ != nullptr) persistence_->end();
+  persistence_->end();
 }
 
 Core::Members Core::members() {

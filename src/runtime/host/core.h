@@ -73,6 +73,8 @@ class Core : public std::enable_shared_from_this<Core> {
   // Logs how the others will judge this end if the node has not left.
   void warn_unless_left();
   void close();
+  // Writes all that waits for the disk, and unlocks the data directory. REQUIRES: the node gets no more inputs.
+  void finish_saving();
 
   NodeInfo info();
   std::any read(const std::any& question) { return pooled_->node().read_any(question); }

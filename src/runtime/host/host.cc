@@ -184,6 +184,8 @@ Result<std::unique_ptr<Host>> host::OnLoop::start(asio::io_context& loop, HostOp
   return Host::Impl::start(std::move(options), &loop, std::move(persistence));
 }
 
+void host::OnLoop::finish_saving(Host& host) { host.impl_->core->finish_saving(); }
+
 void host::OnLoop::detach(Host& host) { host.impl_->has_companion = false; }
 
 bool host::OnLoop::attach(Host& host, std::weak_ptr<Companion> companion) {

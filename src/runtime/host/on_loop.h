@@ -30,6 +30,9 @@ struct OnLoop {
   // Takes effect soon, and does not wait. False: the host has one that was not detached.
   static bool attach(Host& host, std::weak_ptr<Companion> companion);
   static void detach(Host& host);
+  // Saves for the last time, and unlocks the data directory at once, whereas the host's destructor leaves that to
+  // the loop. REQUIRES: the host is destroyed next, on the loop's thread.
+  static void finish_saving(Host& host);
   // Writes to the host's log, from any thread.
   static void log(Host& host, LogLevel level, std::string line);
 };
