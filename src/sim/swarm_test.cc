@@ -102,6 +102,27 @@ TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
   }
 }
 
+TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {6, "a prune ended the nodes on which a query was open"},
+      {81, "news of a member's later run came after the prune of an earlier one"},
+      {287, "the gossiped copy of a query came after its end, and was handled again"},
+      {478, "the same"},
+      {303, "a member that was away missed a prune"},
+      {1567, "the same"},
+      {379, "an old table brought a pruned member back"},
+      {1418, "the same"},
+      {381, "a late TCP probe took the service of a healthy member out"},
+      {472, "a deleted key stayed"},
+      {1212, "a write that was due at the start looked like a pause of an hour, which delayed all timeouts"},
+      {1926, "the same"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(all_swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
 TEST(Swarm, seeds_that_once_lost_shared_configuration_do_so_no_more) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {5008, "a write was older than an entry that its member had fetched, because another clock was ahead"},

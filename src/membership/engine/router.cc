@@ -110,9 +110,11 @@ void Router::input(Now now, Handle handle) {
     pack();
     sender_ = {};
     protocol_->on_input_end(context);
-    next_ = first_of(streams_.next_deadline(), protocol_->next_deadline(), services_.next_deadline(),
-                     key_rounds_.next_deadline(), crash_.next_deadline(), inquiry_.next_deadline(),
-                     zones_ ? zones_->next_deadline() : kNever);
+    // A component may give any past time for "at once", which must not look like a pause of the process.
+    next_ = std::max(std::min(next_, now.steady),
+                     first_of(streams_.next_deadline(), protocol_->next_deadline(), services_.next_deadline(),
+                              key_rounds_.next_deadline(), crash_.next_deadline(), inquiry_.next_deadline(),
+                              zones_ ? zones_->next_deadline() : kNever));
     if (const auto why = protocol_->must_stop(); !why.empty()) turn_defunct(now, std::string(why));
   } catch (const base::CheckFailed& fault) {
     turn_defunct(now, std::string(fault.expression) + " at " + fault.file + ":" + std::to_string(fault.line));
