@@ -82,6 +82,11 @@ bool Access::is_token(std::string_view text) const {
 std::optional<http::Response> Access::refuses(Right right, const http::Request& request,
                                               const FindUser& find_user) const {
   if (right == Right::look && look_token_.empty()) return std::nullopt;
+  const bool is_check = request.field(http::kOnBehalfField).has_value();
+  if (is_check && right == Right::change && (request.method == "GET" || request.path.starts_with("/v1/keys"))) {
+    return http::error_response(403, "refused", "a health check may not read secrets, because its output is public",
+                                "check another URL");
+  }
   const std::string_view token = token_of(request);
   if (is_same(token, change_token_)) return std::nullopt;
   if (right == Right::look && is_same(token, look_token_)) return std::nullopt;
@@ -90,9 +95,9 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
   constexpr unsigned kOverflowUser = 65534;
   if (user && (*user == 0 || (*user == ::geteuid() && *user != kOverflowUser))) return std::nullopt;
   const char* what = right == Right::look ? "look at this" : "do this";
-  if (token.empty() && request.field(http::kOnBehalfField)) {
+  if (token.empty() && is_check) {
     return http::error_response(403, "refused", "a health check may not " + std::string(what) + " without a token",
-                                "give the check a header \"Authorization: Bearer TOKEN\"");
+                                "send a token in the check's header; a redirect to another port drops it");
   }
   return http::error_response(
       403, "refused",

@@ -3,6 +3,7 @@
 #include <any>
 #include <utility>
 
+#include "agent/published.h"
 #include "hearsay/events.h"
 
 namespace hearsay::agent {
@@ -35,9 +36,11 @@ void HostCluster::leave(Done done) {
 }
 
 std::function<void()> HostCluster::ask_any(std::any command, AnyDone done, AnyPart part) {
-  if (!ends_ || std::any_cast<FireEvent>(&command) == nullptr)
-    return host_.ask_any(std::move(command), std::move(done), std::move(part));
-  if (done) done(fail(Errc::wrong_state, "this agent is leaving or ending", "fire the event at another member"));
+  std::optional<Error> fault = fault_of_published(command, *this);
+  if (ends_ && std::any_cast<FireEvent>(&command) != nullptr)
+    fault = Error{Errc::wrong_state, "this agent is leaving or ending", "fire the event at another member"};
+  if (!fault) return host_.ask_any(std::move(command), std::move(done), std::move(part));
+  if (done) done(Failure(*std::move(fault)));
   return [] {};
 }
 

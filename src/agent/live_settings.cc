@@ -114,23 +114,12 @@ void LiveSettings::take(AgentConfig next, std::optional<disk::SavedTags> changed
 }
 
 void LiveSettings::change_tags(const TagChange& change, std::function<void(Result<void>)> done) {
-  std::vector<std::string> fingerprints;
   for (const auto& [name, value] : change.set) {
     if (auto fault = fault_of_published(name, value, config_)) return done(Failure(*std::move(fault)));
-    if (auto fingerprint = fingerprint_of_text(value)) fingerprints.push_back(*std::move(fingerprint));
   }
-  if (fingerprints.empty() || cluster_ == nullptr) return take_tags(change, std::move(done));
   // Only the node knows the keys that were installed since the start.
-  cluster_->info(
-      [this, change, fingerprints, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
-        const std::vector<std::string> held = info.of<KeyFigures>().held;
-        if (std::ranges::find_first_of(held, fingerprints) == held.end()) return take_tags(change, done);
-        done(fail(Errc::invalid_argument, "a tag has a key of this agent, and others would read it there",
-                  "remove it"));
-      });
-}
-
-void LiveSettings::take_tags(const TagChange& change, std::function<void(Result<void>)> done) {
+  if (auto fault = cluster_ == nullptr ? std::nullopt : fault_of_published(change.set, *cluster_))
+    return done(Failure(*std::move(fault)));
   AgentConfig next = config_;
   next.node.tags = with_changes(change.replace ? Tags() : next.node.tags, change.set, change.remove);
   if (const auto complaint = tags_complaint(next.node.tags); !complaint.empty()) {

@@ -79,7 +79,6 @@ class LiveSettings {
 
  private:
   void take_over(Result<Loaded> read, ReloadDone done);
-  void take_tags(const TagChange& change, std::function<void(Result<void>)> done);
   bool begin();
   void take(AgentConfig next, std::optional<disk::SavedTags> changed_tags, std::function<void(Result<void>)> done);
 

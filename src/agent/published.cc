@@ -6,7 +6,9 @@
 #include "agent/settings.h"
 #include "base/ascii.h"
 #include "base/base64.h"
-#include "hearsay/keys.h"
+#include "hearsay/catalogue.h"
+#include "hearsay/state.h"
+#include "membership/engine/secrets.h"
 
 namespace hearsay::agent {
 namespace {
@@ -22,29 +24,63 @@ const Setting* find_secret_setting(std::string_view name) {
   return setting != nullptr && setting->secret ? setting : nullptr;
 }
 
-bool has_own_secret(std::string_view text, const AgentConfig& config) {
-  const auto has_key = [&](const Bytes& key) {
+bool has_one_of(const std::vector<Bytes>& keys, std::string_view text) {
+  return std::ranges::any_of(keys, [&](const Bytes& key) {
     const std::string coded = base::to_base64(key);
     // Without the padding, at which `--tag KEY` is split.
     return !key.empty() && text.find(coded.substr(0, coded.find('='))) != std::string_view::npos;
-  };
+  });
+}
+
+bool has_own_secret(std::string_view text, const AgentConfig& config) {
   const std::string& auth = config.serf_rpc_auth;
-  return std::ranges::any_of(config.node.crypto.keys, has_key) || config.access.is_token(text) ||
+  return has_one_of(config.node.crypto.keys, text) || config.access.is_token(text) ||
          (auth.size() >= kDistinctAuthBytesMin && text.find(auth) != std::string_view::npos);
+}
+
+bool looks_like_key(std::string_view text) {
+  const auto key = base::from_base64(text);
+  return key && (key->size() == 16 || key->size() == 24 || key->size() == 32);
+}
+
+std::optional<Error> fault_of_texts(const std::vector<std::string_view>& texts, const Services& node) {
+  if (texts.empty()) return std::nullopt;
+  const std::vector<Bytes> keys = node.read(engine::ReadSecrets{}).keys;
+  if (std::ranges::none_of(texts, [&](std::string_view text) { return has_one_of(keys, text); }))
+    return std::nullopt;
+  return Error{Errc::invalid_argument, "an entry has a key of this agent, and others would read it there",
+               "remove it"};
+}
+
+std::vector<std::string_view> texts_in(const Tags& tags) {
+  std::vector<std::string_view> texts;
+  for (const auto& [name, value] : tags) texts.insert(texts.end(), {name, value});
+  return texts;
 }
 
 }  // namespace
 
-std::optional<std::string> fingerprint_of_text(std::string_view text) {
-  const auto key = base::from_base64(text);
-  if (!key || (key->size() != 16 && key->size() != 24 && key->size() != 32)) return std::nullopt;
-  return key_fingerprint(*key);
+std::optional<Error> fault_of_published(const Tags& tags, const Services& node) {
+  return fault_of_texts(texts_in(tags), node);
+}
+
+std::optional<Error> fault_of_published(const std::any& command, const Services& node) {
+  std::vector<std::string_view> texts;
+  if (const auto* service = std::any_cast<RegisterService>(&command)) {
+    texts = texts_in(service->instance.meta);
+    texts.insert(texts.end(), service->instance.tags.begin(), service->instance.tags.end());
+  } else if (const auto* state = std::any_cast<WriteState>(&command)) {
+    for (const StateWrite& write : state->writes) {
+      if (write.value) texts.insert(texts.end(), {write.key, *write.value});
+    }
+  }
+  return fault_of_texts(texts, node);
 }
 
 std::optional<Error> fault_of_published(std::string_view name, std::string_view value, const AgentConfig& config) {
   const Setting* setting = find_secret_setting(name);
   // `encrypt = "true"` is a harmless tag, but any text can be the key of Serf's RPC.
-  if (setting != nullptr && (setting->key == "encrypt" ? fingerprint_of_text(value).has_value() : !value.empty())) {
+  if (setting != nullptr && (setting->key == "encrypt" ? looks_like_key(value) : !value.empty())) {
     return Error{Errc::invalid_argument,
                  "the entry \"" + std::string(name) + "\" is a secret setting, and others would read it here",
                  "remove it; in a file, write " + std::string(setting->key) + " above the first table"};

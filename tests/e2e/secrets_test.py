@@ -188,8 +188,11 @@ def test_no_key_becomes_a_tag(cluster):
     first, second = keygen(), keygen()
     a = cluster.hearsay("a", encrypt=first).start()
     a.ask("keys", "install", second)
-    for tag in (f"note={first}", f"note={second}", f"encrypt={keygen()}"):
+    for tag in (f"note={first}", f"note={second}", second, f"note=key:{second}", f"encrypt={keygen()}"):
         assert "others would read it" in a.ask("tags", "--set", tag, check=False).stderr
+    assert "others would read it" in a.ask("state", "set", "note", second, check=False).stderr
+    a.ask("service", "register", "web", "--tag", second, check=False)
+    assert not a.api("GET", "/v1/services")["services"]
     a.ask("tags", "--set", f"checksum={keygen()}")
     assert list(a.api("GET", "/v1/tags")["tags"]) == ["checksum"]
 
