@@ -117,7 +117,7 @@ std::string suggest(std::string_view key) {
   const auto same_leaf = std::ranges::find_if(
       all, [&](std::string_view one) { return one != key && one.substr(one.rfind('.') + 1) == leaf; });
   const std::string_view near = same_leaf != all.end() ? *same_leaf : agent::closest(key, all);
-  return near.empty() ? "docs/simulation.md lists all keys" : "did you mean " + std::string(near) + "?";
+  return near.empty() ? "docs/reference/simulator.md lists all keys" : "did you mean " + std::string(near) + "?";
 }
 
 // ---- from values to a plan ----

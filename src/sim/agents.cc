@@ -183,7 +183,8 @@ void Agents::each_second() {
 
 std::string Agents::disagreement(const std::vector<Place>& together) {
   for (const Place place : together) {
-    if (!agents_[place].commands.empty()) return "a command of " + name_of(place) + " has not ended";
+    if (plan_.patience > Duration{} && !agents_[place].commands.empty())
+      return "a command of " + name_of(place) + " has not ended";
   }
   for (const auto& feature : features_) {
     if (auto wrong = feature->disagreement(together); !wrong.empty()) return wrong;

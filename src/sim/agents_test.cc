@@ -65,6 +65,16 @@ TEST(PlansWithAgents, a_crashed_instance_goes_sooner_than_one_without_power) {
   EXPECT_LT(silent.dead_instance_max.value(), seconds(10));
 }
 
+TEST(PlansWithAgents, a_prune_does_not_undo_the_detection_of_a_crash) {
+  const auto report = run_with_agents({{.what = Fault::What::crash, .at = seconds(20), .place = 4},
+                                       {.what = Fault::What::prune, .at = seconds(30), .place = 0, .other = 4}});
+  EXPECT_EQ(report.detections.at(0).times.size(), 4u);
+}
+
+TEST(PlansWithAgents, key_commands_alone_leave_a_cluster_that_agrees) {
+  run_with_agents({{.what = Fault::What::keys, .at = seconds(10), .place = 2}});
+}
+
 TEST(PlansWithAgents, after_a_power_cut_of_all_the_voters_elect_again) {
   const auto report =
       run_with_agents({{.what = Fault::What::power_cut, .at = seconds(20), .lasts = seconds(15), .share = 1}});

@@ -263,8 +263,8 @@ void Measurements::on_shown(Place observer, Place subject, std::uint8_t before, 
       Followed& crash = crashes_[index];
       const Duration after_crash = clock(now) - crash.detection.at;
       const auto note = [&](Level level, Duration& since) {
-        // An observer that forgets a dead member has not changed its mind.
-        if (!is_wrong(level, after) && after != Story::kUnknown) since = kNo;
+        // An observer that forgets a dead member, or is told that it has left, has not changed its mind.
+        if (!is_wrong(level, after) && after != Story::kUnknown && after != code_of(Status::left)) since = kNo;
         if (is_wrong(level, after) && !is_wrong(level, before)) since = after_crash;
       };
       note(suspecting, crash.suspected[observer]);

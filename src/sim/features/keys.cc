@@ -73,7 +73,8 @@ class KeyChanges final : public Feature {
   }
 
   std::string disagreement(const std::vector<Place>& together) override {
-    if (first_.empty() || together.empty()) return {};
+    // Finishing a rotation takes time after the end of the plan.
+    if (first_.empty() || together.empty() || agents_.plan().patience == Duration{}) return {};
     const Keyring only{keys_of(together.front()).front()};
     const auto other = std::ranges::find_if(together, [&](Place place) { return keys_of(place) != only; });
     if (other == together.end()) return {};
