@@ -29,6 +29,8 @@ class Run {
         injector_(plan, measurements_),
         cluster_(injector_.cluster()) {
     if (plan.zoned) checkers_.push_back(zones_judge_their_own(plan));
+    // A prune may be overtaken by a join that its node had not heard of. sim/features/removals checks prunes.
+    if (!has_fault(plan, Fault::What::prune)) checkers_.push_back(nothing_forgotten_returns());
     if (plan.taped) cluster_.record(*plan.taped, &recorder_);
     if (agents_ != nullptr) {
       agents_->found = [this](Place place, const std::string& promise, const std::string& how) {

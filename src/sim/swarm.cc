@@ -320,14 +320,15 @@ void aim_removal(base::Rng& rng, const ClusterPlan& plan, Fault& removal) {
 
 void add_fault(base::Rng& rng, ClusterPlan& plan, Fault fault, Duration longest) {
   using What = Fault::What;
-  using Subject = FaultKind::Subject;
   const FaultKind& kind = kind_of(fault.what);
   if (fault.what == What::health && plan.services == 0) return;
   fault.place = rng.bounded(fault.what == What::health ? plan.services : plan.nodes);
-  if (kind.subject == Subject::group) fault.other = rng.bounded(fault.place + 1);
-  if (kind.subject == Subject::link) fault.other = (fault.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
-  if (kind.subject == Subject::share) fault.share = fault.what != What::loss && rng.chance(0.7) ? 1 : rng.unit();
-  if (kind.subject == Subject::count) fault.count = 1 + rng.bounded(2);
+  if (kind.subject == FaultKind::Subject::group) fault.other = rng.bounded(fault.place + 1);
+  if (kind.subject == FaultKind::Subject::link)
+    fault.other = (fault.place + 1 + rng.bounded(plan.nodes - 1)) % plan.nodes;
+  if (kind.subject == FaultKind::Subject::share)
+    fault.share = fault.what != What::loss && rng.chance(0.7) ? 1 : rng.unit();
+  if (kind.subject == FaultKind::Subject::count) fault.count = 1 + rng.bounded(2);
   if (kind.lasts != FaultKind::Lasts::no) {
     const Duration most = rng.chance(0.5) ? seconds(5) : longest;
     fault.lasts = any_of(rng, milliseconds(200), most);

@@ -116,6 +116,10 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {472, "a deleted key stayed"},
       {1212, "a write that was due at the start looked like a pause of an hour, which delayed all timeouts"},
       {1926, "the same"},
+      {3059, "the same"},
+      {4144, "the same"},
+      {6327, "the same"},
+      {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -18,8 +18,11 @@ class Removals final : public Feature {
     const Place subject = fault.other;
     agents_.say(place, (prune ? "is told to prune " : "is told to force the leave of ") + name_of(subject));
     const auto make = [&](CommandId id) { return ForceLeave{id, name_of(subject), prune}; };
-    agents_.command(place, make, [this, place, subject, prune](const CommandDone& done) {
-      if (!done.error && !agents_.cluster().is_up(subject)) removals_.push_back({place, subject, prune});
+    // A removal does not count against a later join, and only Lamport times tell which was later.
+    const bool is_later = agents_.node(place).info().lamport >= last_clocks_[subject];
+    agents_.command(place, make, [this, place, subject, prune, is_later](const CommandDone& done) {
+      if (!done.error && is_later && !agents_.cluster().is_up(subject))
+        removals_.push_back({place, subject, prune});
     });
     return true;
   }
@@ -27,6 +30,8 @@ class Removals final : public Feature {
   void on_started(Place place) override {
     std::erase_if(removals_, [&](const Removal& one) { return one.by == place || one.subject == place; });
   }
+
+  void on_ended(Place place, bool) override { last_clocks_[place] = agents_.node(place).info().lamport; }
 
   std::string disagreement(const std::vector<Place>& together) override {
     for (const Removal& removal : removals_) {
@@ -47,7 +52,8 @@ class Removals final : public Feature {
     Place subject = 0;
     bool prune = false;
   };
-  std::vector<Removal> removals_;  // neither of the two nodes has started since
+  std::vector<Removal> removals_;             // neither of the two nodes has started since
+  std::map<Place, LamportTime> last_clocks_;  // when each node ended
 };
 
 }  // namespace
