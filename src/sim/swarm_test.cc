@@ -119,6 +119,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {3059, "the same"},
       {4144, "the same"},
       {6327, "the same"},
+      {3933, "keys that expired together did so in the order of their addresses"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {

@@ -106,7 +106,7 @@ bool Store::outranks(const wire::KvRecord& record, const Entry& entry) const {
 void Store::lift(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ -= bytes_of(key, entry);
-  if (entry.ends_ms != 0) ends_.erase({entry.ends_ms, &key});
+  if (entry.ends_ms != 0) ends_.erase({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
     const std::uint64_t id = id_of(position, entry);
@@ -123,7 +123,7 @@ void Store::lift(Entries::iterator place) {
 void Store::settle(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ += bytes_of(key, entry);
-  if (entry.ends_ms != 0) ends_.insert({entry.ends_ms, &key});
+  if (entry.ends_ms != 0) ends_.insert({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
     const std::uint64_t id = id_of(position, entry);
@@ -268,7 +268,7 @@ void Store::restore(const KeptKv& kept) {
 
 void Store::expire(std::uint64_t now_ms, std::vector<std::string>& ended) {
   while (!ends_.empty() && ends_.begin()->first <= now_ms) {
-    const auto place = entries_.find(*ends_.begin()->second);
+    const auto place = entries_.find(ends_.begin()->second);
     lift(place);
     Entry& entry = place->second;
     if (entry.deleted) {

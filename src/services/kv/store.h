@@ -165,7 +165,7 @@ class Store {
   Entries entries_;
   HashTree tree_;
   Sketch sketch_;
-  std::set<std::pair<std::uint64_t, const std::string*>> ends_;
+  std::set<std::pair<std::uint64_t, std::string_view>> ends_;  // the keys are those of entries_
   // For writes with several entries.
   std::map<std::pair<std::uint64_t, Known::Writer>, std::vector<const std::string*>> together_;
   std::vector<std::string> unsaved_;
