@@ -155,7 +155,7 @@ int run_agent(const AgentOptions& options, Terminal& terminal) {
   // Without a file, a reload would change nothing.
   const bool reads_files = file || !options.serf_config.empty() || !loaded.config.tags_file.empty() ||
                            loaded.config.certificate || !loaded.config.http_read_token_file.empty() ||
-                           !loaded.config.http_write_token_file.empty();
+                           !loaded.config.http_write_token_file.empty() || !loaded.config.keyring_file.empty();
   return agent::run_agent(std::move(loaded.config), loaded.warnings,
                           reads_files ? std::function<agent::Loaded()>(load_all) : nullptr);
 }

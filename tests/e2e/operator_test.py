@@ -114,6 +114,17 @@ def test_a_bad_file_is_refused_as_a_whole_and_the_old_settings_stay(cluster):
     assert a.is_running()
 
 
+def test_a_keyring_file_alone_can_be_reloaded(cluster):
+    old, new = "AAECAwQFBgcICQoLDA0ODw==", "EBESExQVFhcYGRobHB0eHw=="
+    keyring = cluster.directory / "keyring"
+    keyring.write_text(f'["{old}"]')
+    keyring.chmod(0o600)
+    a = cluster.hearsay("a", "--keyring-file", str(keyring)).start()
+    keyring.write_text(f'["{new}"]')
+    a.ask("reload")
+    assert new in a.ask("keys", "list").stdout
+
+
 def test_without_a_file_a_reload_says_so(cluster):
     refused(cluster.hearsay("a").start().ask("reload", check=False), "without a configuration file", "--config")
 
