@@ -191,7 +191,8 @@ std::string way_to_the_keys(const ApiClient& client) {
   std::erase(file, '"');
   if (file.empty()) return "write the key into `encrypt` of its settings (`hearsay keys list` prints it)";
   return "copy " + printable(file) +
-         " of this agent's machine to the same place there (if it runs already, then `hearsay reload` there)";
+         " of this agent's machine to the same place there (if it runs already, then `hearsay reload` there); a "
+         "member without a keyring file needs the key in `encrypt`, and a restart";
 }
 
 // "n3 (failed)" for each member that is down.
@@ -221,7 +222,8 @@ void print_rotation(Terminal& terminal, const ApiClient& client, const json::val
     print_members(terminal, step);
   }
   if (error_in(answer)) return;
-  terminal.out("done: " + key + " is the only key\n");
+  terminal.out("done: " + key + " is the only key" +
+               (list_at(answer, "steps").empty() ? "; it was so before, and nothing changed\n" : "\n"));
   std::vector<std::string> names = absent_in(answer);
   for (const auto& member : list_at(answer, "left_out")) {
     const std::string name = printable(text_at(member, "name")) + " (";
@@ -249,6 +251,8 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
     // Named now, because the agent may end before it answers.
     if (const auto down = absent_in(*before); !down.empty()) terminal.out("down: " + listed(down) + "\n");
     print_members(terminal, *before);
+    if (::isatty(STDERR_FILENO) != 0)
+      terminal.err("the agent waits up to 60 s for members that return, and continues if you end this command\n");
   }
   const auto asked = change_keys(client, "rotate", *key, options.force);
   json::value answer = json::object{{"action", "rotate"},
@@ -259,8 +263,13 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
   auto error = asked ? error_in(answer) : asked.error();
   if (error) {
     if (asked) error->cause += "; the rotation is unfinished";
-    error->cure += std::string(error->cure.empty() ? "" : "; ") +
-                   (asked ? "`hearsay keys rotate " + name + "` finishes it" : "then run the same command again");
+    // Without a key, the same command would make another one.
+    error->cure = error->cure.substr(0, error->cure.find(", then give the same command again"));
+    if (asked || error->code != Errc::not_found) {
+      error->cure +=
+          std::string(error->cure.empty() ? "" : "; ") +
+          (asked ? "then `hearsay keys rotate " + name + "` finishes it" : "then run the same command again");
+    }
   }
   const bool shows_key = options.show_keys && !is_key_fingerprint(*key);
   if (options.json) {

@@ -152,7 +152,7 @@ json::object summary_view(const std::vector<Member>& members, const Troubles& tr
     sentence.add("services", Level::bad, down,
                  std::to_string(down) + (down == 1 ? " service" : " services") + " without a healthy instance");
   }
-  if (rotation_unfinished) sentence.add("keys", Level::warn, 1, "key rotation unfinished", {self});
+  if (rotation_unfinished) sentence.add("keys", Level::warn, 1, "key rotation unfinished");
   if (survey != nullptr) add_survey(*survey, alive, sentence);
   return sentence.view(self);
 }
