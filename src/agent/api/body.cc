@@ -78,7 +78,10 @@ json::object wait_view(const QueryEnd& end, std::string_view did) {
     error = Error{Errc::timed_out,
                   std::to_string(end.answered) + " of " + std::to_string(end.asked) + " are known to have " +
                       std::string(did) + ", " + std::to_string(end.needed) + " were wanted",
-                  "look at those that are missing; it may reach them all the same"};
+                  end.silent.empty() && end.gone > 0
+                      ? std::to_string(end.gone) +
+                            " failed or left meanwhile (`hearsay members`); it may reach them when they return"
+                      : "look at those that are missing; it may reach them all the same"};
   }
   return {{"needed", end.needed},
           {"held", end.answered},

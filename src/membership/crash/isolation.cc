@@ -34,7 +34,9 @@ void IsolationDetector::on_outcome(component::Context& context, const component:
   } else if (cut_off_ && lost_.size() < up) {
     cut_off_.reset();
     lost_.clear();
-    context.out.notify({context.now, Warning{"most members are up again: this node is not cut off any more"}});
+    context.out.notify(
+        {context.now, Warning{forgotten ? "the lost members are forgotten, so this node no longer counts as cut off"
+                                        : "most members are up again: this node is not cut off any more"}});
   }
 }
 
