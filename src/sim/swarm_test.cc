@@ -120,6 +120,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {4144, "the same"},
       {6327, "the same"},
       {3933, "keys that expired together did so in the order of their addresses"},
+      {7709, "with keys and heartbeats, a member that only pulled stayed unknown to those that answered it"},
+      {8423, "the same"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {

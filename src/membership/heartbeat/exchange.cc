@@ -238,6 +238,8 @@ void Exchange::on_message(Context& context, const Origin& origin, const wire::He
   if (!message.opinions.empty()) opinions_->hear(context, *heartbeats_, message);
   switch (message.type) {
     case HearsayType::pull:
+      // A member that only pulls never sends its facts unasked, and we may have lost them in a crash.
+      if (!context.members.find(message.sender).valid()) ask_for(context, origin.from, {&message.sender, 1});
       return tell_table(context, origin.from);
     case HearsayType::syn:
       return answer_syn(context, origin, message);
