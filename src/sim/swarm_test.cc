@@ -122,6 +122,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {3933, "keys that expired together did so in the order of their addresses"},
       {7709, "with keys and heartbeats, a member that only pulled stayed unknown to those that answered it"},
       {8423, "the same"},
+      {6773, "a forced rotation did not name a member that was pruned meanwhile, which is allowed"},
+      {7705, "an event from before a member's join counted as owed to it"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {

@@ -73,7 +73,8 @@ class HandledEvents final : public Feature {
     Machine& machine = machines_[place];
     if (machine.since) return;
     const saving::SavedState& saved = *agents_.disk(place).directory.state;
-    if (!saved.left && !saved.events->is_new) machine.since = agents_.node(place).info().of<EventFigures>().time;
+    if (saved.left || saved.events->is_new) return;
+    machine.since = std::max(saved.events->since, agents_.node(place).info().of<EventFigures>().time);
   }
 
   // The nodes already agree on their recent events, so each knows all that it can get.

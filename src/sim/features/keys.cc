@@ -65,8 +65,13 @@ class KeyChanges final : public Feature {
 
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* named = notice.as<MembersLeftOut>()) {
-      for (const LeftOutMember& member : named->members) protected_.erase(member.name);
+      for (const LeftOutMember& one : named->members) protected_.erase(one.name);
     }
+    // A prune takes a member out of the command that runs there.
+    const auto* member = notice.as<MemberChange>();
+    if (member != nullptr && member->what == MemberChange::What::forgotten && commands_.contains(place) &&
+        is_forced_)
+      protected_.erase(member->member.name);
     const auto* changed = notice.as<KeysChanged>();
     if (changed != nullptr && changed->action != KeyAction::install && !given_.contains(place))
       on_change(place, in_memory(place));
