@@ -124,6 +124,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {8423, "the same"},
       {6773, "a forced rotation did not name a member that was pruned meanwhile, which is allowed"},
       {7705, "an event from before a member's join counted as owed to it"},
+      {14915, "the same, after its prune"},
+      {9635, "a change of the keys that waited for the disk undid a reload"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {

@@ -113,6 +113,11 @@ void Router::take_keys(Context& context, CommandId id, const std::vector<Bytes>&
   }
   if (next.empty())
     return services::refuse(context, id, {Errc::invalid_argument, "there are no keys", "give some"});
+  if (keys_.is_saving()) {
+    return services::refuse(
+        context, id,
+        {Errc::wrong_state, "another change of the keys is being saved", "check the keyring file, and try again"});
+  }
   if (envelope_.keyring.empty()) {
     return services::refuse(context, id,
                             {Errc::wrong_state, "this node was started without keys", "restart it with them"});

@@ -72,6 +72,8 @@ class Keys {
   wire::KeyTurn turn() const { return turn_; }
 
   const wire::Keyring& keyring() const { return envelope_->keyring; }
+  // A change waits for the disk, and replaces the keyring when it is saved.
+  bool is_saving() const { return call_ != CallId{}; }
   // Why keys cannot be sent now; empty if they can.
   const char* why_not() const;
 
