@@ -126,6 +126,11 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {7705, "an event from before a member's join counted as owed to it"},
       {14915, "the same, after its prune"},
       {9635, "a change of the keys that waited for the disk undid a reload"},
+      {10697, "an event from before a member's join counted as owed to it"},
+      {14773, "the same"},
+      {15425, "a member that was only remembered was dropped, and then heard of"},
+      {15779, "the simulated operator gave all members the keys of one that was left out"},
+      {16830, "a prune was about an earlier generation, which is allowed"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
   };
   for (const auto& [seed, why] : kFound) {

@@ -25,14 +25,17 @@ class NothingForgottenReturns final : public Checker {
       return {};
     }
     if (change.what == MemberChange::What::forgotten) {
-      forgotten.insert(name);
+      forgotten[name] = change.member.incarnation;
       return {};
     }
+    // News of a later run may arrive after the prune of an earlier one.
+    const auto last = forgotten.find(name);
+    if (last != forgotten.end() && change.member.incarnation > last->second) forgotten.erase(last);
     return forgotten.contains(name) ? "it was forgotten, and no process of that name has run since" : "";
   }
 
  private:
-  std::map<Place, std::set<std::string>> forgotten_;
+  std::map<Place, std::map<std::string, Incarnation>> forgotten_;
   std::set<std::string> up_;
 };
 

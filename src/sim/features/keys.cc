@@ -31,9 +31,9 @@ class KeyChanges final : public Feature {
   void on_ended(Place place, bool) override {
     if (first_.empty()) return;
     commands_.erase(place);
-    given_.erase(place);
     files_[place] = on_disk(place);
-    if (files_[place] != in_memory(place)) on_change(place, files_[place]);
+    if (files_[place] != in_memory(place)) on_change(place, Keyring(files_[place]));
+    given_.erase(place);
   }
 
   void on_directory_replaced(Place place, bool) override {
@@ -65,7 +65,10 @@ class KeyChanges final : public Feature {
 
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* named = notice.as<MembersLeftOut>()) {
-      for (const LeftOutMember& one : named->members) protected_.erase(one.name);
+      for (const LeftOutMember& one : named->members) {
+        protected_.erase(one.name);
+        named_.insert(one.name);
+      }
     }
     // A prune takes a member out of the command that runs there.
     const auto* member = notice.as<MemberChange>();
@@ -155,7 +158,11 @@ class KeyChanges final : public Feature {
     Names known = order.force ? Names() : known_to_any();
     add_known(place, known);
     known.insert(name_of(place));
-    if (commands_.empty()) protected_ = known;
+    if (commands_.empty()) {
+      protected_ = known;
+      named_.clear();
+    }
+    commander_ = place;
     protect_only(known);
     is_forced_ = order.force;
     commands_.insert(place);
@@ -170,6 +177,11 @@ class KeyChanges final : public Feature {
 
   // This member has begun to use a key, or has removed one.
   void on_change(Place changed, const Keyring& keys) {
+    // A member that was left out may still act on an old query. The others do not follow it.
+    if (changed != commander_ && named_.contains(name_of(changed))) {
+      if (!can_talk(keys, keys_of(commander_))) hand_over(changed, keys_of(commander_));
+      return;
+    }
     Names known = known_to_any();
     known.insert(name_of(changed));
     protect_only(known);
@@ -180,11 +192,15 @@ class KeyChanges final : public Feature {
                       "it cannot talk to " + name_of(changed) + " any more");
         continue;
       }
-      write_file(place, keys);
-      if (!is_up(place)) continue;
-      given_[place] = keys;
-      agents_.later(place, {}, [this, place] { reload(place); });
+      hand_over(place, keys);
     }
+  }
+
+  void hand_over(Place place, const Keyring& keys) {
+    write_file(place, keys);
+    if (!is_up(place)) return;
+    given_[place] = keys;
+    agents_.later(place, {}, [this, place] { reload(place); });
   }
 
   void write_file(Place place, Keyring keys) {
@@ -207,6 +223,8 @@ class KeyChanges final : public Feature {
   std::map<Place, Keyring> given_;  // to running agents that have not reloaded it yet
   std::multiset<Place> commands_;   // where key commands run
   bool is_forced_ = false;          // the latest of them
+  Place commander_ = 0;             // where it was given
+  Names named_;                     // by these commands
   Names protected_;                 // known since these commands began, and not named by them
 };
 

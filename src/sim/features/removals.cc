@@ -18,8 +18,7 @@ class Removals final : public Feature {
     const Place subject = fault.other;
     agents_.say(place, (prune ? "is told to prune " : "is told to force the leave of ") + name_of(subject));
     const auto make = [&](CommandId id) { return ForceLeave{id, name_of(subject), prune}; };
-    // A removal does not count against a later join, and only Lamport times tell which was later.
-    const bool is_later = agents_.node(place).info().lamport >= last_clocks_[subject];
+    const bool is_later = knows_last_run(place, subject);
     agents_.command(place, make, [this, place, subject, prune, is_later](const CommandDone& done) {
       if (!done.error && is_later && !agents_.cluster().is_up(subject))
         removals_.push_back({place, subject, prune});
@@ -31,7 +30,10 @@ class Removals final : public Feature {
     std::erase_if(removals_, [&](const Removal& one) { return one.by == place || one.subject == place; });
   }
 
-  void on_ended(Place place, bool) override { last_clocks_[place] = agents_.node(place).info().lamport; }
+  void on_ended(Place place, bool) override {
+    const NodeInfo info = agents_.node(place).info();
+    last_runs_[place] = {info.lamport, info.self.incarnation};
+  }
 
   std::string disagreement(const std::vector<Place>& together) override {
     for (const Removal& removal : removals_) {
@@ -47,13 +49,26 @@ class Removals final : public Feature {
   }
 
  private:
+  // A removal does not count against a later join. Lamport times tell which was later; with heartbeats,
+  // generations.
+  bool knows_last_run(Place place, Place subject) {
+    const LastRun& last = last_runs_[subject];
+    if (agents_.plan().config.family == Family::swim) return agents_.node(place).info().lamport >= last.clock;
+    const auto member = agents_.node(place).member(name_of(subject));
+    return member && member->incarnation >= last.incarnation;
+  }
+
+  struct LastRun {
+    LamportTime clock{};
+    Incarnation incarnation{};
+  };
   struct Removal {
     Place by = 0;
     Place subject = 0;
     bool prune = false;
   };
-  std::vector<Removal> removals_;             // neither of the two nodes has started since
-  std::map<Place, LamportTime> last_clocks_;  // when each node ended
+  std::vector<Removal> removals_;  // neither of the two nodes has started since
+  std::map<Place, LastRun> last_runs_;
 };
 
 }  // namespace
