@@ -43,7 +43,7 @@ class KeyChanges final : public Feature {
   bool act(const Fault& fault, base::Rng rng) override {
     if (fault.what != Fault::What::keys) return false;
     const Keyring held = keys_of(fault.place);
-    const Bytes key = held[rng.bounded(held.size())];
+    const Bytes& key = held[rng.bounded(held.size())];
     Order order{KeyAction::install, key};
     Order rival{KeyAction::install, make_key(rng), true};
     if (const double draw = rng.unit(); draw < 0.5) {
