@@ -171,11 +171,11 @@ TEST_F(QueriesTest, a_copy_that_comes_after_the_end_of_a_query_is_not_handled_ag
   ask(1, TakeQueries{{"load"}});
   speaks_hearsay("n2");
   const wire::Query load = query_of_n2(1, "load");
-  hear(from(tests::ip(2)), HearsayType::query_ask, load);
+  hear(on_stream(tests::ip(2), 3), HearsayType::query_ask, load);
   EXPECT_THAT(sent(), testing::Contains(testing::StartsWith("notify query load")));
   pass(std::chrono::minutes(11));
   hear(load);
-  hear(from(tests::ip(2)), HearsayType::query_ask, load);
+  hear(on_stream(tests::ip(2), 3), HearsayType::query_ask, load);
   EXPECT_THAT(sent(), testing::Not(testing::Contains(testing::StartsWith("notify query load"))));
 }
 
