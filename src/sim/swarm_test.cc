@@ -124,7 +124,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {8423, "the same"},
       {6773, "a forced rotation did not name a member that was pruned meanwhile, which is allowed"},
       {7705, "an event from before a member's join counted as owed to it"},
-      {14915, "the same, after its prune"},
+      {14915, "a pruned member that ran reached the others on TCP, and so never joined again"},
       {9635, "a change of the keys that waited for the disk undid a reload"},
       {10697, "an event from before a member's join counted as owed to it"},
       {14773, "the same"},
