@@ -106,6 +106,7 @@ class FakeCluster : public Cluster {
       return states;
     }
     if (std::any_cast<ReadEvents>(&question) != nullptr) return events;
+    if (std::any_cast<ReadState>(&question) == nullptr) return {};
     const auto found = std::ranges::find(said, std::any_cast<ReadState>(question).member, &NodeState::member);
     return found == said.end() ? std::optional<NodeState>() : std::optional(*found);
   }
