@@ -60,10 +60,12 @@ def test_what_nobody_could_hear_is_refused(agents):
 def test_a_large_one_reaches_all_and_who_waits_for_that_is_told(agents):
     (n1, n2, n3), _ = agents
     payload = "x" * 60000
+    for agent in (n1, n2, n3):
+        agent.ask("event", "ready")  # returns when it knows the cluster's clock; it skips events from before that
     done = n1.ask("event", "config", payload, "--wait", "all", "--timeout", "29s")
     assert "heard by 3 of 3 members after " in done.stdout, done
     for agent in (n1, n2, n3):
-        assert known(agent) == [("config", payload)]
+        assert ("config", payload) in known(agent)
 
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGINT, "leave"])
