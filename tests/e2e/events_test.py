@@ -88,6 +88,7 @@ def test_an_agent_says_when_nobody_has_confirmed_its_last_event(cluster):
     n1, n2 = (cluster.hearsay(name, "--family", "heartbeat", profile="wan").start() for name in ("n1", "n2"))
     n2.join(n1)
     cluster.agree({"n1": "alive", "n2": "alive"})
+    n2.ask("event", "ready")  # returns when it knows the cluster's clock
     n1.ask("event", "first", "--wait", "all", "--timeout", "29s")
     n2.process.send_signal(signal.SIGSTOP)
     n1.ask("event", "last")
