@@ -112,6 +112,8 @@ void Api::handle(const Request& request, Reply reply) {
     if (!name) continue;
     if (request.method == route.method) {
       Request head;
+      head.method = request.method;
+      head.path = request.path;
       head.fields = request.fields;
       http::Guard guard = [this, right = route.right(request), head = std::move(head)](const auto& find_user) {
         return access_.refuses(right, head, find_user);

@@ -83,6 +83,16 @@ def test_a_check_has_no_rights_at_any_agent(cluster, page):
     assert key not in json.dumps(found) + a.log_text()
 
 
+def test_a_check_with_the_write_token_reads_no_keys(cluster):
+    key, token = keygen(), cluster.directory / "token"
+    token.write_text(keygen())
+    a = cluster.hearsay("a", "--set", f"http_write_token_file={token}", encrypt=key).start()
+    check = {"http": f"http://{a.http}/v1/keys", "header": {"Authorization": [f"Bearer {token.read_text()}"]}}
+    a.api("PUT", "/v1/instances/keys", {"name": "keys", "check": check})
+    output = outputs(a, 1)["keys"]
+    assert "403 Forbidden" in output and key not in output
+
+
 def test_a_replaced_token_ends_its_streams_and_waiting_reads(cluster):
     read, write = cluster.directory / "read", cluster.directory / "write"
     read.write_text(keygen())
@@ -191,8 +201,8 @@ def test_no_key_becomes_a_tag(cluster):
     for tag in (f"note={first}", f"note={second}", second, f"note=key:{second}", f"encrypt={keygen()}"):
         assert "others would read it" in a.ask("tags", "--set", tag, check=False).stderr
     assert "others would read it" in a.ask("state", "set", "note", second, check=False).stderr
-    a.ask("service", "register", "web", "--tag", second, check=False)
-    assert not a.api("GET", "/v1/services")["services"]
+    assert "others would read it" in a.ask("service", "register", "web", "--tag", second, check=False).stderr
+    assert not a.api("GET", "/v1/instances")["instances"]
     a.ask("tags", "--set", f"checksum={keygen()}")
     assert list(a.api("GET", "/v1/tags")["tags"]) == ["checksum"]
 

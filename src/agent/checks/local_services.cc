@@ -12,6 +12,7 @@
 #include "agent/checks/saved_services.h"
 #include "agent/checks/service_publisher.h"
 #include "agent/checks/service_table.h"
+#include "agent/published.h"
 #include "base/listed.h"
 #include "hearsay/catalogue.h"
 #include "runtime/net/alarm.h"
@@ -167,6 +168,8 @@ void LocalServices::configure(const std::vector<ServiceDefinition>& services) {
 }
 
 Result<void> LocalServices::add(ServiceDefinition service) {
+  if (auto fault = fault_of_published(RegisterService{service.instance}, impl_->cluster))
+    return Failure(*std::move(fault));
   auto done = impl_->table.add(std::move(service), impl_->clock.now());
   if (done) impl_->learn_address();
   return impl_->settled(std::move(done));
