@@ -181,6 +181,7 @@ class ConsulTest : public testing::Test {
       const auto found = store_.find(key->key);
       return found == store_.end() ? std::optional<KvEntry>() : std::optional(found->second);
     }
+    if (std::any_cast<ListKv>(&question) == nullptr) return {};
     const auto& list = std::any_cast<const ListKv&>(question);
     std::vector<KvEntry> out;
     for (const auto& [name, entry] : store_) {
