@@ -298,7 +298,7 @@ def test_a_reader_without_rights_is_asked_for_the_token(cluster: Cluster, browse
     agent = cluster.hearsay("ada", "--set", f"http_read_token_file={cluster.directory}/token").start()
     with as_stranger(agent) as url:
         browser.open(url)
-        for typed, answer in (("short", "That is no token"), (token.upper(), "does not accept"), (token, "1 of 1 alive")):
+        for typed, answer in (("short", "That is not a token"), (token.upper(), "does not accept"), (token, "1 of 1 alive")):
             browser.shows("h1", "This agent needs a token")
             browser.run("document.querySelector('input').select()")
             browser.press(typed, Keys.ENTER)

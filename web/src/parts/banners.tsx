@@ -53,7 +53,7 @@ export function TokenForm() {
         <p>You may not read here without one. It is in the file that the agent's <code>http_read_token_file</code> names, and stays in this tab.</p>
         {(malformed || refusal) && (
           <p class="note bad" role="alert">
-            {malformed ? "That is no token: a token is one word of 16 to 512 characters." : refusal}
+            {malformed ? "That is not a token: a token is one word of 16 to 512 characters." : refusal}
           </p>
         )}
         <div class="controls">

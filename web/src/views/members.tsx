@@ -132,7 +132,7 @@ function MapAndTable({ all, view }: { all: Member[]; view?: View }) {
 
 function LatestNews() {
   const time = chosenTime() ?? Infinity;
-  return <Card title="Latest news" command={["timeline"]}><News notices={notices.value.filter((one) => Date.parse(one.at) <= time)} most={8} /></Card>;
+  return <Card title="Latest updates" command={["timeline"]}><News notices={notices.value.filter((one) => Date.parse(one.at) <= time)} most={8} /></Card>;
 }
 
 export function MembersView({ other }: { other?: Answer<View> }) {

@@ -23,7 +23,7 @@ function estimateUs(a: Surveyed, b: Surveyed): number | null {
 }
 
 function fine(us: number | null): Cell {
-  if (us === null) return { tone: "near", text: "·", words: "no fault known" };
+  if (us === null) return { tone: "near", text: "·", words: "no known problem" };
   return { tone: us < 10_000 ? "near" : "far", text: millis(us), words: `about ${roundTrip(us)}` };
 }
 
@@ -38,7 +38,7 @@ function memberCell(from: Surveyed, to: Surveyed, reach: Reach): Cell {
 }
 
 function groupCell(from: Surveyed[], to: Surveyed[], broken: number): Cell {
-  if (broken > 0) return { tone: "broken", text: `✕ ${broken}`, words: counted(broken, "broken line") };
+  if (broken > 0) return { tone: "broken", text: `✕ ${broken}`, words: counted(broken, "broken link") };
   const [rows, columns] = [from, to].map((side) => side.filter((one) => one.answer === "answered").slice(0, SAMPLED));
   if (!rows?.length || !columns?.length) return { tone: "unknown", text: "", words: "not known: nobody answered" };
   const trips = rows.flatMap((a) => columns.map((b) => estimateUs(a, b))).filter((us) => us !== null).sort((a, b) => a - b);
@@ -119,13 +119,13 @@ function Lines({ reach }: { reach: Reach }) {
   return (
     <>
       {reach.lines.length === 0
-        ? <p><Marked as="good">{count(reach.answered)} answered, and none knows of a broken line.</Marked></p>
-        : <Table heads={["from", "to", "fault", "since"]} items={reach.lines} cells={(line) => [
+        ? <p><Marked as="good">{count(reach.answered)} answered, and none knows of a broken link.</Marked></p>
+        : <Table heads={["from", "to", "problem", "since"]} items={reach.lines} cells={(line) => [
           <MemberLink name={line.from} row />, <MemberLink name={line.to} />,
           <span title={line.line}><Marked as="failed">{line.one_way ? "loses packets; the way back works" : "loses packets both ways"}</Marked></span>,
           line.since && <Age at={line.since} />,
         ]} />}
-      {reach.more_lines && <p class="note warn">There are more broken lines than these.</p>}
+      {reach.more_lines && <p class="note warn">There are more broken links than these.</p>}
       {silent.length > 0 && <p class="note warn">No answer from <MemberLinks names={silent} />.</p>}
       {unable.length > 0 && <p class="note">Serf and older releases cannot say: <MemberLinks names={unable} />.</p>}
     </>
@@ -157,7 +157,7 @@ export function ReachView() {
     <Loaded answer={answer}>{(reach) => (
       <>
         <FailedElsewhere reach={reach} />
-        <Card title="Broken lines" command={["reach"]}><Lines reach={reach} /></Card>
+        <Card title="Broken links" command={["reach"]}><Lines reach={reach} /></Card>
         <Card title="Who reaches whom">
           {!chosen("from") && <div class="controls"><Choice label="Group by" name="group" value={groupBy} options={["none", ...places]} labelOf={longLabelOf} /></div>}
           <Matrices reach={reach} groupBy={groupBy} />

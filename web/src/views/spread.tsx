@@ -102,7 +102,7 @@ export function SpreadView() {
   const [of, name] = [chosen("of"), chosen("name")];
   return (
     <div class="pair picker">
-      <Card title="Choose news">
+      <Card title="Choose an update">
         <div class="controls"><Search label="Search" /></div>
         <Offers title="Events" of="event" names={events.map((event) => event.name).reverse()} />
         <Offers title="Keys" of="key" names={[...entries].sort((a, b) => Date.parse(b.written) - Date.parse(a.written)).map((entry) => entry.key)} />
@@ -110,7 +110,7 @@ export function SpreadView() {
       </Card>
       {TOPICS.has(of) && name
         ? <Followed key={`${of} ${name}`} of={of} name={name} />
-        : <Card title="How news spreads" command={["spread", "--help"]}><Empty>Choose an event, a key or a member's state to see who has it, and how long it took.</Empty></Card>}
+        : <Card title="How updates spread" command={["spread", "--help"]}><Empty>Choose an event, a key or a member's state to see who has it, and how long it took.</Empty></Card>}
     </div>
   );
 }

@@ -133,7 +133,7 @@ export function TimeView() {
           <MemberMap members={then} groupBy={groupBy} paint={paintStanding} />
           {time !== null && <p><a href={href({ view: "members", at: chosen("at") })}>Show them in the table</a></p>}
         </Card>
-        <Card title={time === null ? "Latest news" : `News until ${timeOfDay(time)}`}>
+        <Card title={time === null ? "Latest updates" : `Updates until ${timeOfDay(time)}`}>
           <News notices={news.filter((notice) => Date.parse(notice.at) <= (time ?? Infinity))} most={40} />
         </Card>
       </div>
