@@ -22,7 +22,7 @@ Result<std::string> read_token(const std::string& path) {
   while (!text->empty() && (text->back() == '\n' || text->back() == '\r')) text->pop_back();
   const bool plain = std::ranges::all_of(*text, [](char c) { return c > ' ' && c <= '~'; });
   if (!plain || text->size() < kTokenBytesMin || text->size() > kTokenBytesMax) {
-    return fail(Errc::invalid_argument, "what " + path + " holds is no token",
+    return fail(Errc::invalid_argument, "what " + path + " holds is not a token",
                 "a token is one word of 16 to 512 letters and digits: `hearsay keygen > " + path + "` makes one");
   }
   return text;
@@ -104,7 +104,7 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
       !token.empty() ? "the token is not one with which you may " + std::string(what)
       : user == kOverflowUser
           ? "user 65534 may not " + std::string(what) +
-                " here, even if the agent is that user: containers give its number to all strangers"
+                " here, even if the agent is that user: containers map all unknown users to that ID"
       : user ? "user " + std::to_string(*user) + " may not " + what + " here"
              : "a client on another machine may not " + std::string(what) + " without a token",
       std::string("ask as the agent's own user or as root on its machine, or with the token of ") +

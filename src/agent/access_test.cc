@@ -76,7 +76,7 @@ TEST_F(AccessTest, a_file_without_a_token_is_an_error) {
     config.http_write_token_file = file("none", text);
     const auto access = Access::open(config);
     ASSERT_FALSE(access) << text;
-    EXPECT_THAT(access.error().cause, HasSubstr("is no token"));
+    EXPECT_THAT(access.error().cause, HasSubstr("is not a token"));
   }
 }
 

@@ -17,7 +17,7 @@ Read read_rule(const Entry& entry, AdmissionRule& rule) {
   static constexpr std::string_view kKeys[] = {"name", "cidr", "tag", "action", "reason"};
   bool has_action = false;
   for (const auto& [key, values] : entry) {
-    if (values.size() != 1) return Complaint{"\"" + key + "\" is not a text", "give one text, and no list"};
+    if (values.size() != 1) return Complaint{"\"" + key + "\" is not a string", "give one string, not a list"};
     const std::string& value = values.front();
     if (key == "name") {
       rule.name = value;

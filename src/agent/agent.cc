@@ -34,7 +34,7 @@ LiveSettings::Load Agent::Impl::reader_of(std::function<Loaded()> load) {
       done(fail(Errc::timed_out,
                 config.file + " cannot be read: its disk, or a name server that it needs, has not answered " +
                     since + "; the old configuration stays in force",
-                "look whether `cat " + config.file + "` hangs as well, then reload again"));
+                "check whether `cat " + config.file + "` hangs as well, then reload again"));
     };
     if (reader.busy()) return hangs("since an earlier reload");
     const auto with_tokens = [load, in_force = config] {
@@ -140,14 +140,14 @@ void Agent::Impl::log_reload(const Result<Reloaded>& reloaded) {
   if (!reloaded) return log.error("not reloaded: " + reloaded.error().cause + "; " + reloaded.error().cure);
   for (const auto& warning : reloaded->warnings) log.warning(warning);
   if (!reloaded->faults.empty()) {
-    log.error("not reloaded: the configuration has faults; the old one stays in force");
-    for (const auto& fault : reloaded->faults) log.error("fault: " + describe(fault));
+    log.error("not reloaded: the configuration has errors; the old one stays in force");
+    for (const auto& fault : reloaded->faults) log.error("configuration error: " + describe(fault));
     return;
   }
   log.info(reloaded->changed.empty() ? "reloaded: nothing changed"
                                      : "reloaded: " + base::listed(reloaded->changed) + " changed");
   if (!reloaded->needs_restart.empty()) {
-    log.warning("only a restart takes over: " + base::listed(reloaded->needs_restart));
+    log.warning("these changes need a restart: " + base::listed(reloaded->needs_restart));
   }
   check_own_admission();
 }

@@ -28,7 +28,7 @@ Result<Tags> tags_of(const json::value& value) {
   for (const auto& entry : value.get_object()) {
     const std::string key(entry.key().data(), entry.key().size());
     if (!entry.value().is_string()) {
-      return fail(Errc::invalid_argument, "the tag " + in_quotes(key) + " is not a text", "");
+      return fail(Errc::invalid_argument, "the tag " + in_quotes(key) + " is not a string", "");
     }
     const auto& text = entry.value().get_string();
     tags[key] = {text.data(), text.size()};
@@ -357,7 +357,7 @@ void Api::reload(const Request& request, const std::string&, Reply reply) {
       const std::size_t count = reloaded->faults.size();
       Error error{Errc::invalid_config,
                   "the configuration has " +
-                      (count == 1 ? std::string("a fault") : std::to_string(count) + " faults") +
+                      (count == 1 ? std::string("an error") : std::to_string(count) + " errors") +
                       "; the old one stays in force",
                   "correct the file and reload again"};
       for (const auto& fault : reloaded->faults) error.cause += "\n" + describe(fault);

@@ -42,7 +42,8 @@ TEST_F(ApiTest, a_wrong_filter_is_refused_with_a_suggestion) {
   EXPECT_EQ(ask("GET", "/v1/members?status=alife").error("cure"), "did you mean alive?");
   EXPECT_EQ(ask("GET", "/v1/members?stauts=alive").error("cure"), "did you mean status?");
   EXPECT_EQ(ask("GET", "/v1/members?tag=role").status, 400u);
-  EXPECT_THAT(ask("GET", "/v1/members?tag=role=%5Eweb(").error("cause"), HasSubstr("no regular expression"));
+  EXPECT_THAT(ask("GET", "/v1/members?tag=role=%5Eweb(").error("cause"),
+              HasSubstr("not a supported regular expression"));
 }
 
 TEST_F(ApiTest, an_unknown_path_or_method_is_answered_with_json) {
@@ -182,7 +183,7 @@ TEST_F(ApiTest, a_reload_answers_with_what_changed_or_with_all_faults) {
   const auto refused = ask("POST", "/v1/reload");
   EXPECT_EQ(refused.status, 400u);
   EXPECT_EQ(refused.error("cause"),
-            "the configuration has 2 faults; the old one stays in force\n"
+            "the configuration has 2 errors; the old one stays in force\n"
             "a.toml:1: nmae: there is no such key; did you mean name?\na.toml:2: bind: bad");
 }
 

@@ -40,7 +40,7 @@ std::string reason(What what, const Evidence& evidence, const Address& there) {
     case Reason::moved:
       return "another node answers at its place, or it answers elsewhere: its former life is over";
     case Reason::command:
-      return "somebody said so by `hearsay force-leave`";
+      return "an operator ran `hearsay force-leave`";
     default:
       return "it said so itself";
   }

@@ -105,7 +105,7 @@ class Loader {
 
   void warn_of_retired(const std::string& place) {
     loaded_.warnings.push_back(place + ": " + std::string(kRetired) +
-                               " has no effect any more: peers are looked for at growing pauses, up to "
+                               " has no effect any more: peers are looked for at increasing intervals, up to "
                                "contact.reconnect_interval; remove it");
   }
 

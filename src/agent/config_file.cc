@@ -136,7 +136,7 @@ class TomlReader {
       auto texts = texts_of(*list);
       if (!texts) {
         const auto wrong = std::ranges::find_if(*list, [](const auto& entry) { return !entry.is_string(); });
-        return add_fault(*wrong, path, "an entry is not a text", "put it into quotes");
+        return add_fault(*wrong, path, "an entry is not a string", "put it in quotes");
       }
       given.value = std::move(*texts);
     } else {
@@ -158,7 +158,7 @@ class TomlReader {
         } else if (auto texts = texts_of(value)) {
           entry[name] = std::move(*texts);
         } else {
-          add_fault(value, path, "\"" + name + "\" is not a text", "put it into quotes");
+          add_fault(value, path, "\"" + name + "\" is not a string", "put it in quotes");
         }
       }
       if (out_.faults.size() == faults)
@@ -196,8 +196,7 @@ class TomlReader {
   }
 
   void refuse_setting_below(const std::string& head, const std::string& name, const toml::node& node) {
-    add_fault(node, name, "it is a setting of the agent, and stands below " + head,
-              "write it above the first table");
+    add_fault(node, name, "it is a setting of the agent, but is below " + head, "write it above the first table");
   }
 
   // In a table whose keys the user chooses, a text with the name of a setting may be meant, so it is only a
@@ -234,7 +233,7 @@ class TomlReader {
       const std::string name(key.str());
       if (!look_at_free_entry(path, table, name, node)) continue;
       if (!node.is_string()) {
-        add_fault(node, path + "." + name, "the value is not a text", "put it into quotes");
+        add_fault(node, path + "." + name, "the value is not a string", "put it in quotes");
         continue;
       }
       texts[name] = node.as_string()->get();
@@ -326,8 +325,8 @@ Written read_directory(const std::string& path) {
     all.notes.push_back(path + ": not read, since only names that end in .toml are: " + base::listed(others));
   if (names.empty()) {
     all.warnings.push_back(path +
-                           " has no file whose name ends in .toml: every setting has its default, but for those "
-                           "of flags and of the environment");
+                           " has no file whose name ends in .toml: every setting has its default, except those set "
+                           "by flags or the environment");
     all.spent = {{Spent::Why::empty,
                   {path, "", "no file in it ends in .toml any more: its disk may be away",
                    "put the files back and reload again; one with a comment alone takes all settings back"}}};
@@ -345,7 +344,7 @@ Written read_config_path(const std::string& path) {
   Written one = read_one(path);
   if (!one.spent.empty() && one.spent.front().why == Spent::Why::empty)
     one.warnings.push_back(
-        path + " is empty: every setting has its default, but for those of flags and of the environment");
+        path + " is empty: every setting has its default, except those set by flags or the environment");
   return one;
 }
 

@@ -41,7 +41,7 @@ TEST(AgentConfig, places_may_be_interfaces_and_host_names) {
   const auto named = load("advertise = \"localhost:3\"\n");
   EXPECT_EQ(named.config.advertise_host, "localhost");
   EXPECT_THAT(print_config(named.config), HasSubstr("advertise = \"localhost:3\"\n"));
-  EXPECT_THAT(faults(load("bind = \"not..there\"")), ElementsAre(HasSubstr("no interface of this machine")));
+  EXPECT_THAT(faults(load("bind = \"not..there\"")), ElementsAre(HasSubstr("an interface of this machine")));
 }
 
 TEST(AgentConfig, dns_beside_a_read_token_is_a_warning) {
@@ -116,7 +116,7 @@ TEST(AgentConfig, a_key_under_the_wrong_table_is_led_to_its_own) {
 TEST(AgentConfig, names_of_serf_and_consul_are_led_to_ours) {
   EXPECT_THAT(faults(load("node_name = \"a\"\nretry_join = [\"b\"]\nserver = true\n[ports]\nhttp = 1")),
               ElementsAre(HasSubstr("here it is name"), HasSubstr("here it is join"), HasSubstr("are equal here"),
-                          HasSubstr("behind the address")));
+                          HasSubstr("follows the address")));
   EXPECT_THAT(faults(load("{\n \"node_name\": \"a\"\n}")), ElementsAre(HasSubstr("this is JSON")));
 }
 
@@ -294,7 +294,7 @@ TEST(AgentConfig, faults_of_admission_are_named) {
   EXPECT_THAT(faults(load("[[admit]]\nnmae = \"x\"\naction = \"admit\"")),
               ElementsAre(HasSubstr("did you mean name?")));
   EXPECT_THAT(faults(load("[[admit]]\nname = 5\naction = \"admit\"")),
-              ElementsAre(HasSubstr("\"name\" is not a text")));
+              ElementsAre(HasSubstr("\"name\" is not a string")));
   EXPECT_THAT(faults(load("[[admit]]\naction = \"refuse\"\nreason = \"" + std::string(300, 'x') + "\"")),
               ElementsAre(HasSubstr("a reason is 300 bytes long")));
 }

@@ -127,11 +127,12 @@ FromEnvironment read_environment(const char* const* variables) {
         std::ranges::find_if(all, [&](const Setting& one) { return variable_of(one.key) == name; });
     if (setting == all.end()) {
       const std::string near = is_of_kubernetes(rest, value) ? "" : suggest_variable(rest);
-      if (!near.empty()) out.warnings.push_back(name + " is no setting and has no effect; " + near);
+      if (!near.empty()) out.warnings.push_back(name + " is not a setting and has no effect; " + near);
     } else if (std::ranges::find(kListsOfTables, setting->key) == std::end(kListsOfTables)) {
       out.given.push_back({std::string(setting->key), name, value_of(*setting, value)});
     } else if (setting->key != "leader") {  // HEARSAY_LEADER tells programs the leader
-      out.warnings.push_back(name + " has no effect: [[" + std::string(setting->key) + "]] tables stand in a file");
+      out.warnings.push_back(name + " has no effect: [[" + std::string(setting->key) +
+                             "]] tables belong in a file");
     }
   }
   // Sorted, because `environ` has no fixed order.

@@ -75,11 +75,11 @@ TEST(Environment, a_name_that_nearly_fits_is_named_with_the_right_one) {
     return warnings.empty() ? std::string() : warnings.front();
   };
   EXPECT_THAT(warning("HEARSAY_JION=n1"),
-              HasSubstr("HEARSAY_JION is no setting and has no effect; did you mean HEARSAY_JOIN?"));
+              HasSubstr("HEARSAY_JION is not a setting and has no effect; did you mean HEARSAY_JOIN?"));
   EXPECT_THAT(warning("HEARSAY_PROBE_INTERVAL=1s"), HasSubstr("HEARSAY_SWIM_PROBE_INTERVAL?"));
   EXPECT_THAT(warning("HEARSAY_RETRY_JOIN=n1"), HasSubstr("HEARSAY_JOIN?"));
   EXPECT_THAT(warning("HEARSAY_DATADIR=/x"), HasSubstr("HEARSAY_DATA_DIR?"));
-  EXPECT_THAT(warning("HEARSAY_ADMIT=x"), HasSubstr("[[admit]] tables stand in a file"));
+  EXPECT_THAT(warning("HEARSAY_ADMIT=x"), HasSubstr("[[admit]] tables belong in a file"));
 }
 
 TEST(Environment, names_that_mean_something_else_are_left_alone) {

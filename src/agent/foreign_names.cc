@@ -12,7 +12,7 @@ constexpr std::string_view kLog = "the log goes to standard error: systemd or th
 constexpr std::string_view kSnapshot = "serf_snapshot reads Serf's file once";
 constexpr std::string_view kNoClientCertificates =
     "clients show a token (http_read_token_file), not a certificate; keyring_file encrypts the gossip";
-constexpr std::string_view kPortBehindAddress = "the port stands behind the address: \"10.0.0.1:7946\"";
+constexpr std::string_view kPortBehindAddress = "the port follows the address: \"10.0.0.1:7946\"";
 constexpr std::string_view kForEver = "peers are looked for until they are there: leave it out";
 constexpr std::string_view kNoRecursion =
     "only names of the cluster are answered: let dnsmasq or unbound ask for others";

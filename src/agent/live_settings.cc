@@ -203,8 +203,7 @@ void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
          if (!taken) return done(Failure(taken.error()));
          if (keys.keys.empty()) return done(result);
          cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
-           if (!keyring)
-             result.warnings.push_back("the keyring file is not taken over: " + describe(keyring.error()));
+           if (!keyring) result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
            if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
            done(result);
          });

@@ -69,7 +69,7 @@ class Process {
     // Runs the rest of the agent's work on the loop: the goodbye to members that watch it.
     loop_.restart();
     loop_.poll();
-    log_.info(status_ == 0 ? "ended" : "ended with status " + std::to_string(status_));
+    log_.info(status_ == 0 ? "ended" : "exited with status " + std::to_string(status_));
     return status_;
   }
 
@@ -125,9 +125,9 @@ class Process {
       reopen_log();
       return;
     }
-    const char* name = signal == SIGINT ? "interrupted" : "asked to end (SIGTERM)";
+    const char* name = signal == SIGINT ? "interrupted" : "asked to stop (SIGTERM)";
     if (ending_) {
-      log_.warning(std::string(name) + " again: ends at once");
+      log_.warning(std::string(name) + " again: exiting at once");
       status_ = 1;
       return loop_.stop();
     }
@@ -135,19 +135,19 @@ class Process {
     const bool leave = signal == SIGINT ? config.leave_on_interrupt : config.leave_on_terminate;
     if (!leave) {
       const auto& crash = config.node.crash;
-      log_.info(std::string(name) + ": ends without leaving; the others will see it as failed" +
+      log_.info(std::string(name) + ": exiting without leaving; the others will see it as failed" +
                 (crash.watch ? " unless it is back within " + duration_text(crash.pause_max) : ""));
       return stop(0);
     }
     ending_ = true;
     systemd_.stop();
-    log_.info(std::string(name) + ": leaving the cluster; once more ends at once");
+    log_.info(std::string(name) + ": leaving the cluster; repeat the signal to exit at once");
     const Duration limit =
         2 * config.node.serf.broadcast_timeout + config.node.serf.leave_propagate_delay + std::chrono::seconds(5);
     limit_.expires_after(limit);
     limit_.async_wait([this, limit](const boost::system::error_code& cancelled) {
       if (cancelled) return;
-      log_.error("the leave did not end within " + duration_text(limit) + ": ends without");
+      log_.error("the leave did not finish within " + duration_text(limit) + ": ends without");
       stop(1);
     });
     agent_->leave([this](const Result<void>& left) {

@@ -37,7 +37,7 @@ Read read_services(AgentConfig& config, const Given& given) {
   std::vector<ServiceDefinition> services = config.services;  // after those of earlier files
   for (const std::string& text : *texts) {
     const auto parsed = http::parse_json(text);
-    if (!parsed || !parsed->is_object()) return Complaint{"it is no table", "write [[service]] above it"};
+    if (!parsed || !parsed->is_object()) return Complaint{"it is not a table", "write [[service]] above it"};
     auto service = read_service(parsed->get_object(), Source::file);
     if (!service) return Complaint{service.error().cause, service.error().cure};
     const std::string& id = service->instance.id;

@@ -19,7 +19,7 @@ std::string given_text(const Given& given) {
 Setting as_secret(Setting setting, std::function<std::string(const AgentConfig&)> value) {
   setting.read = [read = std::move(setting.read)](AgentConfig& config, const Given& given) -> Read {
     if (std::holds_alternative<std::string>(given.value)) return read(config, given);
-    return Complaint{"the value is not a text", "put it into quotes"};
+    return Complaint{"the value is not a string", "put it in quotes"};
   };
   setting.show = [](const AgentConfig&) { return std::string(); };
   setting.secret = std::move(value);

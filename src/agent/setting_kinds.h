@@ -168,7 +168,7 @@ Setting choice(std::string_view key, std::string_view kind, std::array<Enum, N> 
               return std::nullopt;
             }
             const std::string_view near = word == nullptr ? std::string_view() : closest(*word, names);
-            return Complaint{given_text(given) + " is none of " + std::string(kind),
+            return Complaint{given_text(given) + " is not one of " + std::string(kind),
                              near.empty() ? "choose one of them" : "did you mean \"" + std::string(near) + "\"?"};
           },
           [=](const AgentConfig& config) { return toml_text(name_of(get(config))); }, copies(get)};

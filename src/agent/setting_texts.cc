@@ -22,21 +22,21 @@ constexpr Meaning kMeanings[] = {
      "Default: all addresses (`0.0.0.0`, or `[::]` on a machine that is reached over IPv6 only), port 7946."},
     {"advertise",
      "The address that other members dial, written like `bind`. Default: the bound address, or, when that is "
-     "0.0.0.0 or ::, an address of this machine (private before public, but no bridge of containers). When an "
+     "0.0.0.0 or ::, an address of this machine (private before public, but never a container bridge). When an "
      "address that was found, or that of an interface or a host name (looked up every 30 s), changes, the others "
      "are told. Behind NAT give the outer address, or a name that has it."},
     {"http",
-     "Where the HTTP interface listens, written like `bind`; `\"\"` switches it off. Everybody who reaches it "
-     "can read. Who can change something: docs/reference/http.md."},
+     "Where the HTTP interface listens, written like `bind`; `\"\"` switches it off. Anyone who can reach it can "
+     "read. For who can make changes, see docs/reference/http.md."},
     {"https",
-     "Where the same interface listens with TLS, written like `bind`; the port is 7981 unless you name one. "
-     "Another address than the loopback needs `http_read_token_file`. Default: off."},
+     "Where the same interface listens with TLS, written like `bind`; the port is 7981 unless you name one. An "
+     "address other than loopback needs `http_read_token_file`. Default: off."},
     {"http_names",
-     "Host names that HTTP clients may use beside IP addresses and localhost. Requests for other names are "
+     "Host names that HTTP clients may use besides IP addresses and localhost. Requests for other names are "
      "refused, because a web page can make a browser send requests here under its own name."},
     {"http_socket",
-     "The path of a Unix socket with the same HTTP interface, for the agent's user only. When the file is "
-     "removed, it is made again within seconds."},
+     "The path of a Unix socket with the same HTTP interface, for the agent's user only. When the file is removed, "
+     "it is recreated within seconds."},
     {"http_read_token_file",
      "A file with a token that HTTP clients must show to read: one word of 16 to 512 characters, such as "
      "`hearsay keygen` prints. Default: everybody can read."},
@@ -48,25 +48,25 @@ constexpr Meaning kMeanings[] = {
      "again; open connections continue."},
     {"tls_key_file", "The private key of `tls_cert_file` in PEM, without a passphrase. It may be the same file."},
     {"join",
-     "Peers to contact, `HOST[:PORT]`, at most 256. Each is tried at the start, and then at growing pauses up to "
-     "`contact.reconnect_interval`, until a member is at its address; names are resolved each time, and mean all "
-     "their addresses. All nodes can have the same list: a node leaves itself out."},
+     "Peers to contact, `HOST[:PORT]`, at most 256. Each is tried at the start, and then at increasing intervals "
+     "up to `contact.reconnect_interval`, until a member is at its address; names are resolved each time, and mean "
+     "all their addresses. All nodes can have the same list: a node skips its own address."},
     {"data_dir",
-     "A directory for what outlives a restart: incarnation, Lamport clocks, known peers, tags and keys that were "
-     "changed at run time, and the configuration of the cluster. One for each agent, writable for its user only. "
-     "Default: nothing is kept."},
+     "A directory for data that survives a restart: incarnation, Lamport clocks, known peers, tags and keys that "
+     "were changed at run time, and the configuration of the cluster. One for each agent, writable for its user "
+     "only. Default: nothing is kept."},
     {"rejoin", "Contact the peers that `data_dir` remembers as well, unless this agent left on purpose."},
     {"encrypt",
      "The key of the cluster, from `hearsay keygen`: 16, 24 or 32 bytes in base64. A flag shows in `ps`: prefer "
      "`keyring_file`."},
     {"keyring_file",
      "A JSON list of keys, as Serf keeps it: the first one encrypts, all decrypt. `hearsay keys` and `serf keys` "
-     "change it: the agent replaces the file, so it needs the right to write in its directory. Not together with "
+     "change it: the agent replaces the file, so it needs permission to write to its directory. Not together with "
      "`encrypt`."},
     {"name_conflict",
      "What to do when another address claims the name of a member that is up. `refuse`: a newcomer that joins "
      "through this agent is refused and told why. `stop`: the same, and when it is this agent's own name, all "
-     "members are asked where they know it to be, as Serf agents do; if more know it elsewhere, this agent ends. "
+     "members are asked where they know it to be, as Serf agents do; if more know it elsewhere, this agent exits. "
      "`warn`: only log it. In no case does the newcomer get the name of a living member."},
     {"cluster",
      "The cluster's name, at most 128 bytes. A hearsay node with another name is refused when it joins, and both "
@@ -74,14 +74,13 @@ constexpr Meaning kMeanings[] = {
      "nodes without a name, fit all clusters: one that is a member of two does not merge them, but each logs "
      "that it knows members of the other. This prevents mistakes, not attacks; keys do that."},
     {"zone",
-     "The data centre or network of this machine: up to 32 letters, digits, `-`, `_` and `.`. A zone judges its "
-     "own "
-     "members, and only its gateways speak with other zones. Also published as the tag `zone`. Default: none. Only "
-     "with the swim family. See docs/zones.md."},
+     "The data centre or network of this machine: up to 32 letters, digits, `-`, `_` and `.`. A zone detects "
+     "failures of its own members, and only its gateways speak with other zones. Also published as the tag `zone`. "
+     "Default: none. Only with the swim family. See docs/zones.md."},
     {"label",
      "Separates clusters that share a network: packets with another label are dropped. At most 255 bytes. Serf "
      "agents have none, so leave it empty with them."},
-    {"tags", "Texts that are published with this member, such as `role = \"web\"`; together at most 512 bytes."},
+    {"tags", "Strings that are published with this member, such as `role = \"web\"`; together at most 512 bytes."},
     {"allow",
      "Networks in which members' addresses must be, such as `[\"10.0.0.0/8\", \"::1/128\"]`. Default: any "
      "address. See docs/configuration.md#admission."},
@@ -97,22 +96,21 @@ constexpr Meaning kMeanings[] = {
     {"service", "Services of this machine, each a table `[[service]]` with its checks: docs/services.md."},
     {"dns",
      "Where DNS is answered for services and members, UDP and TCP, written like `bind`; `\"127.0.0.1:8600\"` is "
-     "Consul's place. Default: off. See docs/services.md."},
+     "Consul's default. Default: off. See docs/services.md."},
     {"dns_domain", "The domain of these answers; those under `consul` are always there, too."},
-    {"dns_ttl", "How long clients may keep an answer. 0: they ask each time."},
+    {"dns_ttl", "How long clients may cache an answer. 0: they ask each time."},
     {"dns_negative_ttl",
-     "How long clients may keep the answer that there is nothing. 0: those that look for IPv6 addresses in vain "
-     "ask "
-     "each time."},
+     "How long clients may cache a negative answer. With 0, clients that look up missing IPv6 addresses ask every "
+     "time."},
     {"dns_only_passing", "Leave out instances with the health `warning` as well."},
     {"consul",
-     "Where Consul's HTTP API for discovery is served, written like `bind`; `\"127.0.0.1:8500\"` is Consul's own "
-     "place. Another address than the loopback needs `http_read_token_file`. Default: off. See docs/services.md."},
+     "Where Consul's HTTP API for discovery is served, written like `bind`; `\"127.0.0.1:8500\"` is Consul's "
+     "default. An address other than loopback needs `http_read_token_file`. Default: off. See docs/services.md."},
     {"consul_https",
      "Where Consul's API is served with TLS, like `consul`; the port is 8501 unless you name one. Default: off."},
     {"serf_rpc",
-     "Where Serf's RPC is served, for the `serf` command and its like; `\"127.0.0.1:7373\"` is Serf's own place. "
-     "Another address than the loopback needs `serf_rpc_auth`. Default: off. See docs/serf.md."},
+     "Where Serf's RPC is served, for the `serf` command and other Serf clients; `\"127.0.0.1:7373\"` is Serf's "
+     "default. An address other than loopback needs `serf_rpc_auth`. Default: off. See docs/serf.md."},
     {"serf_rpc_auth",
      "The key that clients of Serf's RPC must show (`serf -rpc-auth`). Without it, every user of this machine can "
      "do everything there, as with Serf."},
@@ -124,15 +122,15 @@ constexpr Meaning kMeanings[] = {
     {"packet_bytes",
      "The largest datagram, without IP and UDP headers. Too large for the network: datagrams are fragmented and "
      "lost."},
-    {"compression", "Compress gossip that becomes smaller by it, and streams."},
+    {"compression", "Compress streams, and gossip packets when that makes them smaller."},
     {"coordinates",
      "Learn how far members are from each other, and tell others, for `hearsay rtt` and `serf rtt`: 23 bytes in "
      "each answer to a probe, 130 for Serf. Without effect in the heartbeat family, which has no probes."},
-    {"log_level", "The least important records that are logged."},
+    {"log_level", "The lowest level that is logged."},
     {"log_format",
      "One line for each record on standard error, as text or JSON. While nobody reads them, up to 1 MiB waits; "
      "the rest is dropped and counted, in the log and in `hearsay_log_dropped_total`."},
-    {"leave_on_interrupt", "On SIGINT (Ctrl-C) leave the cluster before the agent ends."},
+    {"leave_on_interrupt", "On SIGINT (Ctrl-C) leave the cluster before the agent exits."},
     {"leave_on_terminate",
      "The same on SIGTERM. Without it a stopped agent may restart: the others find it failed only if it is not "
      "back within `crash.pause_max`."},
@@ -152,13 +150,13 @@ constexpr Meaning kMeanings[] = {
     {"discover_ipv6", "Use IPv6 for `discover`."},
     {"tags_file",
      "A JSON object of tags, as Serf keeps it; `tags` overrides it. When tags are changed at run time, the agent "
-     "replaces the file, so it needs the right to write in its directory."},
+     "replaces the file, so it needs permission to write to its directory."},
     {"serf_snapshot",
      "The snapshot of a Serf agent that ran here. If it is newer than the state in `data_dir`, the agent continues "
      "with its peers and clocks. It is never written."},
     {"rejoin_after_leave", "Contact the peers that `data_dir` remembers also after this agent left on purpose."},
 
-    {"swim", "Finding out who is there."},
+    {"swim", "Membership and failure detection."},
     {"swim.probe_interval",
      "Time between two probes by this node. Shorter: more traffic. Longer: a crash is noticed later."},
     {"swim.probe_timeout",
@@ -177,12 +175,12 @@ constexpr Meaning kMeanings[] = {
      "never does."},
     {"swim.gossip_interval", "Time between two rounds of gossip."},
     {"swim.gossip_fanout",
-     "Members that are told news in each round. 0: news travels on probes and table exchanges only."},
+     "How many members are sent updates in each round. With 0, updates travel on probes and table exchanges only."},
     {"swim.retransmit_mult",
      "Each node sends a rumor `retransmit_mult` * ceil(log10(N + 1)) times, in a cluster of N members. Too "
      "small: some members miss it until the next table exchange."},
     {"swim.gossip_to_the_dead",
-     "Failed members are still told news for this long, so that one that is alive can object."},
+     "Failed members are still sent updates for this long, so that one that is alive can object."},
     {"swim.push_pull_interval",
      "Time between two comparisons of the member table with a random member; tables that differ are exchanged. 0 "
      "switches them off. Above 32 members it is longer: 3 times at 100, 6 times at 1,000."},
@@ -190,40 +188,40 @@ constexpr Meaning kMeanings[] = {
 
     {"heartbeat",
      "For `family = \"heartbeat\"`; docs/tuning.md shows what the figures do. This family also uses "
-     "`swim.stream_timeout` (joining), `swim.gossip_to_the_dead` (how long a leave is told), "
+     "`swim.stream_timeout` (joining), `swim.gossip_to_the_dead` (how long a leave is announced), "
      "`serf.forget_after`, `serf.tombstone_timeout`, `[contact]`, `[crash]` and `[limits]`."},
     {"heartbeat.interval",
      "Time between two rounds, in which a node raises its own counter and contacts peers. The same in the whole "
      "cluster: a node whose interval differs by a factor of 4 is refused."},
     {"heartbeat.interval_max",
-     "While nothing but counters changes, the time between two rounds doubles up to this; a new member, a "
-     "verdict or a changed state brings `heartbeat.interval` back at once. 0: it stays the same. Timeouts that "
-     "are too short for it are refused, with the figure that would do."},
+     "While nothing but counters changes, the time between two rounds doubles up to this; a new member, a verdict "
+     "or a changed state brings `heartbeat.interval` back at once. 0: it stays the same. Timeouts that are too "
+     "short for it are refused, and the error names a value that works."},
     {"heartbeat.fanout",
-     "Peers contacted in a round. Traffic grows with it; the age of news falls with its logarithm."},
+     "Peers contacted in a round. Traffic grows with it; the age of updates falls with its logarithm."},
     {"heartbeat.mode",
      "What two nodes tell each other: `push` sends the table, `pull` asks for the peer's, `push-pull` does both, "
-     "`digest` sends one datagram for each message however large the cluster is, and the age of news grows with "
+     "`digest` sends one datagram for each message however large the cluster is, and the age of updates grows with "
      "the cluster. All nodes answer all modes."},
     {"heartbeat.exchange_bytes_max",
-     "Bytes of one direction of an exchange of tables. A larger table is told in parts."},
+     "Bytes of one direction of an exchange of tables. A larger table is sent in parts."},
     {"heartbeat.expected_members",
      "The largest cluster that the timeouts are meant for. The agent warns when there are more members."},
     {"heartbeat.detector",
-     "Who is suspected: `timeout`, whose counter stood still for a fixed time; `phi`, whose counter stands still "
-     "for improbably long, given how it grew so far."},
+     "When a member is suspected: with `timeout`, when its counter has not increased for a fixed time; with `phi`, "
+     "when it has not increased for improbably long, given its history."},
     {"heartbeat.suspect_after",
-     "With `timeout`: after so long a silence a member is suspected; a time that is too short for mode, fanout "
-     "and `heartbeat.expected_members` is refused, with the figure that would do. With `phi`: it is suspected "
-     "after four times this at the latest, or after twice the age of news."},
-    {"heartbeat.failed_after", "The same for failed."},
+     "With `timeout`: a member is suspected after this much silence; a time that is too short for mode, fanout and "
+     "`heartbeat.expected_members` is refused, and the error names a value that works. With `phi`: it is suspected "
+     "after four times this at the latest, or after twice the age of updates."},
+    {"heartbeat.failed_after", "The same, for declaring a member failed."},
     {"heartbeat.phi_distribution",
      "How the times between two increases are distributed. Phi 8 is a silence of pause + mean + 5.6 deviations "
      "with `normal`, of pause + 18.4 means with `exponential`."},
     {"heartbeat.phi_suspect",
-     "A member is suspected from this phi on. `hearsay why MEMBER` shows what it is in seconds."},
-    {"heartbeat.phi_failed", "A member is failed from this phi on; at least `heartbeat.phi_suspect`."},
-    {"heartbeat.phi_window", "Phi is computed from about so many last increases."},
+     "A member is suspected when phi reaches this value. `hearsay why MEMBER` shows what it is in seconds."},
+    {"heartbeat.phi_failed", "A member is failed when phi reaches this value; at least `heartbeat.phi_suspect`."},
+    {"heartbeat.phi_window", "Phi is computed from about this many recent increases."},
     {"heartbeat.phi_min_deviation",
      "A smaller deviation counts as this. Too small: the first lost packet makes a suspect."},
     {"heartbeat.phi_pause", "Silence that is normal here; it is added to the mean."},
@@ -234,7 +232,8 @@ constexpr Meaning kMeanings[] = {
     {"serf", "Leaving and forgetting."},
     {"serf.broadcast_timeout", "How long a leaving node waits until each of its two rumors was sent often enough."},
     {"serf.leave_propagate_delay", "How long a leaving node stays after that."},
-    {"serf.recent_intent_timeout", "News that an unknown member joins or leaves is remembered for this long."},
+    {"serf.recent_intent_timeout",
+     "An update that an unknown member is joining or leaving is remembered for this long."},
     {"serf.forget_after", "Failed members are forgotten after this."},
     {"serf.tombstone_timeout",
      "Members that left are forgotten after this. Below a minute, late gossip may bring one back, and it fails."},
@@ -252,15 +251,15 @@ constexpr Meaning kMeanings[] = {
      "missed."},
 
     {"crash",
-     "Telling a process that is gone from one that stands still and from a machine that is silent, in both "
+     "How a crashed process is distinguished from a paused process and from a silent machine, in both "
      "families (docs/protocol/crash.md). Give all nodes the same settings."},
     {"crash.watch",
-     "Each member keeps silent connections to three others, which end with its process. Off: a crash is found by "
-     "silence alone, after seconds."},
+     "Each member keeps idle connections to three others, which close when its process exits. Off: a crash is "
+     "found by silence alone, after seconds."},
     {"crash.pause_max",
-     "How long a process may stand still (garbage collection, swap, a debugger), or take to restart after "
-     "SIGTERM, before it is failed. Shorter: pauses become failures. Longer: a process that hangs stays a member "
-     "for so long. 0: no patience."},
+     "How long a process may be paused (garbage collection, swap, a debugger), or take to restart after SIGTERM, "
+     "before it is failed. Shorter: pauses become failures. Longer: a process that hangs stays a member for that "
+     "long. 0: no pause is tolerated."},
     {"crash.silence_max",
      "How long a machine may be silent (a live migration, a switch that restarts). Shorter timeouts of `[swim]` "
      "and `[heartbeat]` end the same wait earlier. Too short: brief interruptions become failures."},
@@ -276,8 +275,9 @@ constexpr Meaning kMeanings[] = {
      "from there to the gossip port. If some members of a zone have one, only they become gateways."},
     {"zones.interval", "How often a gateway pings each other zone. Give all nodes the same."},
     {"zones.timeout",
-     "A zone is cut off when it was not heard for so long, neither directly nor through others. At least six "
-     "intervals. Shorter: brief interruptions are reported. Longer: its services stay in answers for so long."},
+     "A zone is cut off when it has not been heard from for this long, neither directly nor through others. At "
+     "least six intervals. Shorter: brief interruptions are reported. Longer: its services stay in answers for "
+     "that long."},
 
     {"state", "What members say about themselves: `hearsay state`, `hearsay members --state`."},
     {"state.sync_interval",
@@ -285,17 +285,17 @@ constexpr Meaning kMeanings[] = {
      "changes, up to 16 times as long. Shorter: more traffic. Longer: large values, and what was missed, come "
      "later."},
     {"state.tombstone_age",
-     "How long a deleted key is remembered. A member that was away for longer fetches the whole state anew."},
+     "How long a deleted key is remembered. A member that was away for longer fetches the whole state again."},
     {"state.node_bytes_max",
      "Bytes of this node's own state: keys, values, and 16 for each. If there is more already, it can only "
      "shrink."},
-    {"state.total_bytes_max", "Bytes of all members' states that this node knows; it takes no more."},
+    {"state.total_bytes_max", "Bytes of all members' states that this node knows; it accepts no more."},
     {"state.automatic",
      "Publish `release`, this agent's version, and `addresses`, `http=IP:PORT,https=IP:PORT`, as far as others "
      "can reach these. Keys of the same name in `[state.keys]` win."},
     {"state.load",
      "Publish `load`: the machine's load average of a minute, for each processor. It is measured every 15 s and "
-     "told when it has changed by a fifth."},
+     "published when it has changed by a fifth."},
     {"state.keys",
      "Keys and values that this agent publishes at each start, such as `dc = \"eu\"`; `hearsay state` changes "
      "them while it runs. A reload publishes those that changed in the file and deletes those that were removed "
@@ -306,16 +306,16 @@ constexpr Meaning kMeanings[] = {
      "Name and payload of one event; the same on all members. Serf agents hear at once of events that fit a "
      "packet (some 1300 bytes), late of others up to 9 KiB, and never of larger ones."},
     {"events.order_window",
-     "Events wait for this long, and are then told in the order of their times: those of one member as it sent "
-     "them. 0: they are told at once, as they come."},
+     "Events wait for this long, and are then delivered in the order of their times: those of one member as it "
+     "sent them. 0: they are delivered as they arrive."},
     {"events.replay",
-     "After a join, tell the recent events of before as well. After a restart with `data_dir` those that were "
-     "missed are told in any case."},
+     "After a join, also deliver recent events from before the join. After a restart with `data_dir` those that "
+     "were missed are always delivered."},
 
     {"kv", "The configuration that the cluster shares (docs/kv.md)."},
     {"kv.tombstone_age",
-     "How long a deleted key is remembered, so that a late write of before cannot bring it back. A member that "
-     "was away for longer is told what is gone."},
+     "How long a deleted key is remembered, so that a delayed older write cannot bring it back. A member that was "
+     "away for longer is told what is gone."},
     {"kv.bytes_max",
      "Bytes of all entries: keys, values, and 64 for each; the same on all members. Writes beyond it are refused."},
     {"kv.repair_by",
@@ -327,9 +327,9 @@ constexpr Meaning kMeanings[] = {
     {"kv.siblings",
      "Prefixes of keys that keep all values that were written at the same time, instead of the last one; the "
      "same on all members. See docs/kv.md."},
-    {"kv.history_bytes_max", "Bytes of former values that are remembered for `hearsay kv history`."},
+    {"kv.history_bytes_max", "Bytes of earlier values that are remembered for `hearsay kv history`."},
     {"kv.on_disk",
-     "Keep the entries in `data_dir` as well (`kv.db`); a write ends when it is safe there. Off, or without "
+     "Keep the entries in `data_dir` as well (`kv.db`); a write completes when it is safe there. Off, or without "
      "`data_dir`: they are in memory only, and after a restart other members bring them."},
 
     {"files", "Files that spread from member to member (docs/files.md)."},
@@ -341,15 +341,16 @@ constexpr Meaning kMeanings[] = {
     {"files.bytes_max",
      "Bytes of all files together. 0: a tenth of the disk. A twentieth of it always stays free."},
     {"limits",
-     "What peers can make this node hold. What exceeds a limit is dropped and counted; `hearsay info` shows it."},
+     "Limits on what peers can make this node store. What exceeds a limit is dropped and counted; `hearsay info` "
+     "shows it."},
     {"limits.members_max", "Members, whatever their status."},
     {"limits.rumors_max", "Rumors that wait to be sent."},
     {"limits.rumor_bytes_max", "Their bytes."},
     {"limits.history_bytes_max", "Bytes of past changes that are kept with their evidence, for `hearsay why`."},
     {"limits.streams_max",
-     "Inbound TCP connections at once; each costs a file descriptor. When all are taken, a newcomer gets the "
-     "place of the address that holds the most, strangers before members, the longest silence first. Together "
-     "they hold at most four times `limits.stream_bytes_max`."},
+     "Inbound TCP connections at once; each costs a file descriptor. When all are taken, a newcomer gets the place "
+     "of the address that holds the most, non-members before members, the longest silence first. Together they "
+     "hold at most four times `limits.stream_bytes_max`."},
     {"limits.stream_bytes_max", "Bytes of one request or reply over TCP."},
     {"limits.inflated_bytes_max",
      "The same after decompression. What grows to more than 16 times its size may be as much in 10 s, from all "

@@ -19,7 +19,7 @@ struct Complaint {
 };
 
 // The kind of a table whose keys the user chooses.
-inline constexpr std::string_view kTableOfTexts = "a table of texts";
+inline constexpr std::string_view kTableOfTexts = "a table of strings";
 
 struct Setting {
   std::string_view key;   // "swim.probe_interval"

@@ -30,8 +30,7 @@ Result<TagPattern> TagPattern::read(std::string_view text) {
   if (!is_expression(text)) return pattern;
   pattern.expression_ = base::Pattern::compile(text);
   if (pattern.expression_) return pattern;
-  return fail(Errc::invalid_argument,
-              "\"" + std::string(text) + "\" is no regular expression that is understood here",
+  return fail(Errc::invalid_argument, "\"" + std::string(text) + "\" is not a supported regular expression",
               "use . [a-z] \\d ( | ) * + ? {2} ^ $, at most 512 bytes; or * and ? alone, which stand for any text");
 }
 

@@ -51,13 +51,14 @@ void declare_agent(CLI::App& app, AgentOptions& options) {
          "a TOML file, or a directory of them; the environment and flags override it (default: HEARSAY_CONFIG)")
       ->type_name("FILE");
   add_each(app, "--serf-config", "FILE",
-           "a JSON file of Serf, or a directory of them; all else overrides it; repeatable",
+           "a JSON file of Serf, or a directory of them; all other sources override it; repeatable",
            [&options](const std::string& path) { options.serf_config.push_back(path); });
   add_setting(app, options, "--name", "name", "NAME", "unique in the cluster (default: the host's name)");
   add_setting(app, options, "--bind", "bind", "ADDR[:PORT]",
               "where to listen, UDP and TCP: an IP, an interface or a host name (default: everywhere, port 7946)");
-  add_setting(app, options, "--advertise", "advertise", "ADDR[:PORT]",
-              "what others dial (default: the bound address, or one that is found on this machine)");
+  add_setting(
+      app, options, "--advertise", "advertise", "ADDR[:PORT]",
+      "the address that others connect to (default: the bound address, or one that is found on this machine)");
   add_setting(app, options, "--http", "http", "ADDR[:PORT]",
               "the HTTP interface; \"\" switches it off (default: 127.0.0.1:7980)");
   add_setting(app, options, "--http-socket", "http_socket", "PATH",
@@ -73,7 +74,7 @@ void declare_agent(CLI::App& app, AgentOptions& options) {
   add_setting(app, options, "--keyring-file", "keyring_file", "FILE",
               "a JSON list of keys; the first one encrypts; \"\": none");
   add_setting(app, options, "--cluster", "cluster", "NAME",
-              "the cluster's name: nodes that say another one do not get in; \"\": none");
+              "the cluster's name: nodes with a different one are refused; \"\": none");
   add_setting(app, options, "--zone", "zone", "NAME", "the data centre or network of this machine; \"\": none");
   add_setting(app, options, "--label", "label", "TEXT",
               "separates clusters on one network; not with Serf agents; \"\": none");
@@ -88,7 +89,7 @@ void declare_agent(CLI::App& app, AgentOptions& options) {
            [&options](const std::string& pair) { options.settings.push_back(pair_of(pair)); });
   app.add_flag("--check", options.check, "only check the configuration");
   app.add_flag("--print-config", options.print_config,
-               "print the effective configuration and end; with --serf-config, also its keys");
+               "print the effective configuration and exit; with --serf-config, also its keys");
 }
 
 // This file is to replace Serf's, so it needs their secrets.
@@ -114,7 +115,7 @@ int run_agent(const AgentOptions& options, Terminal& terminal) {
   if (!loaded.faults.empty()) {
     const std::size_t count = loaded.faults.size();
     std::string text = "hearsay agent: the configuration has " +
-                       (count == 1 ? std::string("a fault") : std::to_string(count) + " faults") + "\n";
+                       (count == 1 ? std::string("an error") : std::to_string(count) + " errors") + "\n";
     bool usage = true;
     for (const auto& fault : loaded.faults) {
       text += "  " + printable(describe(fault)) + "\n";

@@ -24,13 +24,13 @@ struct AggregateOptions : ClientOptions {
 
 void declare_aggregate(CLI::App& app, AggregateOptions& options) {
   add_client_options(app, options);
-  app.add_option("KEY", options.key, "what members publish of themselves: load")->required()->type_name("");
-  one_of(app.add_option("FIGURE", options.figure,
-                        "this one alone: sum, avg, min, max, count, median, or quantile 0.95; without it all"),
-         {"sum", "avg", "min", "max", "count", "median", "quantile"})
+  app.add_option("KEY", options.key, "a key that members publish: load")->required()->type_name("");
+  one_of(
+      app.add_option("FIGURE", options.figure,
+                     "show only one figure: sum, avg, min, max, count, median, or quantile 0.95; without it all"),
+      {"sum", "avg", "min", "max", "count", "median", "quantile"})
       ->type_name("");
-  app.add_option("SHARE", options.share,
-                 "of quantile: what so large a share of the members does not exceed, 0 to 1")
+  app.add_option("SHARE", options.share, "for quantile: the fraction of members at or below the result, 0 to 1")
       ->type_name("");
   app.add_option("--where", options.where,
                  "only members with these values in their own state; * and ? stand for any text")
@@ -38,8 +38,7 @@ void declare_aggregate(CLI::App& app, AggregateOptions& options) {
       ->delimiter(',')
       ->allow_extra_args(false);
   app.add_flag("--gossip", options.gossip,
-               "let the members find it out among themselves, instead of from what this agent knows of all; takes "
-               "seconds");
+               "compute it by gossip among the members, not from this agent's view; takes a few seconds");
 }
 
 // "0.71 ± 0.02". For minimum and maximum, which have their member beside them, only the value.
@@ -114,7 +113,7 @@ int run_aggregate(const AggregateOptions& options, Terminal& terminal) {
 }  // namespace
 
 Command aggregate_command() {
-  return {"aggregate", "Sum up what members publish: the load on average, and who has most", &declare_aggregate,
+  return {"aggregate", "Aggregate a value that members publish, such as their load", &declare_aggregate,
           &run_aggregate};
 }
 

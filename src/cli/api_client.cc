@@ -53,7 +53,7 @@ Result<boost::json::value> ApiClient::call(std::string_view method, std::string 
   if (!response) return Failure(response.error());
   auto value = http::parse_json(response->body);
   if (!value) {
-    return fail(Errc::refused, "what answers at " + address() + " is no hearsay agent: " + value.error().cause,
+    return fail(Errc::refused, "what answers at " + address() + " is not a hearsay agent: " + value.error().cause,
                 "name the agent's address with --http ADDR or HEARSAY_HTTP_ADDR");
   }
   return value;

@@ -53,7 +53,7 @@ TEST(CommandLine, words_count_whatever_their_case) {
   EXPECT_EQ(say({"agent", "--check", "--profile", "LAN", "--log-format", "JSON"}).status, kDone);
   EXPECT_THAT(say({"keygen", "--format", "JSON"}).out, HasSubstr("{"));
   EXPECT_EQ(say({"completion", "Bash"}).status, kDone);
-  refused({"completion", "bahs"}, "\"bahs\" is none of bash, zsh and fish; did you mean bash?");
+  refused({"completion", "bahs"}, "\"bahs\" is not one of bash, zsh and fish; did you mean bash?");
 }
 
 TEST(CommandLine, flags_of_serf_and_consul_are_led_to_ours) {

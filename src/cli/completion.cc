@@ -28,7 +28,7 @@ int run_completion(const CompletionOptions& options, Terminal& terminal) {
 }  // namespace
 
 Command completion_command() {
-  return {"completion", "Print what makes a shell complete hearsay's words", &declare_completion, &run_completion};
+  return {"completion", "Print a shell completion script", &declare_completion, &run_completion};
 }
 
 }  // namespace hearsay::cli

@@ -20,30 +20,28 @@ namespace json = boost::json;
 
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help) {
   add_client_options(app, options);
-  app.add_option("DIR", options.dir, "the directory; files of others in it stay as they are")
-      ->required()
-      ->type_name("");
+  app.add_option("DIR", options.dir, "the directory; other files in it are left alone")->required()->type_name("");
   const auto take_prefix = [&options](const std::string& prefix) {
     options.prefix = prefix.empty() || prefix.ends_with('/') ? prefix : prefix + '/';
   };
   app.add_option_function<std::string>("--prefix", take_prefix, prefix_help)->type_name("PREFIX");
-  app.add_option("--check", options.check,
-                 "runs before a change: $HEARSAY_DIR is the new version, which is refused unless it ends with 0")
+  app.add_option(
+         "--check", options.check,
+         "runs before a change: $HEARSAY_DIR is the new version, which is refused unless the command exits with 0")
       ->type_name("COMMAND");
   app.add_option("--then", options.then, "runs after a change, for example `systemctl reload nginx`")
       ->type_name("COMMAND");
   app.add_option("--command-timeout", options.timeout,
-                 "how long either command may take; what is new waits for it (default 1m)")
+                 "how long either command may take; newer changes wait for it (default 1m)")
       ->type_name("TIME");
-  app.add_flag("--once", options.once, "end when the directory is up to date");
+  app.add_flag("--once", options.once, "exit when the directory is up to date");
 }
 
 Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
                                    Terminal& terminal) {
   const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
-    return Failure(wrong_usage(terminal, kind.command,
-                               "\"" + options.timeout + "\" is no time that a command may take",
+    return Failure(wrong_usage(terminal, kind.command, "\"" + options.timeout + "\" is not a valid command timeout",
                                "write for example --command-timeout 30s"));
   }
   auto dir = LinkedDir::open(options.dir);
@@ -86,7 +84,7 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   if (ended.well()) return std::nullopt;
   if (!ended.fault.empty()) return Failed{ended.fault, ""};
   const int status = ended.signal != 0 ? 128 + ended.signal : ended.status;
-  const std::string how = !ended.late           ? "ended with status " + std::to_string(status)
+  const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
                           : interrupts_.wait(0) ? "was ended"
                                                 : "was ended after " + agent::duration_text(timeout_);
   return Failed{"`" + command + "` " + how, std::move(ended.output)};

@@ -24,10 +24,10 @@ struct EventOptions : ClientOptions {
 void declare_event(CLI::App& app, EventOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "what happened: \"deploy\"")->required()->type_name("");
-  app.add_option("PAYLOAD", options.payload, "more about it: \"v7\"; - reads it from standard input")
+  app.add_option("PAYLOAD", options.payload, "an optional payload: \"v7\"; - reads it from standard input")
       ->type_name("");
-  app.add_flag("--coalesce", options.coalesce, "of several with this name that come together, the last is enough");
-  add_waiting_options(app, options.waiting, "until so many members are known to have heard it: 95%, all, or 7");
+  app.add_flag("--coalesce", options.coalesce, "if several with this name arrive together, deliver only the last");
+  add_waiting_options(app, options.waiting, "until this many members are known to have heard it: 95%, all, or 7");
 }
 
 int run_event(const EventOptions& options, Terminal& terminal) {
@@ -48,7 +48,7 @@ int run_event(const EventOptions& options, Terminal& terminal) {
     terminal.out("on its way to all members, time " + std::to_string(number_at(*answer, "time")) + "\n");
     if (at(*answer, "crowded") == json::value(true) && !options.waiting.wait)
       terminal.err(
-          "warning: there are more events than the cluster can tell on, and some members may miss this one; --wait "
+          "warning: there are more events than the cluster can forward, and some members may miss this one; --wait "
           "all says who\n");
     print_waiting(terminal, *answer,
                   {"heard by ", "not known to have heard it: ", " more cannot say: they run no hearsay, or 0.1"});
@@ -58,6 +58,6 @@ int run_event(const EventOptions& options, Terminal& terminal) {
 
 }  // namespace
 
-Command event_command() { return {"event", "Tell all members something, once", &declare_event, &run_event}; }
+Command event_command() { return {"event", "Send a one-time event to all members", &declare_event, &run_event}; }
 
 }  // namespace hearsay::cli

@@ -70,9 +70,9 @@ int run_file_list(const FileOptions& options, Terminal& terminal) {
 void declare_file_status(CLI::App& app, FileOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
-  auto* wait = app.add_option("--wait", options.wait, "return when so many members have it: all, 95%, 2")
+  auto* wait = app.add_option("--wait", options.wait, "return when this many members have it: all, 95%, 2")
                    ->type_name("SHARE");
-  app.add_option("--timeout", options.timeout, "wait so long; without it, as long as it gets on")
+  app.add_option("--timeout", options.timeout, "how long to wait (default: while there is progress)")
       ->type_name("TIME")
       ->needs(wait);
   app.footer("Exit status: 0 all have it (with --wait: enough), 1 failed, 2 wrong usage, 3 some lack it.");

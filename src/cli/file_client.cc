@@ -27,7 +27,8 @@ std::string size_at(const boost::json::value& object, std::string_view key) {
 Result<std::optional<Duration>> file_timeout(const std::optional<std::string>& word) {
   const auto timeout = word ? agent::parse_duration(*word) : std::nullopt;
   if (word && !timeout)
-    return fail(Errc::invalid_argument, "\"" + *word + "\" is no time to wait", "write for example --timeout 5m");
+    return fail(Errc::invalid_argument, "\"" + *word + "\" is not a valid timeout",
+                "write for example --timeout 5m");
   return timeout;
 }
 
@@ -55,7 +56,7 @@ Result<Awaited> wait_for_members(const ApiClient& client, const std::string& nam
                                  Terminal& terminal) {
   const auto holders = parse_holders(wanted);
   if (!holders) return Failure(holders.error());
-  const std::string goes_on = "the members go on; `hearsay file status " + name + "` shows how far they are";
+  const std::string goes_on = "the members continue; `hearsay file status " + name + "` shows how far they are";
   console::Progress progress(terminal);
   TransferPatience patience(timeout);
   for (std::string id;;) {

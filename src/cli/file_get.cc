@@ -33,7 +33,7 @@ void declare_file_get(CLI::App& app, FileGetOptions& options) {
       ->required()
       ->type_name("PATH");
   app.add_option("--timeout", options.timeout,
-                 "wait so long, also for a name that is not known yet; without it, as long as it gets on")
+                 "how long to wait, even for a name that is not known yet (default: while there is progress)")
       ->type_name("TIME");
 }
 
@@ -90,7 +90,7 @@ class FileGetter {
     progress_.show_line("the agent has " + has + (trouble.empty() ? "" : ": " + printable(trouble)));
     if (!patience_.is_over(number_at(file, "bytes_here"), !trouble.empty())) return std::nullopt;
     return Error{Errc::timed_out, "the agent has only " + has + (trouble.empty() ? "" : ": " + trouble),
-                 "it goes on; `hearsay file status " + options_.name + "` shows who has it"};
+                 "the transfer continues; `hearsay file status " + options_.name + "` shows who has it"};
   }
 
   Result<void> copy(const json::value& file, int fd, const std::string& what) {

@@ -35,13 +35,14 @@ void declare_file_put(CLI::App& app, FilePutOptions& options) {
   app.add_option("--as", options.name,
                  "its name in the cluster, such as web/app; without it, the last part of FILE")
       ->type_name("NAME");
-  app.add_option("--mode", options.mode, "its rights, such as 755; without it, those of FILE")->type_name("MODE");
+  app.add_option("--mode", options.mode, "its permissions, such as 755; without it, those of FILE")
+      ->type_name("MODE");
   repeatable(app.add_option("--where", options.where, "only for members with this tag: role=web; repeatable"),
              "KEY=VALUE");
   app.add_option("--key", options.key_file, "sign it with this private key, for kv.signers")->type_name("FILE");
-  auto* wait = app.add_option("--wait", options.wait, "return when so many members have it: all, 95%, 2")
+  auto* wait = app.add_option("--wait", options.wait, "return when this many members have it: all, 95%, 2")
                    ->type_name("SHARE");
-  app.add_option("--timeout", options.timeout, "wait so long; without it, as long as it gets on")
+  app.add_option("--timeout", options.timeout, "how long to wait (default: while there is progress)")
       ->type_name("TIME")
       ->needs(wait);
 }
@@ -56,7 +57,7 @@ Result<json::object> plan_of(const FilePutOptions& options, const std::string& n
   std::string mode = options.mode.value_or("644");
   if (mode.size() == 4 && mode.front() == '0') mode.erase(0, 1);
   if (mode.size() != 3 || mode.find_first_not_of("01234567") != std::string::npos)
-    return fail(Errc::invalid_argument, "\"" + mode + "\" is no mode of three digits",
+    return fail(Errc::invalid_argument, "\"" + mode + "\" is not a three-digit mode",
                 "write for example --mode 755; special bits do not travel");
   if (const auto wanted = parse_holders(options.wait.value_or("all")); !wanted) return Failure(wanted.error());
   return pairs_of(options.where, "--where role=web").map([&](const json::object& where) {

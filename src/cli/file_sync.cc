@@ -123,7 +123,7 @@ int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
   using std::chrono::steady_clock;
   const auto spread = agent::parse_duration(options.spread.value_or("0"));
   if (!spread)
-    return wrong_usage(terminal, "file sync", "\"" + *options.spread + "\" is no time",
+    return wrong_usage(terminal, "file sync", "\"" + *options.spread + "\" is not a duration",
                        "write for example --spread 5m");
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "file sync", client.error());

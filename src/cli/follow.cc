@@ -39,7 +39,7 @@ int follow(const ClientOptions& options, const Stream& stream, Terminal& termina
         });
     if (ended || interrupts.wait(0)) return kDone;
     if (!ever_open && !stream.patient) return report(terminal, stream.command, ApiClient::with_cure(ended.error()));
-    if (!lost) say(printable(ended.error().cause) + "; trying again every 2 s, Ctrl-C ends");
+    if (!lost) say(printable(ended.error().cause) + "; trying again every 2 s, Ctrl-C exits");
     lost = true;
     if (interrupts.wait(kRetryMs)) return kDone;
   }

@@ -21,9 +21,9 @@ struct ForceLeaveOptions : ClientOptions {
 
 void declare_force_leave(CLI::App& app, ForceLeaveOptions& options) {
   add_client_options(app, options);
-  app.add_option(
-         "NAME", options.who.name,
-         "a member that failed and will not return; * and ? stand for any text, then all failed ones like this")
+  app.add_option("NAME", options.who.name,
+                 "a member that failed and will not return; * and ? stand for any text, to select all failed "
+                 "members that match")
       ->type_name("");
   repeatable(
       app.add_option("--tag", options.who.tags, "all failed ones with this tag; * and ? as above; repeatable"),
@@ -31,7 +31,7 @@ void declare_force_leave(CLI::App& app, ForceLeaveOptions& options) {
   app.add_option("--zone", options.who.zone, "all failed ones of this zone; all of its members if it is cut off")
       ->type_name("NAME");
   app.add_flag("--prune", options.prune, "forget them at once, everywhere");
-  app.add_flag("--dry-run", options.dry_run, "only list who it would be");
+  app.add_flag("--dry-run", options.dry_run, "only list the members that would be affected");
 }
 
 int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
@@ -93,7 +93,7 @@ int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
 }  // namespace
 
 Command force_leave_command() {
-  return {"force-leave", "Say of a failed member that it left, so that nobody waits for it", &declare_force_leave,
+  return {"force-leave", "Mark a failed member as left, so that nobody waits for it", &declare_force_leave,
           &run_force_leave};
 }
 

@@ -17,8 +17,8 @@ struct HelpOptions {
 
 void declare_help(CLI::App& app, HelpOptions& options) {
   options.program = app.get_parent();
-  app.add_option("COMMAND", options.topic, "the command in question (default: all of them)")->type_name("");
-  app.add_flag("--man", options.man, "the whole manual, in the language of man(7)");
+  app.add_option("COMMAND", options.topic, "the command to explain (default: all of them)")->type_name("");
+  app.add_flag("--man", options.man, "the whole manual, in man(7) format");
   app.add_option("--reference", options.page, "all settings, or all commands, with their meaning, in Markdown")
       ->type_name("settings|commands")
       ->check(CLI::IsMember({"settings", "commands"}));

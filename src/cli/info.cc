@@ -29,7 +29,7 @@ void declare_info(CLI::App& app, InfoOptions& options) {
   app.add_flag("--all", options.all, "all counters, not only what was dropped or failed");
   auto* settings =
       app.add_flag("--settings", options.settings_in_force, "the settings in force, and where each comes from");
-  app.add_option("KEY", options.key, "of one setting also what it means, such as swim.probe_interval")
+  app.add_option("KEY", options.key, "also explain one setting, such as swim.probe_interval")
       ->type_name("")
       ->needs(settings);
 }
@@ -222,7 +222,7 @@ void show_state(const json::value& info, Terminal& terminal) {
     const auto count = [&](std::string_view key) { return std::to_string(number_at(handlers, key)); };
     state.add({{"  handlers"},
                {count("running") + " running, " + count("failures_total") + " of " + count("ended_total") +
-                " failed, " + count("dropped_total") + " pieces of news dropped"}});
+                " failed, " + count("dropped_total") + " updates dropped"}});
   }
   if (const auto& cut_off = at(node, "cut_off"); cut_off.is_object())
     state.add({{"  cut off", Style::bad}, {printable(text_at(cut_off, "line"))}});
@@ -236,7 +236,7 @@ void show_state(const json::value& info, Terminal& terminal) {
   if (const auto& keys = at(node, "keys"); number_at(keys, "differ") != 0)
     state.add({{"  keys", Style::bad}, {printable(text_at(keys, "trouble"))}});
   if (at(node, "defunct").is_bool() && at(node, "defunct").get_bool()) {
-    state.add({{"  defunct", Style::bad}, {"yes: this node hit a fault of its own; restart the agent"}});
+    state.add({{"  defunct", Style::bad}, {"yes: this node hit an internal error; restart the agent"}});
   }
   print_group(terminal, "state", state);
 }

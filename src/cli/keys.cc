@@ -94,7 +94,7 @@ Result<std::string> read_key(const KeysOptions& options) {
   if (is_key_fingerprint(text) || (key && (key->size() == 16 || key->size() == 24 || key->size() == 32)))
     return text;
   return fail(
-      Errc::invalid_argument, "what is given is no key",  // it may be a secret
+      Errc::invalid_argument, "this is not a valid key",  // it may be a secret
       "a key is 16, 24 or 32 bytes in base64, as `hearsay keygen` prints it; or name one that a member has by "
       "its fingerprint from `hearsay keys list`");
 }

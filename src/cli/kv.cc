@@ -47,16 +47,16 @@ void add_key(CLI::App& app, KvOptions& options, bool required = true) {
   app.add_option("KEY", options.key, "such as app/limit")->required(required)->type_name("");
 }
 void add_prefix(CLI::App& app, KvOptions& options) {
-  app.add_option("PREFIX", options.prefix, "only keys that begin like this: app/")->type_name("");
+  app.add_option("PREFIX", options.prefix, "only keys with this prefix: app/")->type_name("");
 }
 void add_write_options(CLI::App& app, KvOptions& options) {
   app.add_option("--if-version", options.if_version, "only if it has this version here; \"\": if it is not there")
       ->type_name("VERSION");
   repeatable(
       app.add_option("--replaces", options.replaces,
-                     "of a key that keeps siblings: a value that goes; repeatable (default: all that are here)"),
+                     "of a key that keeps siblings: a value to replace; repeatable (default: all that are here)"),
       "VERSION");
-  add_waiting_options(app, options.waiting, "until so many members are known to have it: 95%, all, or 7");
+  add_waiting_options(app, options.waiting, "until this many members are known to have it: 95%, all, or 7");
 }
 
 std::string key_target(const std::string& key) { return "/v1/kv/" + http::percent_encode(key); }
@@ -219,7 +219,7 @@ int run_kv_put(const KvOptions& options, Terminal& terminal) {
   if (options.ttl) {
     const auto ttl = agent::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::seconds(1)) {
-      return wrong_usage(terminal, "kv put", "\"" + *options.ttl + "\" is no time to live",
+      return wrong_usage(terminal, "kv put", "\"" + *options.ttl + "\" is not a valid time to live",
                          "write for example --ttl 1h, at least 1s");
     }
     change["ttl_ms"] = *ttl / std::chrono::milliseconds(1);
@@ -231,7 +231,7 @@ void declare_kv_delete(CLI::App& app, KvOptions& options) {
   add_client_options(app, options);
   add_write_options(app, options);
   add_words(app, "KEY", options.keys, "such as app/limit, and more of them: all are deleted or none");
-  app.add_option("--prefix", options.below, "all keys that begin like this: app/")->type_name("PREFIX");
+  app.add_option("--prefix", options.below, "all keys with this prefix: app/")->type_name("PREFIX");
   app.add_flag("--dry-run", options.dry_run, "only say which keys would be deleted");
 }
 
@@ -242,7 +242,8 @@ int delete_below(const KvOptions& options, Terminal& terminal) {
                        "name those that shall go: --prefix app/");
   }
   if (!options.keys.empty() || options.if_version || !options.replaces.empty()) {
-    return wrong_usage(terminal, "kv delete", "--prefix stands beside keys or versions", "give one of the two");
+    return wrong_usage(terminal, "kv delete", "--prefix cannot be combined with keys or versions",
+                       "give one of the two");
   }
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv delete", client.error());
@@ -359,7 +360,7 @@ int run_kv_watch(const KvOptions& options, Terminal& terminal) {
 void declare_kv_status(CLI::App& app, KvOptions& options) {
   add_client_options(app, options);
   add_key(app, options, false);
-  app.add_option("--timeout", options.timeout, "wait so long for answers (default: 2s)")->type_name("TIME");
+  app.add_option("--timeout", options.timeout, "how long to wait for answers (default: 2s)")->type_name("TIME");
   app.footer("Exit status: 0 all members have it, 1 failed, 2 wrong usage, 3 some are not known to.");
 }
 
@@ -404,7 +405,7 @@ void print_store(Terminal& terminal, const json::value& answer) {
 int run_kv_status(const KvOptions& options, Terminal& terminal) {
   const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > std::chrono::minutes(10)) {
-    return wrong_usage(terminal, "kv status", "\"" + options.timeout + "\" is no time to wait",
+    return wrong_usage(terminal, "kv status", "\"" + options.timeout + "\" is not a valid timeout",
                        "write for example --timeout 5s, at most 10m");
   }
   const auto client = ApiClient::create(options);
@@ -508,13 +509,13 @@ Command kv_delete_command() {
 }
 Command kv_list_command() { return {"kv list", "List keys and values", &declare_kv_list, &run_kv_list}; }
 Command kv_watch_command() {
-  return {"kv watch", "Show what there is, and each change, until Ctrl-C", &declare_kv_watch, &run_kv_watch};
+  return {"kv watch", "Show the current entries, and each change, until Ctrl-C", &declare_kv_watch, &run_kv_watch};
 }
 Command kv_status_command() {
   return {"kv status", "Show whether all members have a key, or all keys", &declare_kv_status, &run_kv_status};
 }
 Command kv_repair_command() {
-  return {"kv repair", "Compare with another member now, and mend what differs", &declare_kv_repair,
+  return {"kv repair", "Compare with another member now, and repair any differences", &declare_kv_repair,
           &run_kv_repair};
 }
 

@@ -27,13 +27,13 @@ Failure<Error> wrong(std::string cause) { return fail(Errc::invalid_argument, st
 
 // Converts an entry of Consul to ours. Leaves others unchanged.
 Result<json::value> ours(json::value entry) {
-  if (!entry.is_object()) return wrong("it is no entry, {\"key\": ..., \"value\": ...}");
+  if (!entry.is_object()) return wrong("it is not an entry, {\"key\": ..., \"value\": ...}");
   const bool is_capital = entry.get_object().contains("Flags");  // Consul's HTTP API uses capitals
   if (!is_capital && !entry.get_object().contains("flags")) return entry;
   const json::value& value = at(entry, is_capital ? "Value" : "value");
   json::object out{{"key", text_at(entry, is_capital ? "Key" : "key")}};
   if (!value.is_null() && !(value.is_string() && base::from_base64(std::string_view(value.get_string()))))
-    return wrong("its value is no base64, and entries with \"flags\" have that from Consul");
+    return wrong("its value is not base64, and entries with \"flags\" have that from Consul");
   out["base64"] = value.is_null() ? json::value("") : value;
   return json::value(std::move(out));
 }
@@ -80,7 +80,7 @@ class Reader {
     const auto [before, is_new] = seen_.emplace(key, where);
     if (!is_new && !object.contains("replaces")) {
       return fail(Errc::invalid_argument,
-                  where + ": the key \"" + key + "\" stands in " + before->second + " already",
+                  where + ": the key \"" + key + "\" appears in " + before->second + " already",
                   "nothing was written; take one of the two out");
     }
     if (is_new) object.erase("replaces");  // the first value replaces the present ones, later ones become siblings

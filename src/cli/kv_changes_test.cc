@@ -47,7 +47,8 @@ TEST(KvChanges, values_of_consul_are_decoded) {
       read(
           R"([{"LockIndex":0,"Key":"a","Flags":0,"Value":"MQ==","CreateIndex":7},{"Key":"f/","Flags":0,"Value":null}])"),
       R"({"key":"a","value":"1"}{"key":"f/","value":""})");
-  EXPECT_THAT(read(R"([{"key":"a","flags":0,"value":"no base64"}])"), HasSubstr("entry 1: its value is no base64"));
+  EXPECT_THAT(read(R"([{"key":"a","flags":0,"value":"no base64"}])"),
+              HasSubstr("entry 1: its value is not base64"));
 }
 
 TEST(KvChanges, what_is_wrong_is_named_by_its_place) {
@@ -55,9 +56,9 @@ TEST(KvChanges, what_is_wrong_is_named_by_its_place) {
   EXPECT_THAT(read(std::string("{\0\"\0", 4)), HasSubstr("UTF-16"));
   EXPECT_THAT(read("{\"key\":\"a\",\"value\":\"1\"}\n\n{\"key\":\"b\"}"), HasSubstr("line 3: it has no \"value\""));
   EXPECT_THAT(read("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"a\",\"value\":\"2\"}"),
-              HasSubstr("line 2: the key \"a\" stands in line 1 already"));
+              HasSubstr("line 2: the key \"a\" appears in line 1 already"));
   EXPECT_THAT(read("{\"key\":\"a\",\n{\"key\":\"b\",\"value\":\"1\"}"), HasSubstr("line 1: "));
-  EXPECT_THAT(read("[{\"key\":\"a\",\"value\":\"1\"}, 7]"), HasSubstr("entry 2: it is no entry"));
+  EXPECT_THAT(read("[{\"key\":\"a\",\"value\":\"1\"}, 7]"), HasSubstr("entry 2: it is not an entry"));
   EXPECT_THAT(read("[{\"key\":\"a\",\"value\":\"1\"},"), HasSubstr("incomplete JSON"));
   EXPECT_THAT(read("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"Z\xfcrich\"}"),
               HasSubstr("line 2 is not UTF-8"));

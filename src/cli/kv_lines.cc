@@ -34,7 +34,7 @@ struct KvLinesOptions : ClientOptions {
 
 void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
   add_client_options(app, options);
-  app.add_option("PREFIX", options.what, "only keys that begin like this: app/")->type_name("");
+  app.add_option("PREFIX", options.what, "only keys with this prefix: app/")->type_name("");
 }
 
 int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
@@ -65,8 +65,7 @@ void declare_kv_import(CLI::App& app, KvLinesOptions& options) {
   app.add_option("FILE", options.what,
                  "as `kv export` or `consul kv export` writes it; - or none: standard input is read")
       ->type_name("");
-  app.add_option("--replace", options.replace,
-                 "delete keys that begin like this and are not in it; \"\": all others")
+  app.add_option("--replace", options.replace, "delete keys with this prefix and are not in it; \"\": all others")
       ->type_name("PREFIX");
 }
 
@@ -129,7 +128,7 @@ bool announces_file(const json::value& entry) {
 Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix,
                                   std::vector<json::object>& changes) {
   if (changes.empty()) {  // usually the command before the pipe has failed
-    return fail(Errc::invalid_argument, "nothing is to be imported, and all that is here would be deleted",
+    return fail(Errc::invalid_argument, "there is nothing to import, and every existing key would be deleted",
                 "`hearsay kv delete` deletes keys by their names");
   }
   std::set<std::string> stay;
@@ -200,6 +199,8 @@ int run_kv_import(const KvLinesOptions& options, Terminal& terminal) {
 Command kv_export_command() {
   return {"kv export", "Print the configuration as lines of JSON", &declare_kv_export, &run_kv_export};
 }
-Command kv_import_command() { return {"kv import", "Write what was exported", &declare_kv_import, &run_kv_import}; }
+Command kv_import_command() {
+  return {"kv import", "Import keys from an export", &declare_kv_import, &run_kv_import};
+}
 
 }  // namespace hearsay::cli

@@ -84,7 +84,8 @@ int print_values(const std::string& command, const KvValuesOptions& options, Ter
 int print_changes(const KvValuesOptions& options, Terminal& terminal) {
   const std::string ago = options.since.empty() ? "24h" : options.since;
   if (!agent::parse_duration(ago))
-    return wrong_usage(terminal, "kv history", "\"" + ago + "\" is no time", "write for example --since 12h");
+    return wrong_usage(terminal, "kv history", "\"" + ago + "\" is not a duration",
+                       "write for example --since 12h");
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "kv history", client.error());
   const std::string target = "/v1/kv-history?since=" + http::percent_encode(ago) +
@@ -127,14 +128,14 @@ int print_changes(const KvValuesOptions& options, Terminal& terminal) {
 
 void declare_kv_history(CLI::App& app, KvValuesOptions& options) {
   add_client_options(app, options);
-  app.add_option("KEY", options.key, "such as app/limit; without it, all keys that changed of late")->type_name("");
+  app.add_option("KEY", options.key, "such as app/limit; without it, all keys that changed recently")
+      ->type_name("");
   app.add_option("--version", options.version, "of a key: print the value that it had then, and nothing else")
       ->type_name("VERSION");
   app.add_option("--since", options.since, "of all keys: how far back (default: 24h)")->type_name("TIME");
-  app.add_option("--prefix", options.prefix, "of all keys: only those that begin like this: app/")
-      ->type_name("PREFIX");
+  app.add_option("--prefix", options.prefix, "of all keys: only those with this prefix: app/")->type_name("PREFIX");
   app.footer(
-      "Put back what it was: hearsay kv history KEY --version VERSION | hearsay kv put KEY\n"
+      "To restore a value: hearsay kv history KEY --version VERSION | hearsay kv put KEY\n"
       "An agent remembers what it has seen; others may know more.");
 }
 int run_kv_history(const KvValuesOptions& options, Terminal& terminal) {
@@ -181,10 +182,10 @@ int run_kv_siblings(const KvValuesOptions& options, Terminal& terminal) {
 }  // namespace
 
 Command kv_history_command() {
-  return {"kv history", "Show what a key was, and who changed it", &declare_kv_history, &run_kv_history};
+  return {"kv history", "Show a key's earlier values, and who changed it", &declare_kv_history, &run_kv_history};
 }
 Command kv_siblings_command() {
-  return {"kv siblings", "Show values that were written apart and stand side by side", &declare_kv_siblings,
+  return {"kv siblings", "Show conflicting values that were written concurrently", &declare_kv_siblings,
           &run_kv_siblings};
 }
 

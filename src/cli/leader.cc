@@ -32,11 +32,12 @@ struct LeaderOptions : ClientOptions {
 
 void declare_leader(CLI::App& app, LeaderOptions& options) {
   add_client_options(app, options);
-  app.add_option("NAME", options.name, "what is led: \"scheduler\"; without it, all are listed")->type_name("");
+  app.add_option("NAME", options.name, "the election, such as \"scheduler\"; without it, all are listed")
+      ->type_name("");
   auto* wait = app.add_flag("--wait", options.wait, "until there is a leader");
-  auto* other =
-      app.add_option("--other-than", options.other_than, "until another one than this leads; \"\": until one does")
-          ->type_name("ADDRESS");
+  auto* other = app.add_option("--other-than", options.other_than,
+                               "until a member other than this one leads; \"\": until one does")
+                    ->type_name("ADDRESS");
   app.add_option("--timeout", options.timeout, "give up waiting after this time (default: 30s)")->type_name("TIME");
   auto* take = app.add_option("--take", options.take,
                               "for scripts that elect by themselves: tell all members that this one leads")
@@ -44,8 +45,10 @@ void declare_leader(CLI::App& app, LeaderOptions& options) {
   app.add_option("--lasts", options.lasts, "it ends after this time unless taken again")
       ->type_name("TIME")
       ->needs(take);
-  auto* resign = app.add_flag("--resign", options.resign, "what was taken is over")->excludes(take);
-  auto* epoch = app.add_option("--epoch", options.epoch, "of --take and --resign; it must rise with each election");
+  auto* resign =
+      app.add_flag("--resign", options.resign, "end the leadership announced with --take")->excludes(take);
+  auto* epoch =
+      app.add_option("--epoch", options.epoch, "for --take and --resign; it must increase with each election");
   count_from(epoch, 1, "N");
   take->needs(epoch);
   resign->needs(epoch);
@@ -118,7 +121,7 @@ int say(const ApiClient& client, const LeaderOptions& options, Terminal& termina
     const auto lasts = agent::parse_duration(options.lasts);
     if (!lasts || *lasts < std::chrono::milliseconds(1)) {
       report(terminal, "leader",
-             {Errc::invalid_argument, "\"" + options.lasts + "\" is no time to lead",
+             {Errc::invalid_argument, "\"" + options.lasts + "\" is not a valid duration",
               "write for example --lasts 10s"});
       return kUsage;
     }
@@ -154,15 +157,14 @@ int run_leader(const LeaderOptions& options, Terminal& terminal) {
   if (options.history) return tell_history(*client, options, terminal);
   if (options.name.empty()) {
     if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(*client, options, terminal);
-    report(terminal, "leader",
-           {Errc::invalid_argument, "it is not said what is led", "write hearsay leader NAME ..."});
+    report(terminal, "leader", {Errc::invalid_argument, "no election is named", "write hearsay leader NAME ..."});
     return kUsage;
   }
   if (!options.take.empty() || options.resign) return say(*client, options, terminal);
   const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout > std::chrono::hours(24 * 365)) {
     report(terminal, "leader",
-           {Errc::invalid_argument, "\"" + options.timeout + "\" is no time to wait",
+           {Errc::invalid_argument, "\"" + options.timeout + "\" is not a valid timeout",
             "write for example --timeout 30s"});
     return kUsage;
   }

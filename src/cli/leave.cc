@@ -22,8 +22,8 @@ struct LeaveOptions : ClientOptions {
 void declare_leave(CLI::App& app, LeaveOptions& options) {
   add_client_options(app, options);
   app.add_option("--drain", options.drain,
-                 "first take the services of this agent out of all answers, and let them finish their work for so "
-                 "long (default: 0s)")
+                 "first take the services of this agent out of all answers, and let them finish their work for "
+                 "this long (default: 0s)")
       ->type_name("TIME");
 }
 
@@ -39,9 +39,9 @@ void wait_for(Duration patience, Terminal& terminal) {
 int run_leave(const LeaveOptions& options, Terminal& terminal) {
   const auto drain = agent::parse_duration(options.drain);
   if (!drain || *drain < Duration{} || *drain > std::chrono::hours(24)) {
-    report(
-        terminal, "leave",
-        {Errc::invalid_argument, "\"" + options.drain + "\" is no time to drain", "write for example --drain 30s"});
+    report(terminal, "leave",
+           {Errc::invalid_argument, "\"" + options.drain + "\" is not a valid drain time",
+            "write for example --drain 30s"});
     return kUsage;
   }
   const auto client = ApiClient::create(options);
@@ -55,12 +55,14 @@ int run_leave(const LeaveOptions& options, Terminal& terminal) {
   }
   const auto answer = client->call("POST", "/v1/leave", {}, kLong);
   if (!answer) return report(terminal, "leave", answer.error());
-  terminal.out(options.json ? http::pretty(*answer) + "\n" : "left the cluster; the agent ends\n");
+  terminal.out(options.json ? http::pretty(*answer) + "\n" : "left the cluster; the agent is exiting\n");
   return kDone;
 }
 
 }  // namespace
 
-Command leave_command() { return {"leave", "Make an agent leave its cluster and end", &declare_leave, &run_leave}; }
+Command leave_command() {
+  return {"leave", "Make an agent leave its cluster and exit", &declare_leave, &run_leave};
+}
 
 }  // namespace hearsay::cli

@@ -46,7 +46,7 @@ std::string first_part(std::string_view path) { return std::string(path.substr(0
 
 std::string fault_of_path(std::string_view path) {
   constexpr std::size_t kNameBytesMax = 255;
-  if (path.starts_with("..")) return "names that begin with \"..\" are no files of the directory";
+  if (path.starts_with("..")) return "names that begin with \"..\" are not files of the directory";
   while (true) {
     const std::string_view part = path.substr(0, path.find('/'));
     if (part.empty()) return "a part between slashes is empty, so it names no file";

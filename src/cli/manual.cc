@@ -153,8 +153,9 @@ std::string man_page(const CLI::App& app) {
   out += ".SH DESCRIPTION\n" + roff(app.get_description()) + "\n.SH COMMANDS\n";
   write_command(app, out);
   out +=
-      ".SH SIGNALS OF THE AGENT\n.TP\nSIGINT\nleaves the cluster and ends\n.TP\nSIGTERM\nends without leaving, as "
-      "for a restart\n.TP\nSIGHUP\nreads the configuration again, and opens the file of standard error anew\n";
+      ".SH SIGNALS OF THE AGENT\n.TP\nSIGINT\nleaves the cluster and exits\n.TP\nSIGTERM\nexits without leaving, "
+      "as "
+      "for a restart\n.TP\nSIGHUP\nreads the configuration again, and opens the file of standard error again\n";
   out +=
       ".SH ENVIRONMENT\n.TP\nHEARSAY_HTTP_ADDR\nthe agent to ask, when \\fB\\-\\-http\\fR does not say so\n.TP\n"
       "HEARSAY_HTTP_CA_FILE\nthe same for \\fB\\-\\-ca\\-file\\fR\n.TP\n"

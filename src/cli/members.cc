@@ -33,7 +33,7 @@ void declare_members(CLI::App& app, MembersOptions& options) {
       ->delimiter(',')
       ->allow_extra_args(false);
   app.add_option("--name", options.who.name,
-                 "only names like this; * and ? stand for any text, and ^web[0-9]$ is a regular expression")
+                 "only names that match; * and ? stand for any text, and ^web[0-9]$ is a regular expression")
       ->type_name("PATTERN");
   app.add_option("--zone", options.who.zone, "only members of this zone")->type_name("PATTERN");
   repeatable(

@@ -43,7 +43,7 @@ void add_client_options(CLI::App& app, ClientOptions& options) {
       ->type_name("ADDR");
   if (const char* file = std::getenv("HEARSAY_HTTP_TOKEN_FILE"); file != nullptr) options.token_file = file;
   app.add_option("--token-file", options.token_file,
-                 "a file with the token that other users than the agent's need; \"\": none (default: "
+                 "a file with the token that users other than the agent's need; \"\": none (default: "
                  "HEARSAY_HTTP_TOKEN_FILE)")
       ->type_name("FILE");
   if (const char* file = std::getenv("HEARSAY_HTTP_CA_FILE"); file != nullptr) options.ca_file = file;
@@ -81,7 +81,7 @@ CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
           return std::string();
         }
         const std::string_view near = agent::closest(text, words);
-        return "\"" + text + "\" is none of " + base::in_words(words) +
+        return "\"" + text + "\" is not one of " + base::in_words(words) +
                (near.empty() ? "" : "; did you mean " + std::string(near) + "?");
       },
       ""));
@@ -96,7 +96,7 @@ void count_from(CLI::Option* option, std::uint64_t least, const char* type) {
             const auto read = std::from_chars(text.data(), end, number);
             const bool fits = read.ec == std::errc() && read.ptr == end && number >= least;
             return fits ? std::string()
-                        : "\"" + text + "\" is no whole number from " + std::to_string(least) + " on";
+                        : "\"" + text + "\" is not a whole number from " + std::to_string(least) + " on";
           },
           ""))
       ->type_name(type);

@@ -23,7 +23,7 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   };
   add_key("--nodes", "cluster.nodes", "N", "how many nodes, 2 to 20000 (default: 10)");
   add_switch("--joined", "cluster.joined",
-             "begin with a cluster that has joined: all know all, and nothing is left to be told");
+             "begin with a cluster that has joined: all know all, and no gossip is pending");
   add_key("--family", "family", "swim|heartbeat", "the protocol family (default: swim)");
   add_key("--profile", "profile", "local|lan|wan", "timings of all nodes (default: lan)");
   add_key("--for", "cluster.for", "TIME", "virtual time, after all have joined (default: 60s)");
@@ -48,8 +48,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   };
   add_fault("--crash", "crash", "NODE@TIME",
             "the process is gone; nodes are numbered from 0; repeatable, as all faults");
-  add_fault("--power-off", "power-off", "NODE@TIME[+DOWN]", "its machine is gone, for ever or for so long");
-  add_fault("--dump", "dump", "NODE@TIME/TAKES", "it crashes, and its memory or core file takes so long to go");
+  add_fault("--power-off", "power-off", "NODE@TIME[+DOWN]", "its machine is gone, permanently or for this long");
+  add_fault("--dump", "dump", "NODE@TIME/TAKES", "it crashes, and its memory or core file takes this long to go");
   add_fault("--restart", "restart", "NODE@TIME+DOWN", "it crashes and comes back with its disk");
   add_fault("--wipe", "wipe", "NODE@TIME+DOWN", "it crashes and comes back without its disk");
   add_fault("--pause", "pause", "NODE@TIME+DURATION", "SIGSTOP, SIGCONT");
@@ -59,27 +59,27 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--reject", "reject", "NODE[-LAST]@TIME+DURATION",
             "a firewall around this node, or these, refuses instead of being silent");
   add_fault("--one-way", "one-way", "FROM:TO@TIME+DURATION", "nothing arrives from one at the other");
-  add_fault("--leave", "leave", "NODE@TIME", "it leaves, and its process ends");
+  add_fault("--leave", "leave", "NODE@TIME", "it leaves, and its process exits");
   add_fault("--tags", "tags", "NODE@TIME", "it publishes another tag");
   add_fault("--lossy", "loss", "SHARE@TIME+DURATION", "this share of all datagrams is lost meanwhile");
-  add_fault("--flap", "flap", "NODE[-LAST]@TIME+DURATION/TURN", "a partition that comes and goes by turns");
+  add_fault("--flap", "flap", "NODE[-LAST]@TIME+DURATION/TURN", "a partition that comes and goes repeatedly");
   add_fault("--swizzle", "swizzle", "NODE[-LAST]@TIME+DURATION",
             "link after link is cut, then healed in another order");
-  add_fault("--slow", "slow", "NODE@TIME+DURATION/EACH", "each packet keeps its processor busy for so long");
+  add_fault("--slow", "slow", "NODE@TIME+DURATION/EACH", "each packet keeps its processor busy for this long");
   add_fault("--jump", "jump", "NODE@TIME/BY", "its wall clock is set forward, or back: -1h");
   add_fault("--drift", "drift", "NODE@TIME+DURATION/PPM",
-            "its clocks run fast by so many millionths, or slow: -200ppm");
+            "its clocks run fast by this many parts per million, or slow: -200ppm");
   add_fault("--corrupt", "corrupt", "SHARE@TIME+DURATION", "in this share of all datagrams a bit is flipped");
   add_fault("--mass-restart", "mass-restart", "SHARE@TIME+DOWN/WINDOW",
-            "this share of all nodes restarts in order within a time");
-  add_fault("--join-storm", "join-storm", "COUNT@TIME", "so many new nodes join at once");
+            "this share of all nodes restarts cleanly within a time");
+  add_fault("--join-storm", "join-storm", "COUNT@TIME", "this many new nodes join at once");
   add_fault("--lose-disk", "lose-disk", "NODE@TIME", "its disk is lost; it misses it at its next start");
   add_fault("--write", "write", "NODE@TIME", "it sets or deletes some keys of its own state");
   add_fault("--event", "event", "NODE@TIME", "it fires a user event");
   add_fault("--query", "query", "NODE@TIME", "it asks all members something, or one of them");
   add_fault("--kv", "kv", "NODE@TIME", "it sets or deletes some keys of the shared configuration");
   add_fault("--stop", "stop", "NODE@TIME+DOWN",
-            "it ends in order and comes back; this and the following faults imply --data-dirs");
+            "it shuts down cleanly and comes back; this and the following faults imply --data-dirs");
   add_fault("--crash-on-write", "crash-on-write", "NODE@TIME+DURATION",
             "it crashes during a write to its disk in this time, and comes back at the end");
   add_fault("--power-cut", "power-cut", "SHARE@TIME+DOWN/WINDOW",
@@ -92,7 +92,7 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_fault("--health", "health", "NODE@TIME", "the check of its service fails, or passes again");
   add_fault("--keys", "keys", "NODE@TIME", "an operator there rotates, installs, uses or removes a key");
   add_fault("--file", "file", "NODE@TIME", "it announces a file, or deletes one");
-  add_key("--seed", "cluster.seed", "S", "everything random derives from it (default: 1)");
+  add_key("--seed", "cluster.seed", "S", "the seed for all random choices (default: 1)");
   add_each(app, "--set", "KEY=VALUE",
            "any key of a plan, or of the agent's configuration: swim.probe_interval=500ms; repeatable",
            [&plan](const std::string& pair) {

@@ -26,16 +26,16 @@ struct QueryOptions : ClientOptions {
 
 void declare_query(CLI::App& app, QueryOptions& options) {
   add_client_options(app, options);
-  app.add_option("NAME", options.name, "what is asked: \"load\"")->required()->type_name("");
-  app.add_option("PAYLOAD", options.payload, "more about it; - reads it from standard input")->type_name("");
+  app.add_option("NAME", options.name, "the query's name: \"load\"")->required()->type_name("");
+  app.add_option("PAYLOAD", options.payload, "an optional payload; - reads it from standard input")->type_name("");
   repeatable(app.add_option("--node", options.nodes, "only this member; repeatable"), "NAME");
   repeatable(app.add_option(
                  "--tag", options.tags,
                  "only members whose tag has a match of this anywhere; role=^web$ for the whole value; repeatable"),
              "KEY=REGEX");
-  app.add_option("--timeout", options.timeout, "wait so long for answers, at most 10m; without it 3s and more")
+  app.add_option("--timeout", options.timeout, "how long to wait for answers, at most 10m (default: 3s or more)")
       ->type_name("TIME");
-  app.add_option("--relays", options.relays, "answers come through so many other members as well, 0 to 5")
+  app.add_option("--relays", options.relays, "answers come through this many other members as well, 0 to 5")
       ->type_name("N");
 }
 
@@ -77,7 +77,7 @@ int run_query(const QueryOptions& options, Terminal& terminal) {
   if (options.timeout) {
     const auto timeout = agent::parse_duration(*options.timeout);
     if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
-      return wrong_usage({Errc::invalid_argument, "\"" + *options.timeout + "\" is no time to wait",
+      return wrong_usage({Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",
                           "write for example --timeout 5s"});
     }
     patience = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);

@@ -40,15 +40,16 @@ int run_reach(const ClientOptions& options, Terminal& terminal) {
     terminal.out(terminal.paint(Style::warn, printable(text_at(line, "line"))) + " (from " +
                  names_at(line, "said_by") + ")\n");
   }
-  if (list_at(*answer, "lines").empty()) terminal.out("no member reports a broken line\n");
-  if (at(*answer, "more_lines") == true) terminal.out("more lines are broken\n");
+  if (list_at(*answer, "lines").empty()) terminal.out("no member reports a broken link\n");
+  if (at(*answer, "more_lines") == true) terminal.out("more links are broken\n");
   return kDone;
 }
 
 }  // namespace
 
 Command reach_command() {
-  return {"reach", "Ask all members whom they reach, and name broken lines", &add_client_options, &run_reach};
+  return {"reach", "Ask all members which peers they reach, and list broken links", &add_client_options,
+          &run_reach};
 }
 
 }  // namespace hearsay::cli

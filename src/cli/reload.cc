@@ -30,7 +30,7 @@ int run_reload(const ClientOptions& options, Terminal& terminal) {
   const auto changed = texts("changed");
   terminal.out(changed.empty() ? "nothing changed\n" : "changed: " + listed(changed) + "\n");
   if (const auto restart = texts("needs_restart"); !restart.empty()) {
-    terminal.out("only a restart takes over: " + listed(restart) + "\n");
+    terminal.out("these changes need a restart: " + listed(restart) + "\n");
   }
   for (const auto& warning : texts("warnings")) terminal.err("warning: " + warning + "\n");
   return kDone;

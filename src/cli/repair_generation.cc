@@ -46,14 +46,14 @@ int run_repair_generation(const RepairOptions& options, Terminal& terminal) {
   if (const auto done = (*dir)->save(state); !done) return report(terminal, kCommand, done.error());
   terminal.out(options.json ? http::pretty(boost::json::object{{"name", state.name}, {"forgotten", before}}) + "\n"
                             : state.name + " forgot its generation " + std::to_string(before) +
-                                  ". Start its agent: it learns from its peers where to go on.\n");
+                                  ". Start its agent: it learns from its peers where to continue.\n");
   return kDone;
 }
 
 }  // namespace
 
 Command repair_generation_command() {
-  return {"repair-generation", "Let an agent go on whose generation no peer believes", &declare_repair_generation,
+  return {"repair-generation", "Recover an agent whose generation its peers reject", &declare_repair_generation,
           &run_repair_generation};
 }
 

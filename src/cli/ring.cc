@@ -26,8 +26,9 @@ struct RingOptions : ClientOptions {
 void declare_ring(CLI::App& app, RingOptions& options) {
   add_client_options(app, options);
   count_from(app.add_option("--replicas", options.replicas, "how many members have each key (default: 1)"), 1, "N");
-  count_from(app.add_option("--slots", options.slots, "keys move in so many parts, a power of two (default: none)"),
-             0, "N");
+  count_from(
+      app.add_option("--slots", options.slots, "keys move in this many parts, a power of two (default: none)"), 0,
+      "N");
   count_from(app.add_option("--tokens", options.tokens, "places of a member of weight 1 (default: 256)"), 1, "N");
   repeatable(
       app.add_option("--tag", options.tags, "only members with this tag; * and ? stand for any text; repeatable"),
@@ -120,7 +121,7 @@ Command ring_owners_command() {
   return {"ring owners", "Show which members have a key", &declare_ring_owners, &run_ring_owners};
 }
 Command ring_status_command() {
-  return {"ring status", "Show how much of all keys each member has", &declare_ring, &run_ring_status};
+  return {"ring status", "Show each member's share of the keys", &declare_ring, &run_ring_status};
 }
 
 }  // namespace hearsay::cli

@@ -18,9 +18,9 @@ struct RttOptions : ClientOptions {
 
 void declare_rtt(CLI::App& app, RttOptions& options) {
   add_client_options(app, options);
-  app.add_option("A", options.a, "the way from the asked agent to this member and back; without it, to all of them")
+  app.add_option("A", options.a, "the round trip from the agent to this member; without it, to all of them")
       ->type_name("");
-  app.add_option("B", options.b, "the way from A to this one and back")->type_name("");
+  app.add_option("B", options.b, "the round trip from A to this member")->type_name("");
 }
 
 // "0.310 ms"
@@ -53,8 +53,6 @@ int run_rtt(const RttOptions& options, Terminal& terminal) {
 
 }  // namespace
 
-Command rtt_command() {
-  return {"rtt", "Estimate how long messages take between members, and back", &declare_rtt, &run_rtt};
-}
+Command rtt_command() { return {"rtt", "Estimate round-trip times between members", &declare_rtt, &run_rtt}; }
 
 }  // namespace hearsay::cli

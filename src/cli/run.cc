@@ -57,10 +57,10 @@ int run(int count, const char* const* words, Terminal& terminal) {
   auto parser = std::make_unique<CLI::App>(
       "The gossip layer for a cluster: who is there, who has crashed, who is leaving.", "hearsay");
   CLI::App& app = *parser;
-  app.set_help_flag("-h,--help", "Print this help and end");
-  app.set_version_flag("--version", "hearsay " + std::string(agent::version()), "Print the version and end");
+  app.set_help_flag("-h,--help", "Print this help and exit");
+  app.set_version_flag("--version", "hearsay " + std::string(agent::version()), "Print the version and exit");
   app.require_subcommand(0, 1);  // otherwise "hearsay help join" would run join
-  app.footer("Exit status: 0 done, 1 failed, 2 wrong usage. `hearsay COMMAND --help` tells more.");
+  app.footer("Exit status: 0 done, 1 failed, 2 wrong usage. `hearsay COMMAND --help` shows more.");
   std::map<const CLI::App*, Run> commands;
   for (const Command& command : all_commands()) {
     const auto space = command.name.find(' ');

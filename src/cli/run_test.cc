@@ -121,15 +121,15 @@ TEST_F(CliTest, tags_are_shown_and_changed) {
 
 TEST_F(CliTest, reload_tells_what_changed_what_waits_and_every_fault_on_a_line) {
   will_answer(200, R"({"changed":["tags","log_level"],"needs_restart":["bind"],"warnings":[]})");
-  EXPECT_EQ(ask({"reload"}).out, "changed: tags, log_level\nonly a restart takes over: bind\n");
+  EXPECT_EQ(ask({"reload"}).out, "changed: tags, log_level\nthese changes need a restart: bind\n");
   EXPECT_EQ(asked_, "POST /v1/reload ");
   will_answer(200, R"({"changed":[],"needs_restart":[],"warnings":[]})");
   EXPECT_EQ(ask({"reload"}).out, "nothing changed\n");
   will_answer(
-      400, R"({"error":{"code":"invalid_config","cause":"2 faults\na.toml:1: x\na.toml:2: y","cure":"correct"}})");
+      400, R"({"error":{"code":"invalid_config","cause":"2 errors\na.toml:1: x\na.toml:2: y","cure":"correct"}})");
   const auto refused = ask({"reload"});
   EXPECT_EQ(refused.status, 1);
-  EXPECT_EQ(refused.err, "hearsay reload: 2 faults\n  a.toml:1: x\n  a.toml:2: y\n  correct\n");
+  EXPECT_EQ(refused.err, "hearsay reload: 2 errors\n  a.toml:1: x\n  a.toml:2: y\n  correct\n");
 }
 
 TEST_F(CliTest, info_shows_settings_and_who_was_not_admitted) {
@@ -225,7 +225,7 @@ TEST_F(CliTest, why_says_in_words_what_was_found_out) {
   EXPECT_EQ(ask({"why", "n7"}).out,
             "n7 at 10.0.0.7:7946 is suspect since T1, incarnation 4\n"
             "It has never answered this agent directly.\n"
-            "Its process stands still: nobody calls it failed before T2.\n"
+            "Its process hangs or is paused: nobody calls it failed before T2.\n"
             "\n"
             "T1  excused n7\n"
             "    it is so, say n1 and n2\n"
@@ -372,7 +372,7 @@ TEST_F(CliTest, what_is_no_agent_is_said_so) {
   will_answer(200, "<html>");
   const auto said = ask({"info"});
   EXPECT_EQ(said.status, 1);
-  EXPECT_THAT(said.err, HasSubstr("no hearsay agent"));
+  EXPECT_THAT(said.err, HasSubstr("not a hearsay agent"));
   // Half an answer must not bring the command down.
   will_answer(200, "{}");
   for (const char* command : {"info", "members", "leave"}) EXPECT_EQ(ask({command}).status, 0);
@@ -458,7 +458,7 @@ TEST(Cli, the_configuration_is_checked_without_starting) {
   std::ofstream(path) << "nmae = \"x\"\n[swim]\nprobe_interval = 5\n";
   const auto said = say({"agent", "--config", path, "--check"});
   EXPECT_EQ(said.status, 1);
-  EXPECT_THAT(said.err, AllOf(HasSubstr("2 faults"), HasSubstr(path + ":1: nmae"),
+  EXPECT_THAT(said.err, AllOf(HasSubstr("2 errors"), HasSubstr(path + ":1: nmae"),
                               HasSubstr(path + ":3: swim.probe_interval")));
   EXPECT_EQ(say({"agent", "--config", "/nonexistent.toml"}).status, 1);
 }
@@ -483,7 +483,7 @@ TEST_F(CliTest, what_was_signed_before_is_no_fault_of_an_import) {
   EXPECT_EQ(done.out, "0 values are written; 4 signed values were there already, or later ones\n");
   EXPECT_EQ(asked_, R"(POST /v1/kv {"changes":[{"key":"c","value":"5"}]})") << "nothing of c came before it";
   std::ofstream(path, std::ios::app) << R"({"key":"a","value":"4"})";
-  EXPECT_THAT(ask({"kv", "import", path}).err, HasSubstr("line 5: the key \"a\" stands in line 1 already"));
+  EXPECT_THAT(ask({"kv", "import", path}).err, HasSubstr("line 5: the key \"a\" appears in line 1 already"));
 }
 
 TEST_F(CliTest, keys_are_a_table_and_a_silent_member_is_a_failure) {

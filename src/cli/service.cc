@@ -39,8 +39,9 @@ void declare_service_register(CLI::App& app, ServiceOptions& options) {
   add_client_options(app, options);
   ServiceWords& words = options.words;
   app.add_option("NAME", words.name, "what it offers, such as web")->type_name("");
-  app.add_option("--file", options.file,
-                 "in place of all else: a registration in JSON, as for Consul; - reads it from standard input")
+  app.add_option(
+         "--file", options.file,
+         "instead of the other options: a registration in JSON, as for Consul; - reads it from standard input")
       ->type_name("FILE");
   count_from(app.add_option("--port", words.port, "where it answers"), 1, "PORT");
   app.add_option("--address", words.address, "if it is not that of the member: an IP address or a host name")
@@ -236,7 +237,7 @@ Command service_register_command() {
           &run_service_register};
 }
 Command service_deregister_command() {
-  return {"service deregister", "Take a service away", &declare_service_deregister, &run_service_deregister};
+  return {"service deregister", "Deregister a service", &declare_service_deregister, &run_service_deregister};
 }
 Command service_maintenance_command() {
   return {"service maintenance", "Take a service, or all of this member, out of the answers for a while",

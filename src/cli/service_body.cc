@@ -23,7 +23,7 @@ Result<json::object> check_of(const std::string& url) {
   const std::string rest = mark == std::string::npos ? "" : url.substr(mark + 3);
   if (!rest.empty() && (kind == "http" || kind == "https")) return json::object{{"http", http::clean_text(url)}};
   if (!rest.empty() && (kind == "tcp" || kind == "grpc")) return json::object{{kind, http::clean_text(rest)}};
-  return fail(Errc::invalid_argument, "\"" + url + "\" is no check",
+  return fail(Errc::invalid_argument, "\"" + url + "\" is not a check",
               "write for example http://127.0.0.1:8080/health, tcp://127.0.0.1:5432 or grpc://127.0.0.1:9000; "
               "programs are run as checks only from the agent's configuration");
 }

@@ -47,7 +47,7 @@ TEST(ServiceBody, options_without_a_meaning_are_refused) {
   EXPECT_THAT(body_of(words), HasSubstr("nothing to check"));
   for (const char* check : {"127.0.0.1:80", "tcp://", "udp://127.0.0.1:53", "/bin/true", "true"}) {
     words.checks = {check};
-    EXPECT_THAT(body_of(words), HasSubstr("is no check")) << check;
+    EXPECT_THAT(body_of(words), HasSubstr("is not a check")) << check;
   }
 }
 

@@ -33,7 +33,7 @@ void declare_services(CLI::App& app, ServicesOptions& options) {
   repeatable(app.add_option("--tag", options.tags, "only instances with this tag; repeatable"), "TAG");
   app.add_option("--near", options.near, "the nearest to this member first; self: to the agent that is asked")
       ->type_name("NODE");
-  app.add_flag("--watch", options.watch, "show what there is, and each change, until Ctrl-C");
+  app.add_flag("--watch", options.watch, "show the current entries, and each change, until Ctrl-C");
   app.footer("Exit status: 0 there are such instances, 1 failed, 2 wrong usage, 3 there are none.");
 }
 
@@ -168,7 +168,8 @@ int watch_services(const ServicesOptions& options, Terminal& terminal) {
     terminal.out(line + "\n");
     return true;
   };
-  return follow(options, {"services", [&](bool) { return services_target(options); }, take, "; all is shown anew"},
+  return follow(options,
+                {"services", [&](bool) { return services_target(options); }, take, "; everything is shown again"},
                 terminal);
 }
 

@@ -29,8 +29,8 @@ void declare_sim_files(CLI::App& app, SimFilesOptions& options) {
   sim::FilePlan& plan = options.plan;
   app.add_option("--nodes", plan.members, "members, with the origin; 2 to 2000 (default 200)")->type_name("N");
   app.add_option("--size", options.size, "of the file (default 1GiB)")->type_name("BYTES");
-  app.add_option("--mbits", options.mbits, "each member's line, in Mbit/s (default 1000)")->type_name("RATE");
-  app.add_option("--zones", plan.zones, "distribute the members over so many, 20 ms apart (default 1)")
+  app.add_option("--mbits", options.mbits, "each member's link speed, in Mbit/s (default 1000)")->type_name("RATE");
+  app.add_option("--zones", plan.zones, "distribute the members over this many zones, 20 ms apart (default 1)")
       ->type_name("N");
   app.add_option("--slow", plan.slow, "this share of the members has a tenth of the rate: 0.1")->type_name("SHARE");
   app.add_option("--die", plan.dying, "this share loses its power meanwhile")->type_name("SHARE");
@@ -46,7 +46,7 @@ Result<sim::FilePlan> file_plan_of(const SimFilesOptions& options) {
   sim::FilePlan plan = options.plan;
   plan.bytes = base::parse_size(options.size).value_or(0);
   if (plan.bytes == 0 || plan.bytes > kFileSizeMax)
-    return wrong("--size is no size of a file", "choose 1 to 64GiB, such as 100MB");
+    return wrong("--size is not a valid file size", "choose 1 to 64GiB, such as 100MB");
   if (plan.members < 2 || plan.members > kSimFileMembersMax)
     return wrong("--nodes is out of range", "choose 2 to 2000");
   if (plan.zones < 1 || plan.zones > plan.members)
@@ -88,7 +88,7 @@ void print_file_report(const sim::FilePlan& plan, const sim::FileReport& report,
     return time ? fixed_text(in_seconds(*time), 2) + " s" : "never";
   };
   Table table({});
-  table.add({{"bound for equal lines"}, {when(report.bound)}});
+  table.add({{"bound for equal links"}, {when(report.bound)}});
   table.add({{"half have it"}, {when(report.half)}});
   table.add({{plan.slow > 0 ? "all but the slow ones have it" : "all have it"}, {when(report.all)}});
   if (report.slow) table.add({{"the slow ones have it"}, {when(report.slow)}});

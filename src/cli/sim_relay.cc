@@ -20,7 +20,8 @@ struct SimRelayOptions : OutputOptions {
 void add_relay_time(CLI::App& app, const char* flag, Duration& value, const char* help) {
   const auto take = [&value, flag](const std::string& text) {
     const auto parsed = agent::parse_duration(text);
-    if (!parsed) throw CLI::ValidationError(flag, "\"" + text + "\" is no time; write for example 50ms or 2s");
+    if (!parsed)
+      throw CLI::ValidationError(flag, "\"" + text + "\" is not a duration; write for example 50ms or 2s");
     value = *parsed;
   };
   app.add_option_function<std::string>(flag, take, help)->type_name("TIME");
@@ -41,7 +42,7 @@ void declare_sim_relay(CLI::App& app, SimRelayOptions& options) {
   app.add_option("--die", study.die, "share of nodes that die, 0 to 0.9 (default: 0.1)")->type_name("P");
   add_relay_time(app, "--timeout", study.timeout, "how long a dead node is waited for (default: 2s)");
   count_from(app.add_option("--trials", study.trials, "networks to try, 1 to 1000 (default: 5)"), 0, "T");
-  count_from(app.add_option("--seed", study.seed, "everything random derives from it (default: 1)"), 0, "S");
+  count_from(app.add_option("--seed", study.seed, "the seed for all random choices (default: 1)"), 0, "S");
 }
 
 int run_sim_relay(const SimRelayOptions& options, Terminal& terminal) {

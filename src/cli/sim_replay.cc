@@ -138,7 +138,8 @@ int run_sim_replay(const ReplayOptions& options, Terminal& terminal) {
   const auto from = agent::parse_duration(options.from);
   const auto to = options.to.empty() ? std::optional<Duration>(plan.duration) : agent::parse_duration(options.to);
   if (!from) return complain("--from \"" + options.from + "\": a time has a unit, such as 20s");
-  if (!to || *to < *from) return complain("--to \"" + options.to + "\": it is no time after --from, such as 20s");
+  if (!to || *to < *from)
+    return complain("--to \"" + options.to + "\": it is not a time after --from, such as 20s");
   for (const auto node : options.nodes) {
     if (node < sim::nodes_in_all(plan)) continue;
     return complain("--node " + std::to_string(node) + ": with " + std::to_string(sim::nodes_in_all(plan)) +

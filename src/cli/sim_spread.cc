@@ -38,7 +38,7 @@ void add_word(CLI::App& app, const char* flag, Value& value, std::optional<Value
          flag,
          [&value, flag, parse, options](const std::string& text) {
            const auto parsed = parse(text);
-           if (!parsed) throw CLI::ValidationError(flag, "\"" + text + "\" is none of " + options);
+           if (!parsed) throw CLI::ValidationError(flag, "\"" + text + "\" is not one of " + options);
            value = *parsed;
          },
          help)
@@ -74,7 +74,7 @@ void declare_sim_spread(CLI::App& app, SpreadOptions& options) {
   count_from(
       app.add_option("--trials", settings.trials, "epidemics to run, 1 to 1000000 (default: 4 to 10000, by N)"), 0,
       "T");
-  count_from(app.add_option("--seed", settings.seed, "everything random derives from it (default: 1)"), 0, "S");
+  count_from(app.add_option("--seed", settings.seed, "the seed for all random choices (default: 1)"), 0, "S");
   app.add_option("--report", options.report_file, "write a page with the curve beside theory: one HTML file")
       ->type_name("FILE.html");
   app.add_option("--csv", options.csv_file, "write the curve by rounds, or the lines of --table or --compare")

@@ -61,7 +61,7 @@ TEST(SimSpread, the_impossible_is_refused_with_all_its_faults) {
   EXPECT_THAT(said.err, AllOf(HasSubstr("--nodes is 1"), HasSubstr("--fanout is 0"), HasSubstr("--loss"),
                               HasSubstr("--copies means nothing with --stop forever")));
   EXPECT_THAT(spread("--nodes 3 --fanout 3").err, HasSubstr("only 2 others"));
-  EXPECT_THAT(spread("--mode both").err, HasSubstr("\"both\" is none of push|pull|push-pull"));
+  EXPECT_THAT(spread("--mode both").err, HasSubstr("\"both\" is not one of push|pull|push-pull"));
   EXPECT_EQ(spread("--nodes ten").status, kUsage);
   EXPECT_EQ(spread("--nodes -5").status, kUsage);
   EXPECT_EQ(spread("--loss nan").status, kUsage);

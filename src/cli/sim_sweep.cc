@@ -51,7 +51,7 @@ void declare_sim_sweep(CLI::App& app, SweepCommandOptions& options) {
       "--figures", options.sweep.figures, "NAME,...",
       "what to record: names of `sim cluster --format json`, or settled, agreed, detected, unharmed, violations; "
       "all; repeatable");
-  app.add_option("--out", options.out, "a line of CSV for each run; the same words go on with what is there")
+  app.add_option("--out", options.out, "a line of CSV for each run; repeating the command resumes from this file")
       ->type_name("FILE.csv");
   app.add_option("--summary", options.summary, "means and intervals of each point as CSV")->type_name("FILE.csv");
   app.add_option("--report", options.report, "a page with a panel for each figure")->type_name("FILE.html");
@@ -282,9 +282,9 @@ class SweepCommand {
   void say_partial() {
     std::string text = "partial: " + std::to_string(rows_.size()) + " of " + runs_text(sweep_.runs());
     if (options_.out) {
-      text += " are in " + *options_.out + "; the same words go on from there";
+      text += " are in " + *options_.out + "; the same command resumes from there";
     } else {
-      text += "; with --out FILE.csv the same words would go on from here";
+      text += "; with --out FILE.csv the same command would resume from here";
     }
     terminal_.err(terminal_.paint(Style::warn, printable(text)) + "\n");
   }

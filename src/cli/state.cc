@@ -52,7 +52,7 @@ void declare_state(CLI::App& app, StateOptions& options) {
                  "set, delete, publish: only if the keys have this version; 0: if they are not there")
       ->type_name("N");
   add_waiting_options(app, options.waiting,
-                      "set, delete, publish: until so many members are known to hold it: 95%, all, or 7");
+                      "set, delete, publish: until this many members are known to hold it: 95%, all, or 7");
 }
 
 std::string key_and_value(std::string_view key, const json::value& item) {
@@ -173,7 +173,7 @@ int run_state(const StateOptions& options, Terminal& terminal) {
       set[http::clean_text(pair.substr(0, equals))] = http::clean_text(pair.substr(equals + 1));
     }
     if (set.empty())
-      return wrong_usage(terminal, "state", "nothing is to be published",
+      return wrong_usage(terminal, "state", "there is nothing to publish",
                          "write: hearsay state publish KEY=VALUE...");
   }
   for (const auto& [key, value] : set) {

@@ -33,7 +33,7 @@ constexpr ForeignCommand kForeignCommands[] = {
      "`hearsay kv export` and `hearsay kv import` keep and bring back the configuration of the cluster"},
     {"catalog", kServices},
     {"keyring", "`hearsay keys` lists and changes the keys of the cluster"},
-    {"reachability", "`hearsay reach` shows broken lines, `hearsay why NAME` who could not reach a member"},
+    {"reachability", "`hearsay reach` shows broken links, `hearsay why NAME` who could not reach a member"},
     {"maint", "`hearsay service maintenance` takes one service, or all of an agent, out of the answers"},
     {"operator", "all agents are equal here: `hearsay info` tells of this one, `hearsay leader` who leads"},
     {"lock", "two members could hold one: etcd has locks (`etcdctl lock`), and `hearsay leader` tells who leads"},
@@ -55,7 +55,7 @@ constexpr ForeignCommand kForeignCommands[] = {
     {"status", "`hearsay info` tells of the agent, `hearsay members` of the cluster"},
     {"start", "`hearsay agent` starts one"},
     {"server", "`hearsay agent` starts one: all agents are equal"},
-    {"stop", "`hearsay leave` makes an agent leave and end"},
+    {"stop", "`hearsay leave` makes an agent leave and exit"},
     {"get", "`hearsay kv get KEY`"},
     {"put", "`hearsay kv put KEY VALUE`"},
     {"set", "`hearsay kv put KEY VALUE`"},
@@ -174,7 +174,7 @@ std::string complaint_about(const CLI::App& command, const std::vector<std::stri
     return complaint_about_command(command, words.front());
   const auto option = std::ranges::find_if(words, is_option);
   return option != words.end() ? complaint_about_option(command, *option)
-                               : "\"" + words.front() + "\" is one word too many";
+                               : "\"" + words.front() + "\" is an unexpected argument";
 }
 
 }  // namespace hearsay::cli

@@ -33,7 +33,7 @@ int run_summary(const ClientOptions& options, Terminal& terminal) {
 }  // namespace
 
 Command summary_command() {
-  return {"summary", "Say in one sentence how the cluster is", &add_client_options, &run_summary};
+  return {"summary", "Summarize the cluster's health in one sentence", &add_client_options, &run_summary};
 }
 
 }  // namespace hearsay::cli

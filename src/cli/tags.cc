@@ -21,7 +21,7 @@ struct TagsOptions : ClientOptions {
 void declare_tags(CLI::App& app, TagsOptions& options) {
   add_client_options(app, options);
   repeatable(app.add_option("--set", options.set, "add this tag or change it; repeatable"), "KEY=VALUE");
-  repeatable(app.add_option("--delete", options.remove, "take this tag away; repeatable"), "KEY");
+  repeatable(app.add_option("--delete", options.remove, "remove this tag; repeatable"), "KEY");
 }
 
 int run_tags(const TagsOptions& options, Terminal& terminal) {
@@ -58,7 +58,7 @@ int run_tags(const TagsOptions& options, Terminal& terminal) {
                    text_at(error, "cure") + "; the agent tries again by itself"});
   }
   if (change && kept.is_bool() && !kept.get_bool()) {
-    terminal.err("changed until the agent ends: it has no data directory to keep them in\n");
+    terminal.err("changed until the agent exits: it has no data directory to keep them in\n");
   }
   return kDone;
 }

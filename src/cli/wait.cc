@@ -24,7 +24,7 @@ struct WaitOptions : ClientOptions {
 void declare_wait(CLI::App& app, WaitOptions& options) {
   add_client_options(app, options);
   count_from(app.add_option("--members", options.members,
-                            "until so many members are alive, this one included (default: 1)"),
+                            "until this many members are alive, this one included (default: 1)"),
              1, "N");
   app.add_option("--timeout", options.timeout, "give up after this time, with status 1 (default: 30s)")
       ->type_name("TIME");
@@ -57,8 +57,9 @@ int run_wait(const WaitOptions& options, Terminal& terminal) {
   const std::string& patience = options.timeout;
   const auto timeout = agent::parse_duration(patience);
   if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
-    report(terminal, "wait",
-           {Errc::invalid_argument, "\"" + patience + "\" is no time to wait", "write for example --timeout 30s"});
+    report(
+        terminal, "wait",
+        {Errc::invalid_argument, "\"" + patience + "\" is not a valid timeout", "write for example --timeout 30s"});
     return kUsage;
   }
   const auto end = steady_clock::now() + *timeout;

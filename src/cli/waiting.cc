@@ -11,7 +11,7 @@ namespace hearsay::cli {
 
 void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help) {
   auto* wait = app.add_option("--wait", options.wait, help)->type_name("SHARE");
-  app.add_option("--timeout", options.timeout, "wait so long, at most 10m; without it 10s")
+  app.add_option("--timeout", options.timeout, "how long to wait, at most 10m (default: 10s)")
       ->type_name("TIME")
       ->needs(wait);
 }
@@ -21,7 +21,7 @@ Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const W
   if (const auto wanted = parse_holders(*options.wait); !wanted) return Failure(wanted.error());
   const auto timeout = agent::parse_duration(options.timeout.value_or("10s"));
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
-    return fail(Errc::invalid_argument, "\"" + *options.timeout + "\" is no time to wait",
+    return fail(Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",
                 "write for example --timeout 30s, at most 10m");
   }
   const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
@@ -40,7 +40,8 @@ void print_waiting(Terminal& terminal, const boost::json::value& answer, const W
   text += "\n";
   if (wait.as_object().contains("answers")) {
     text += "cost: " + number("answer_bytes") + " bytes in " + number("answers") + " answers to this agent; " +
-            number("question_bytes") + " bytes in " + number("questions") + " questions, told on like any rumor\n";
+            number("question_bytes") + " bytes in " + number("questions") +
+            " questions, forwarded like any rumor\n";
   }
   const auto& missing = at(wait, "missing");
   if (at(wait, "error").is_object() && missing.is_array()) {

@@ -21,7 +21,7 @@ struct WhyOptions : ClientOptions {
 
 void declare_why(CLI::App& app, WhyOptions& options) {
   add_client_options(app, options);
-  app.add_option("NAME", options.member, "the member in question")->required()->type_name("");
+  app.add_option("NAME", options.member, "the member to explain")->required()->type_name("");
 }
 
 std::string seconds_text(std::int64_t ms) {
@@ -63,7 +63,7 @@ std::string source_text(const json::value& evidence) {
   if (source == "own_timer") {
     return accuser.empty() ? "our timer ran out" : "our suspicion timer ran out; first accused by " + accuser;
   }
-  if (source == "silence") return "its heartbeat stood still" + (accuser.empty() ? "" : " for " + accuser);
+  if (source == "silence") return "its heartbeat stopped" + (accuser.empty() ? "" : " for " + accuser);
   if (source == "moved") return "another node answers there now, or it answers elsewhere: its former life is over";
   if (source == "command") return "we were told to";
   if (source == "self") return "by ourselves";
@@ -189,7 +189,7 @@ int run_why(const WhyOptions& options, Terminal& terminal) {
     }
     if (const auto& excuse = at(member, "excuse"); excuse.is_object()) {
       terminal.out(
-          std::string(text_at(excuse, "reason") == "restarts" ? "It restarts" : "Its process stands still") +
+          std::string(text_at(excuse, "reason") == "restarts" ? "It restarts" : "Its process hangs or is paused") +
           ": nobody calls it failed before " + printable(text_at(excuse, "until")) + ".\n");
     }
     if (const auto successor = text_at(*answer, "address_taken_by"); !successor.empty())

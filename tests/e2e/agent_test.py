@@ -93,7 +93,7 @@ def test_an_agent_binds_to_an_interface_by_its_name(cluster):
         down = subprocess.run([*command, "eth0"], capture_output=True, text=True, timeout=20)
         assert down.returncode != 0 and "the interface eth0 has no address" in down.stderr
         wrong = subprocess.run([*command, "ethernet0"], capture_output=True, text=True, timeout=20)
-        assert wrong.returncode != 0 and "no interface of this machine" in wrong.stderr and "eth0" in wrong.stderr
+        assert wrong.returncode != 0 and "an interface of this machine" in wrong.stderr and "eth0" in wrong.stderr
     finally:
         machine.close()
 

@@ -35,7 +35,7 @@ def test_a_container_needs_no_flags(cluster):
     assert settings["join"]["source"] == "environment" and settings["join"]["where"] == "HEARSAY_JOIN"
     assert settings["swim.suspicion_mult"]["value"] == "8" and settings["swim.suspicion_mult"]["source"] == "flag"
     assert "environment, HEARSAY_BIND" in agent.ask("info", "--settings").stdout
-    agent.says("HEARSAY_TAG is no setting and has no effect; did you mean HEARSAY_TAGS?")
+    agent.says("HEARSAY_TAG is not a setting and has no effect; did you mean HEARSAY_TAGS?")
     assert "HEARSAY_PORT" not in agent.log_text()
 
 

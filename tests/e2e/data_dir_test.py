@@ -45,10 +45,10 @@ def test_a_damaged_state_file_is_put_aside(cluster, damage):
     (data / "state.json").write_bytes(damaged)
     a.start()
     assert [file.read_bytes() for file in data.glob("state.damaged-*")] == [damaged]
-    assert a.log_text().count("goes on without memory") == 1
+    assert a.log_text().count("continues without its saved state") == 1
     a.kill()
     a.start()
-    assert a.log_text().count("goes on without memory") == 1
+    assert a.log_text().count("continues without its saved state") == 1
 
 
 def test_a_damaged_keyring_is_no_reason_to_talk_in_the_clear(cluster):

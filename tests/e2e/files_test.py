@@ -294,7 +294,7 @@ def test_sync_switches_a_directory_and_runs_its_commands(cluster):
             assert (target / "lib/big").read_bytes() == big.read_bytes()
             inode = (target / "lib/big").stat().st_ino
             n1.ask("file", "put", "/bin/false", "--as", "web/app")
-            assert any("ended with status 1" in line for line in sync.stderr)
+            assert any("exited with status 1" in line for line in sync.stderr)
             assert subprocess.run([target / "app", "0"]).returncode == 0, "a refused version is not seen"
             n1.ask("file", "put", "/bin/true", "--as", "web/app")
             wait_until("the second version", lambda: runs.read_text() == "\n\n")
@@ -333,7 +333,7 @@ def test_bad_input_has_its_error(cluster):
         file.truncate(1 << 40)
     for words, says in [([source, "--as", "../etc/passwd"], "no name for a file"), ([huge], "the limit is 64 GiB"),
                         ([cluster.directory], "is a directory"), ([source, "--mode", "4755"], "special bits"),
-                        ([source, "--mode", "+x"], "is no mode"), (["-"], "--as NAME"),
+                        ([source, "--mode", "+x"], "is not a three-digit mode"), (["-"], "--as NAME"),
                         ([source, "--as", "x", "--where", "role=none", "--wait", "all"], "no member is to have it"),
                         ([source, "--as", "x", "--where", "rol=web"], "all would lose the present x"),
                         ([source, "--as", "x", "--wait", "7"], "7 members are wanted, but only 1")]:

@@ -71,7 +71,7 @@ def test_an_event_runs_a_program_and_no_shell_sees_what_others_sent(machine):
     assert machine.read("payload") == evil + "\n"
     assert machine.read("env") == f"user n1 web web {time}\n"
     assert machine.read("name") == name
-    agent.says(f"{script} ended with status 0 after")
+    agent.says(f"{script} exited with status 0 after")
 
 
 def test_a_handler_asks_its_own_agent(machine):
@@ -142,11 +142,11 @@ def test_bad_programs_hold_up_neither_the_agent_nor_others(machine):
     wait_until("all but one have ended", lambda: machine.figures()["ended_total"] == 5)
     log = agent.log_text()
     assert all(f"{name} was ended after" in log for name in late), log
-    assert "parent ended with status 0" in log
+    assert "parent exited with status 0" in log
     wait_until("the child that was left behind is gone", lambda: not is_running(machine.read("child")))
     figures = machine.figures()
     assert (figures["late_total"], figures["failures_total"], figures["running"], figures["waiting"]) == (2, 2, 1, 1)
-    assert "1 running, 2 of 5 failed, 0 pieces of news dropped" in agent.ask("info").stdout
+    assert "1 running, 2 of 5 failed, 0 updates dropped" in agent.ask("info").stdout
     with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as metrics:
         assert b"\nhearsay_handlers_late_total 2\n" in metrics.read()
     agent.end(signal.SIGTERM)  # also ends the handler that hangs
@@ -159,7 +159,7 @@ def test_more_news_than_it_can_handle_is_dropped_and_told(machine):
     for number in range(10):
         agent.ask("event", "tick", str(number))
     wait_until("the others are dropped", lambda: machine.figures()["dropped_total"] == 7)
-    agent.says("slow missed news")
+    agent.says("slow missed updates")
     (machine.directory / "go").touch()
     machine.wrote("heard", "0\n8\n9\n")
 
@@ -191,7 +191,7 @@ def test_mistakes_are_found_before_the_start(machine):
     machine.configure(machine.on('event = "go"', "deploy"))
     done = machine.agent.ask("agent", "--config", str(machine.config), "--check", check=False)
     assert done.returncode == 1
-    assert 'agent.toml:1: on: handler 1: "deploy" is no absolute path; write for example "/usr/local/bin/deploy"' in done.stderr
+    assert 'agent.toml:1: on: handler 1: "deploy" is not an absolute path; write for example "/usr/local/bin/deploy"' in done.stderr
 
 
 def test_every_faulty_table_is_named_with_its_line(machine):
@@ -200,7 +200,7 @@ def test_every_faulty_table_is_named_with_its_line(machine):
                       '[[admit]]\nname = "a"\n[[admit]]\nname = "b"\n[[leader]]\nelection = "a"\n[[leader]]\nelection = "b"\n')
     done = machine.agent.ask("agent", "--config", str(machine.config), "--check", check=False)
     assert done.returncode == 1
-    for fault in ("has 7 faults", ":1: on: handler 1:", ':10: on: "event" is not a text', ":13: on: handler 4: the queue",
+    for fault in ("has 7 errors", ":1: on: handler 1:", ':10: on: "event" is not a string', ":13: on: handler 4: the queue",
                   ":17: admit: rule 1:", ":19: admit: rule 2:", ":21: leader: leader 1:", ":23: leader: leader 2:"):
         assert fault in done.stderr
 

@@ -223,7 +223,7 @@ def test_an_import_may_replace_what_is_there(cluster):
         assert "line 1: it" in n1.ask("kv", "import", str(wrong), check=False).stderr
     assert n1.ask("kv", "import", str(cluster.directory), check=False).returncode == 1
     empty = n1.ask("kv", "import", "/dev/null", "--replace", "", check=False)
-    assert empty.returncode == 1 and "all that is here would be deleted" in empty.stderr
+    assert empty.returncode == 1 and "every existing key would be deleted" in empty.stderr
     large = cluster.directory / "large"
     large.write_bytes(b"x" * 1_000_000)
     assert curl(n1, "/v1/kv/web/large", "-T", str(large))[0] in (100, 200), "curl asks before it sends so much"

@@ -319,7 +319,7 @@ def test_what_is_no_etcd_is_said_to_be_none_and_the_agent_goes_on(cluster, ways)
     ways.append(silent)
     a, = joined(agent(cluster, "a", election(f"http://{ip}:{server.server_port}", name="garbage"),
                       election(silent.url, name="silent"), election(f"http://{ip}:1", name="refused")))
-    says(a, garbage="is no etcd: its answer is 404", silent="did not answer within", refused="no etcd answers at")
+    says(a, garbage="is not etcd: its answer is 404", silent="did not answer within", refused="no etcd answers at")
     done = a.ask("leader", "garbage", check=False)
     assert done.returncode == 3 and 'nobody has ever led "garbage"' in done.stderr, done
     server.shutdown()

@@ -89,11 +89,11 @@ def test_a_reload_applies_what_it_can_and_names_what_it_cannot(cluster, how):
     file.write_text('log_level = "debug"\ndata_dir = "/nowhere"\n[tags]\nrole = "web"\n[swim]\nsuspicion_mult = 9\n')
     if how == "command":
         said = a.ask("reload").stdout
-        assert "changed: tags, log_level, swim.suspicion_mult" in said and "only a restart takes over: data_dir" in said
+        assert "changed: tags, log_level, swim.suspicion_mult" in said and "these changes need a restart: data_dir" in said
     else:
         a.process.send_signal(signal.SIGHUP)
     wait_until("the tags are in force", lambda: a.members()["a"]["tags"] == {"role": "web"})
-    wait_until("the log names it", lambda: "only a restart takes over: data_dir" in a.log_text())
+    wait_until("the log names it", lambda: "these changes need a restart: data_dir" in a.log_text())
     settings = {s["key"]: s for s in a.json("info", "--settings")["settings"]}
     assert settings["swim.suspicion_mult"]["value"] == "9" and settings["swim.suspicion_mult"]["source"] == "file"
     assert settings["data_dir"]["value"] == '""' and not settings["data_dir"]["reload"]
@@ -104,7 +104,7 @@ def test_a_bad_file_is_refused_as_a_whole_and_the_old_settings_stay(cluster):
     a, file = with_file(cluster, "a", '[tags]\nrole = "db"\n')
     a.start()
     file.write_text('nmae = "x"\n[tags]\nrole = "web"\n[swim]\nprobe_timeout = "1h"\n')
-    refused(a.ask("reload", check=False), "2 faults", "the old one stays in force", "a.toml:1: nmae", "did you mean name?",
+    refused(a.ask("reload", check=False), "2 errors", "the old one stays in force", "a.toml:1: nmae", "did you mean name?",
             "swim.probe_timeout")
     a.process.send_signal(signal.SIGHUP)
     wait_until("the log has every fault", lambda: a.log_text().count("nmae") == 2)
@@ -165,7 +165,7 @@ def test_a_member_that_a_reload_no_longer_admits_is_forgotten(cluster):
 def test_an_unreachable_seed_is_named_and_tried_again(cluster):
     a = cluster.hearsay("a", "--join", NOBODY).start()
     wait_until("it tries again", lambda: a.info()["counters"]["reconnects"] >= 2)
-    for part in (NOBODY, "could not join", "firewalls", "tried again"):
+    for part in (NOBODY, "could not join", "firewalls", "retrying"):
         a.says(part)
     assert a.log_text().count("could not join") == 1
 
@@ -253,7 +253,7 @@ def test_why_tells_who_is_gone_who_stands_still_and_who_restarts(cluster, family
     gone.kill()
     all_say(gone, "the process is gone")
     stands.process.send_signal(signal.SIGSTOP)
-    all_say(stands, "Its process stands still: nobody calls it failed before")
+    all_say(stands, "Its process hangs or is paused: nobody calls it failed before")
     assert "suspect (stands still)" in others[0].ask("members").stdout
     stands.process.send_signal(signal.SIGCONT)
     wait_until("it is forgiven", lambda: others[0].status_of(stands.name) == "alive")

@@ -168,7 +168,7 @@ def test_no_reader_sees_a_password(cluster, page):
     assert "X-Key: <hidden>" in outputs(a, 5)["web"]
     monitor = get(a.http, "/v1/monitor?last=100").getresponse()
     a.ask("event", "go")
-    wait_until("both handlers have ended", lambda: a.log_text().count("ended with status 2") == 2)
+    wait_until("both handlers have ended", lambda: a.log_text().count("exited with status 2") == 2)
 
     seen = {}
     config.write_text(text.replace("PLANTED", "PLANTED2"))

@@ -127,13 +127,13 @@ def test_a_filter_becomes_tables(tmp_path: Path, line: str, tables: dict) -> Non
     (b'["key"]', "serf.json: it holds a list, not an object"),
     (b'{"start_join": "a"}', "serf.json:1: start_join: it is a text, not a list"),
     (b'{"enable_syslog": "true"}', "serf.json:1: enable_syslog: it is a text, not true or false"),
-    (b'{"tags": {"rack": 7}}', "serf.json:1: tags.rack: it is a number, not a text"),
-    (b'{"retry_interval": "5"}', 'serf.json:1: retry_interval: "5" is no duration'),
+    (b'{"tags": {"rack": 7}}', "serf.json:1: tags.rack: it is a number, not a string"),
+    (b'{"retry_interval": "5"}', 'serf.json:1: retry_interval: "5" is not a duration'),
     (b'{"encrypt_key": "?"}', "serf.json:1: encrypt_key: the key is not base64"),
-    (b'{"event_handlers": ["member-jion=a"]}', 'event_handlers: "member-jion" is no filter; did you mean member-join?'),
+    (b'{"event_handlers": ["member-jion=a"]}', 'event_handlers: "member-jion" is not a filter; did you mean member-join?'),
     (b'{"event_handlers": ["deploy --to=all"]}', "begin with *= if it belongs to the command"),
     (b'{"rpc_addr": "0.0.0.0:7373"}', "serf.json:1: rpc_addr: every client that reaches"),
-    (b'{"enable_syslog": true, "syslog_facility": "LOCAL8"}', 'syslog_facility: "LOCAL8" is no facility'),
+    (b'{"enable_syslog": true, "syslog_facility": "LOCAL8"}', 'syslog_facility: "LOCAL8" is not a syslog facility'),
     (b'{"discover": "a", "mdns": {"disable_ipv4": true, "disable_ipv6": true}}', "discover: both IPv4 and IPv6"),
 ])
 def test_a_fault_names_file_and_key(tmp_path: Path, text: bytes, message: str) -> None:
@@ -164,7 +164,7 @@ def test_tags_of_a_file_are_not_printed_as_settings(tmp_path: Path) -> None:
     serf = written(tmp_path / "serf.json", {"tags_file": str(written(tmp_path / "tags", {"role": "db"}))})
     assert converted("--serf-config", serf, "--tag", "dc=eu")["tags"] == {"dc": "eu"}
     written(tmp_path / "tags", {"rack": 7})
-    assert f"tags_file: {tmp_path}/tags: the tag rack is no text" in run_agent("--check", "--serf-config", serf).stderr
+    assert f"tags_file: {tmp_path}/tags: the tag rack is not a string" in run_agent("--check", "--serf-config", serf).stderr
 
 
 @pytest.mark.parametrize("text, line", [
@@ -176,7 +176,7 @@ def test_a_damaged_snapshot_stops_the_start(cluster: Cluster, tmp_path: Path, te
     agent = from_serf_config(cluster.hearsay("a"), snapshot_path=str(snapshot))
     for more in ([], ["--check"]):
         done = run_agent(*agent.command()[2:], *more)
-        assert done.returncode == 1 and f"snapshot {snapshot} is damaged: line {line} is no record" in done.stderr
+        assert done.returncode == 1 and f"snapshot {snapshot} is damaged: line {line} is not a record" in done.stderr
         assert "\x1b" not in done.stderr
     assert run_agent(*agent.command()[2:], "--check", "--set", "serf_snapshot=").returncode == 0
 
@@ -248,6 +248,6 @@ def test_what_a_handler_starts_in_the_background_goes_on_and_the_log_names_its_l
     line = f"exec >/dev/null 2>&1; (for i in $(seq 600); do [ -e {go} ] && exec touch {done}; sleep 0.1; done) & exit 3"
     agent = from_serf_config(cluster.hearsay("n1"), event_handlers=[f"user:start={line}"]).start()
     agent.ask("event", "start")
-    agent.says("ended with status 3", "(it runs `exec >/dev/null")
+    agent.says("exited with status 3", "(it runs `exec >/dev/null")
     go.touch()
     wait_until("the child has seen it", done.exists)

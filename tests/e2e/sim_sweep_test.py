@@ -65,7 +65,7 @@ def test_ctrl_c_leaves_a_valid_file_and_says_how_to_go_on(tmp_path):
     process.send_signal(signal.SIGINT)
     text, err = process.communicate(timeout=60)
     assert process.returncode == 1
-    assert "partial" in err and "the same words go on from there" in err
+    assert "partial" in err and "the same command resumes from there" in err
     assert out.read_text().endswith("\n")
 
 
@@ -95,7 +95,7 @@ def test_ctrl_c_on_mpirun_leaves_last_words_and_a_file_that_one_process_ends(tmp
     assert 0 < len(kept) < runs
     if open_mpi() < 5:  # later versions drop what is written after Ctrl-C, and kill half a second after it
         assert "sweep of cluster" in text and f"{len(kept)} runs in" in text
-        assert f"partial: {len(kept)} of {runs} runs are in" in err and "the same words go on from there" in err
+        assert f"partial: {len(kept)} of {runs} runs are in" in err and "the same command resumes from there" in err
         assert summary.read_text().startswith("point,")
     done = run(words)
     assert done.returncode == 0 and f"{len(kept)} runs from" in done.stdout, done.stderr

@@ -51,7 +51,7 @@ def test_records_have_the_facility_and_the_tag_of_serf(cluster: Cluster, tmp_pat
     with daemon_in(tmp_path / "dev") as daemon:
         agent.start()
         head = rf"\w\w\w [ \d]\d \d\d:\d\d:\d\d serf\[{agent.process.pid}\]: "
-        assert re.fullmatch(rf"<156>{head}\S+ statsd_addr is not taken over: .*\n", record_with(daemon, "statsd_addr"))
+        assert re.fullmatch(rf"<156>{head}\S+ statsd_addr is not applied: .*\n", record_with(daemon, "statsd_addr"))
         assert re.fullmatch(rf"<158>{head}listening on .*\n", record_with(daemon, "listening on"))
     agent.says("listening on")
 

@@ -285,7 +285,7 @@ def test_a_zone_that_is_missing_in_the_file_is_named(tmp_path, text, said):
 
 
 @pytest.mark.parametrize("words, said", [
-    (["--zone", "eu west"], "no name for a zone"),
+    (["--zone", "eu west"], "not a valid zone name"),
     (["--zone", "x" * 33], "1 to 32 letters"),
     (["--zone", "eu", "--tag", "zone=us"], "differs from this node's zone"),
     (["--zone", "eu", "--family", "heartbeat"], "heartbeat family has no zones"),

@@ -74,7 +74,7 @@ def test_members_tags_and_events(twins):
     for flags in (["-format=json"], ["-detailed"], ["-status=alive"], ["-status=failed", "-format=json"], ["-name=a|b"], ["-name=."],
                   ["-tag", "role=web|db"], ["-tag", "role=we"], ["-tag", "dc="], ["-role=db"], ["-tag", "dc=.*", "-tag", "role=w.b"]):
         twins.same("members", *flags)
-    twins.both_fail("members", "-name=(", says="no regular expression")
+    twins.both_fail("members", "-name=(", says="not a supported regular expression")
     twins.same("tags", "-set", "role=db", "-set", "x=1", "-delete", "dc", "-delete", "x", "-delete", "unknown")
     twins.soon_same("members", "-name=a", shows="x=1")
     twins.both_fail("tags", "-set", "big=" + "x" * 600, says="512")
@@ -92,7 +92,7 @@ def test_queries_and_reachability(twins):
     twins.soon_same("query", "-timeout=1s", "-node=b", "-node=nobody", "quiet", shows="Total Acks: 1\nTotal Responses: 0")
     twins.same("query", "-timeout=100ms", "-node=nobody", "load")
     twins.same("query", "_serf_conflict", status=1)
-    assert "no regular expression" in serf(twins.agents[1], "query", "-tag", "role=(", "load").stdout  # Serf asks nobody, and is silent
+    assert "regular expression" in serf(twins.agents[1], "query", "-tag", "role=(", "load").stdout  # Serf asks nobody, and is silent
     twins.soon_same("reachability", shows="Successfully contacted all live nodes")
 
 

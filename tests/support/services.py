@@ -62,7 +62,7 @@ class Program(Agent):
 
     def answers(self):
         if self.process.poll() is not None:
-            raise AssertionError(f"{self.name} ended with status {self.process.returncode}:\n{self.log_text()}")
+            raise AssertionError(f"{self.name} exited with status {self.process.returncode}:\n{self.log_text()}")
         return self.is_ready()
 
 

@@ -35,7 +35,7 @@ struct UploadPlan {
 Result<bool> take_mode(std::string_view text, std::uint32_t& mode) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), mode, 8);
   if (error == std::errc() && end == text.data() + text.size()) return true;
-  return fail(Errc::invalid_argument, in_quotes(text) + " is no mode such as 644");
+  return fail(Errc::invalid_argument, in_quotes(text) + " is not a mode such as 644");
 }
 
 Result<UploadPlan> read_upload_plan(const std::string& body) {
@@ -199,7 +199,7 @@ class FileUploadsApi final : public ServiceApi {
     reply->respond(http::error_response(
         found == running_.end()
             ? Error{Errc::not_found,
-                    "there is no such upload: it has ended, rested for 10 minutes, or the agent was restarted",
+                    "there is no such upload: it has ended, was idle for 10 minutes, or the agent was restarted",
                     "put the file again"}
             : Error{Errc::wrong_state, "the previous part is still being written", "wait for its answer"}));
     return nullptr;

@@ -125,7 +125,7 @@ class FilesApi final : public ServiceApi {
     const auto hash = services::files::hash_of_hex(id);
     const auto offset = to_number<std::uint64_t>(request.parameter("offset").value_or("0"));
     if (!hash || !offset) {
-      return reply->respond(bad_request("that is no id of a file, or no offset",
+      return reply->respond(bad_request("the file ID or the offset is not valid",
                                         "take the id from /v1/files, and ask for /v1/file-contents/ID?offset=0"));
     }
     const auto all = own();

@@ -87,7 +87,7 @@ void answer_instance(const LocalServices& local, const std::string& id, const Re
     json::object view = local_view(*found);
     if (const std::string fault = local.saving_fault(); !fault.empty())
       view["warning"] =
-          http::clean_text("changes are lost when the agent ends, because they are not saved: " + fault);
+          http::clean_text("changes are lost when the agent exits, because they are not saved: " + fault);
     return reply->respond(http::ok_json(view));
   }
   reply->respond(http::error_response(Error{Errc::not_found, "this agent has no instance " + in_quotes(id),

@@ -30,7 +30,8 @@ constexpr Duration kPollMax = std::chrono::minutes(10);
 Result<Duration> duration_of(const std::string& text, Duration most) {
   const auto duration = parse_duration(text);
   if (duration && *duration >= std::chrono::milliseconds(1) && *duration <= most) return *duration;
-  return fail(Errc::invalid_argument, in_quotes(text) + " is no time from 1ms to " + duration_text(most), "");
+  return fail(Errc::invalid_argument, in_quotes(text) + " is not a duration from 1ms to " + duration_text(most),
+              "");
 }
 
 Result<bool> take_waiting(std::string_view name, const std::string& value, Wait& wait) {
@@ -73,14 +74,14 @@ Result<KvChange> read_change(const json::value& value) {
     } else if (name == "replaces" && what.is_array()) {
       change.replaces.emplace();
       for (const auto& version : what.get_array()) {
-        if (!version.is_string()) return wrong("\"replaces\" is no list of versions");
+        if (!version.is_string()) return wrong("\"replaces\" is not a list of versions");
         change.replaces->emplace_back(version.get_string());
       }
     } else {
       const auto taken = name == "payload" ? Result<bool>(false)
                                            : take_payload(name == "value" ? "payload" : name, what, change.value);
       if (!taken) return wrong(taken.error().cause);
-      if (!*taken) return wrong("a change has no use for this " + in_quotes(name));
+      if (!*taken) return wrong("a change does not accept this " + in_quotes(name));
     }
   }
   if (deletes == change.value.has_value())
@@ -160,7 +161,7 @@ class KvApi final : public ServiceApi {
                      (value == "true" || value == "false")) {
             (name == "watch" ? watch : name == "raw" ? raw : list.values) = value == "true";
           } else {
-            return name == "most" ? fail(Errc::invalid_argument, in_quotes(value) + " is no number of keys", "")
+            return name == "most" ? fail(Errc::invalid_argument, in_quotes(value) + " is not a number of keys", "")
                                   : Result<bool>(false);
           }
           return true;
@@ -231,16 +232,16 @@ class KvApi final : public ServiceApi {
     Write write{{KvChange{key, std::nullopt, {}, {}}}, {}};
     KvChange& change = write.changes.front();
     if (!deletes) change.value = request.body;
-    const auto read =
-        read_parameters(request, "ask for example for /v1/kv/KEY?ttl=1h&wait=95%25&timeout=10s",
-                        [&](auto name, const auto& value) -> Result<bool> {
-                          if (name != "ttl" || deletes) return take_waiting(name, value, write.wait);
-                          const auto ttl = parse_duration(value);
-                          if (!ttl)
-                            return fail(Errc::invalid_argument, in_quotes(value) + " is no time to live", "");
-                          change.ttl = *ttl;
-                          return true;
-                        });
+    const auto read = read_parameters(request, "ask for example for /v1/kv/KEY?ttl=1h&wait=95%25&timeout=10s",
+                                      [&](auto name, const auto& value) -> Result<bool> {
+                                        if (name != "ttl" || deletes) return take_waiting(name, value, write.wait);
+                                        const auto ttl = parse_duration(value);
+                                        if (!ttl)
+                                          return fail(Errc::invalid_argument,
+                                                      in_quotes(value) + " is not a valid time to live", "");
+                                        change.ttl = *ttl;
+                                        return true;
+                                      });
     if (!read) return reply->respond(http::error_response(read.error()));
     if (write.wait.timeout && !write.wait.wanted)
       return reply->respond(
@@ -248,8 +249,8 @@ class KvApi final : public ServiceApi {
     if (const auto match = request.field("if-match")) change.if_version = tag_of(*match);
     if (const auto none = request.field("if-none-match")) {
       if (*none != "*" || change.if_version) {
-        return reply->respond(bad_request("the condition is none that can be kept",
-                                          "send If-Match: \"VERSION\" or If-None-Match: *"));
+        return reply->respond(
+            bad_request("this condition is not supported", "send If-Match: \"VERSION\" or If-None-Match: *"));
       }
       change.if_version = "";
     }

@@ -49,7 +49,7 @@ class KvHistoryApi final : public ServiceApi {
                           if (name == "since") {
                             const auto ago = parse_duration(value);
                             if (!ago || *ago < Duration{})
-                              return fail(Errc::invalid_argument, in_quotes(value) + " is no time", "");
+                              return fail(Errc::invalid_argument, in_quotes(value) + " is not a duration", "");
                             list.since = wall_now() - *ago;
                           } else if (name == "prefix") {
                             list.prefix = value;

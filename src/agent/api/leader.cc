@@ -119,9 +119,10 @@ class LeaderApi final : public ServiceApi {
       }
       const bool is_web = leader.address.starts_with("http://") || leader.address.starts_with("https://");
       if (!is_web && leader.address.find("://") != std::string::npos) {
-        return reply->respond(http::error_response(Error{
-            Errc::wrong_state, "the leader of " + name + " is at " + leader.address + ", which is no web address",
-            "ask /v1/leader/" + name + " where it is"}));
+        return reply->respond(http::error_response(
+            Error{Errc::wrong_state,
+                  "the leader of " + name + " is at " + leader.address + ", which is not a web address",
+                  "ask /v1/leader/" + name + " where it is"}));
       }
       std::string there = (is_web ? "" : "http://") + leader.address;
       while (there.back() == '/') there.pop_back();
@@ -145,7 +146,8 @@ class LeaderApi final : public ServiceApi {
   void step_down(const http::Request& request, const std::string& name, const Reply& reply) {
     const auto epoch = to_number<std::uint64_t>(request.parameter("epoch").value_or(""));
     if (!epoch)
-      return reply->respond(bad_request("it is not said which epoch is over", "ask for /v1/leader/NAME?epoch=7"));
+      return reply->respond(
+          bad_request("the request does not say which epoch is over", "ask for /v1/leader/NAME?epoch=7"));
     cluster_.ask(StepDown{name, *epoch}, [reply](const Result<StepDown::Answer>& done) {
       reply->respond(done ? http::ok_json(json::object{{"resigned", true}}) : http::error_response(done.error()));
     });

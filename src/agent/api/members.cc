@@ -193,7 +193,7 @@ class MembersApi final : public ServiceApi {
       if (key != "peers" || !value.is_array()) return false;
       for (const auto& peer : value.get_array()) {
         if (!peer.is_string() || peer.get_string().empty() || peer.get_string().size() > kPeerBytesMax)
-          return fail(Errc::invalid_argument, "a peer is not a text such as \"10.0.0.1:7946\"", "");
+          return fail(Errc::invalid_argument, "a peer is not a string such as \"10.0.0.1:7946\"", "");
         peers.emplace_back(peer.get_string().data(), peer.get_string().size());
       }
       return true;

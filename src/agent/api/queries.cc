@@ -54,9 +54,9 @@ Result<Question> read_question(const std::string& body) {
     if (key == "name" && value.is_string()) {
       out.query.name = value.get_string();
     } else if (key == "nodes") {
-      if (!take_names(value, out.query.nodes)) return wrong("\"nodes\" is no list of names");
+      if (!take_names(value, out.query.nodes)) return wrong("\"nodes\" is not a list of names");
     } else if (key == "tags") {
-      if (!take_tags(value, out.query.tags)) return wrong("\"tags\" is no object of regular expressions");
+      if (!take_tags(value, out.query.tags)) return wrong("\"tags\" is not an object of regular expressions");
     } else if (key == "relays") {
       const auto relays = number_of(value, 0, 255);
       if (!relays) return wrong("\"relays\" is out of range: it is 0 to 5");

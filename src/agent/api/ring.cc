@@ -35,7 +35,7 @@ Result<RingQuestion> read_question(const http::Request& request) {
     if (number != nullptr) {
       const auto given = to_number<std::uint32_t>(value);
       if (!given)
-        return fail(Errc::invalid_argument, name + " is no whole number", "write for example " + name + "=2");
+        return fail(Errc::invalid_argument, name + " is not a whole number", "write for example " + name + "=2");
       *number = *given;
     } else if (name == "key") {
       question.key = value;

@@ -36,7 +36,7 @@ TEST_F(ApiTest, the_shares_of_a_ring_are_those_of_owners_and_of_who_answers) {
 TEST_F(ApiTest, questions_about_a_ring_that_make_no_sense_are_answered_with_the_cure) {
   EXPECT_EQ(ask("GET", "/v1/ring/owners").error("cause"), "which key?");
   EXPECT_EQ(ask("GET", "/v1/ring/owners?key=k&replica=2").error("cure"), "did you mean replicas?");
-  EXPECT_EQ(ask("GET", "/v1/ring/owners?key=k&replicas=x").error("cause"), "replicas is no whole number");
+  EXPECT_EQ(ask("GET", "/v1/ring/owners?key=k&replicas=x").error("cause"), "replicas is not a whole number");
   EXPECT_EQ(ask("GET", "/v1/ring/status?slots=3").status, 400);
   EXPECT_EQ(ask("GET", "/v1/ring/status?tag=role").status, 400);
   EXPECT_EQ(ask("GET", "/v1/ring/owners?key=k&tag=role=nobody").status, 404);

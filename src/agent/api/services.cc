@@ -40,12 +40,12 @@ Result<bool> take_service_parameter(std::string_view name, const std::string& va
     query.find.near = value;
   } else if (name == "wait_change") {
     query.known = to_number<std::uint64_t>(value);
-    if (!query.known) return fail(Errc::invalid_argument, in_quotes(value) + " is no version of a service", "");
+    if (!query.known) return fail(Errc::invalid_argument, in_quotes(value) + " is not a version of a service", "");
   } else if (name == "timeout") {
     const auto timeout = parse_duration(value);
     if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kServiceWaitMax)
       return fail(Errc::invalid_argument,
-                  in_quotes(value) + " is no time from 1ms to " + duration_text(kServiceWaitMax), "");
+                  in_quotes(value) + " is not a duration from 1ms to " + duration_text(kServiceWaitMax), "");
     query.timeout = *timeout;
   } else {
     return false;

@@ -35,7 +35,7 @@ Result<Writes> read_writes(const std::string& body) {
   const auto read = read_entries(body, cure, [&](auto name, const auto& value) -> Result<bool> {
     if (name == "set" && value.is_object()) {
       for (const auto& [key, text] : value.get_object()) {
-        if (!text.is_string()) return wrong("the value of \"" + std::string(key) + "\" is not a text");
+        if (!text.is_string()) return wrong("the value of \"" + std::string(key) + "\" is not a string");
         writes.push_back({std::string(key), text_of(text.get_string()), {}, {}});
       }
     } else if (name == "delete" && value.is_array()) {

@@ -215,7 +215,7 @@ void Handlers::count_dropped(Lane& lane, std::size_t count) {
   figures_.dropped += count;
   if (Clock::now() < lane.warned + kWarningPause) return;
   lane.warned = Clock::now();
-  tell_(HandlerWarning{lane.handler.run.front(), "missed news (" + std::to_string(lane.dropped) +
+  tell_(HandlerWarning{lane.handler.run.front(), "missed updates (" + std::to_string(lane.dropped) +
                                                      " so far): more comes than it can handle in time"});
 }
 

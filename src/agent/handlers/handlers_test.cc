@@ -147,7 +147,7 @@ TEST_F(HandlersTest, a_program_that_is_too_slow_loses_the_oldest_news_and_it_is_
   finish();
   EXPECT_THAT(lines(), ElementsAre("1", "4", "5"));
   EXPECT_EQ(handlers_->figures().dropped, 2u);
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("/bin/sh missed news (1 so far)")));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("/bin/sh missed updates (1 so far)")));
 }
 
 TEST_F(HandlersTest, what_waits_is_bounded_in_bytes_as_well) {

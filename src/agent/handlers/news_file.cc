@@ -11,7 +11,7 @@ void NewsFile::restore(Handlers& handlers) {
   if (const auto removed = disk::remove_file(path(), "--data-dir"); !removed)
     log_.error("programs of [[on]] may run again after the next restart: " + describe(removed.error()));
   auto news = decode_news(*text);
-  if (!news.empty()) log_.info(std::to_string(news.size()) + " pieces of news waited for programs of [[on]]");
+  if (!news.empty()) log_.info(std::to_string(news.size()) + " updates waited for programs of [[on]]");
   handlers.restore(std::move(news));
 }
 
@@ -23,7 +23,7 @@ void NewsFile::save(Handlers& handlers, std::chrono::milliseconds patience, std:
   };
   writer_.run(write, patience, [this, done = std::move(done)](const std::optional<Result<void>>& written) {
     if (!written || !*written)
-      log_.error("news that waited for programs of [[on]] is lost: " +
+      log_.error("updates that waited for programs of [[on]] are lost: " +
                  (written ? describe(written->error()) : "the disk of " + data_dir_ + " does not answer"));
     done();
   });

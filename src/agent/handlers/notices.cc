@@ -32,11 +32,11 @@ std::string HandlerEnded::line() const {
   if (!shell_line.empty()) words += " (it runs `" + shell_line.substr(0, kShellLineBytesShown) + "`)";
   if (ended.hurried) {
     return program + " was ended" + after +
-           ": this agent ends, and takes its programs with it; `setsid -f` starts one that stays" + words;
+           ": this agent is exiting, and stops its programs; `setsid -f` starts one that stays" + words;
   }
   if (ended.late) return program + " was ended" + after + ": its time was up" + words;
-  if (ended.signal != 0) return program + " was ended by signal " + std::to_string(ended.signal) + after + words;
-  return program + " ended with status " + std::to_string(ended.status) + after + (ended.status == 0 ? "" : words);
+  if (ended.signal != 0) return program + " was killed by signal " + std::to_string(ended.signal) + after + words;
+  return program + " exited with status " + std::to_string(ended.status) + after + (ended.status == 0 ? "" : words);
 }
 
 void HandlerWarning::fields(Fields& to) const {
@@ -46,16 +46,16 @@ void HandlerWarning::fields(Fields& to) const {
 
 void HandlerFigures::fields(Fields& to) const {
   to.number("running", running, "programs of [[on]] that run");
-  to.number("waiting", waiting, "news that waits for them");
-  to.number("ended_total", ended, "programs of [[on]] that ended, well or not, or could not be started");
-  to.number("failures_total", failures, "those that did not end with status 0");
-  to.number("late_total", late, "those whose time was up");
-  to.number("dropped_total", dropped, "news that no program ran for: too much of it waited, or for too long");
+  to.number("waiting", waiting, "updates that wait for them");
+  to.number("ended_total", ended, "programs of [[on]] that exited, successfully or not, or could not be started");
+  to.number("failures_total", failures, "those that did not exit with status 0");
+  to.number("late_total", late, "those that timed out");
+  to.number("dropped_total", dropped, "updates that no program ran for: too many waited, or they waited too long");
   to.number("run_ms_total", static_cast<std::uint64_t>(in_ms(took).count()), "how long they ran, all together");
 }
 
 std::string HandlerFigures::line() const {
-  return std::to_string(running) + " handlers run, " + std::to_string(waiting) + " pieces of news wait";
+  return std::to_string(running) + " handlers run, " + std::to_string(waiting) + " updates are waiting";
 }
 
 }  // namespace hearsay::agent

@@ -34,7 +34,7 @@ Read check_names(const Handler& handler) {
     if (handler.of == Handler::Of::query) complaint = to_complaint(fault_of_query_name(name));
     if (handler.of == Handler::Of::member && std::ranges::find(kMemberWords, name) == kMemberWords.end()) {
       const auto near = closest(name, kMemberWords);
-      complaint = Complaint{"\"" + name + "\" is no change of a member",
+      complaint = Complaint{"\"" + name + "\" is not a member change",
                             near.empty() ? "choose among " + base::in_words(kMemberWords) + ", or \"*\""
                                          : "did you mean \"" + std::string(near) + "\"?"};
     }
@@ -48,9 +48,9 @@ Read check_program(const std::vector<std::string>& run) {
     return Complaint{"it does not say what to run", "add for example run = [\"/usr/local/bin/deploy\", \"--now\"]"};
   const std::string& program = run.front();
   if (program.front() != '/') {
-    return Complaint{"\"" + program + "\" is no absolute path", "write for example \"/usr/local/bin/" +
-                                                                    program.substr(program.rfind('/') + 1) +
-                                                                    "\"; no shell looks for it"};
+    return Complaint{"\"" + program + "\" is not an absolute path", "write for example \"/usr/local/bin/" +
+                                                                        program.substr(program.rfind('/') + 1) +
+                                                                        "\"; no shell looks for it"};
   }
   struct stat status {};
   if (::stat(program.c_str(), &status) != 0) {
@@ -58,7 +58,7 @@ Read check_program(const std::vector<std::string>& run) {
     return Complaint{"there is no program " + program,
                      has_words ? "no shell splits it: write run = [\"PROGRAM\", \"ARGUMENT\"]" : "check the path"};
   }
-  if (!S_ISREG(status.st_mode)) return Complaint{program + " is no program", "check the path"};
+  if (!S_ISREG(status.st_mode)) return Complaint{program + " is not a program", "check the path"};
   if (::access(program.c_str(), X_OK) != 0)
     return Complaint{program + " may not be run by this user", "chmod +x " + program};
   return std::nullopt;
@@ -66,7 +66,7 @@ Read check_program(const std::vector<std::string>& run) {
 
 Read read_timeout(const std::vector<std::string>& texts, Duration& timeout) {
   const auto value = texts.size() == 1 ? parse_duration(texts.front()) : std::nullopt;
-  if (!value) return Complaint{"the timeout is no duration", "write for example timeout = \"30s\""};
+  if (!value) return Complaint{"the timeout is not a duration", "write for example timeout = \"30s\""};
   if (*value <= Duration::zero() || *value > kTimeoutMax)
     return Complaint{"the timeout " + duration_text(*value) + " is out of range", "choose 1ms to 24h"};
   timeout = *value;

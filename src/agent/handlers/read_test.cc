@@ -45,18 +45,18 @@ TEST(ReadHandlers, a_mistake_is_named_with_its_cure) {
   EXPECT_THAT(fault("event = []" + good), HasSubstr("\"event\" is empty"));
   EXPECT_THAT(fault("event = \"go\""), HasSubstr("does not say what to run"));
   EXPECT_THAT(fault("event = \"go\"\nrun = [\"deploy\"]"),
-              AllOf(HasSubstr("no absolute path"), HasSubstr("/usr/local/bin/deploy")));
+              AllOf(HasSubstr("not an absolute path"), HasSubstr("/usr/local/bin/deploy")));
   EXPECT_THAT(fault("event = \"go\"\nrun = \"/bin/echo hi\""),
               AllOf(HasSubstr("there is no program"), HasSubstr("no shell splits it")));
   EXPECT_THAT(fault("event = \"go\"\nrun = [\"/etc/passwd\"]"), HasSubstr("chmod +x /etc/passwd"));
-  EXPECT_THAT(fault("event = \"go\"\nrun = [\"/tmp\"]"), HasSubstr("/tmp is no program"));
+  EXPECT_THAT(fault("event = \"go\"\nrun = [\"/tmp\"]"), HasSubstr("/tmp is not a program"));
   EXPECT_THAT(fault("event = \"go\"\nfrom = [\"n1\"]" + good), HasSubstr("do not say who fired them"));
   EXPECT_THAT(fault("member = [\"joined\"]" + good), HasSubstr("did you mean \"join\"?"));
   EXPECT_THAT(fault("member = \"eaten\"" + good), HasSubstr("choose among join, leave, failed"));
   EXPECT_THAT(fault("query = \"_serf_ping\"" + good), HasSubstr("_serf_"));
   EXPECT_THAT(fault("events = \"go\"" + good), HasSubstr("did you mean event?"));
   EXPECT_THAT(fault("event = \"go\"\ntimeout = \"0s\"" + good), HasSubstr("out of range"));
-  EXPECT_THAT(fault("event = \"go\"\ntimeout = \"30\"" + good), HasSubstr("no duration"));
+  EXPECT_THAT(fault("event = \"go\"\ntimeout = \"30\"" + good), HasSubstr("not a duration"));
 }
 
 TEST(ReadHandlers, none_at_a_time_is_refused) {

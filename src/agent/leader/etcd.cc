@@ -86,7 +86,7 @@ Etcd::Lease lease_of(const json::object& answer) {
 }
 
 Failure<Error> no_etcd(const http::Endpoint& place, const std::string& why) {
-  return fail(Errc::unreachable, "what answers at " + to_string(place) + " is no etcd: " + why,
+  return fail(Errc::unreachable, "what answers at " + to_string(place) + " is not etcd: " + why,
               std::string("give the address for clients of an etcd 3.4 or later, which usually has port 2379") +
                   (place.tls ? "" : "; write https:// before it if it wants TLS"));
 }

@@ -44,7 +44,7 @@ Read read_places(const std::vector<std::string>& texts, Election& election) {
                        "remove it; for a login, give username and password_file"};
     }
     if (const auto place = parse_etcd_place(text, {}); !place)
-      return Complaint{"\"" + text + "\" is no address: " + place.error().cause, kCure};
+      return Complaint{"\"" + text + "\" is not an address: " + place.error().cause, kCure};
   }
   election.etcd = texts;
   return std::nullopt;
@@ -66,7 +66,7 @@ Read read_one(std::string_view key, const std::string& text, Election& election)
   if (key == "lease") {
     const auto lease = parse_duration(text);
     if (!lease || *lease < kLeaseMin || *lease > kLeaseMax)
-      return Complaint{"\"" + text + "\" is no time that a lease may have",
+      return Complaint{"\"" + text + "\" is not a valid lease duration",
                        "write for example lease = \"10s\"; 1s to 1h"};
     election.lease = *lease;
     return std::nullopt;
@@ -74,14 +74,14 @@ Read read_one(std::string_view key, const std::string& text, Election& election)
   if (key == "first_epoch") {
     const auto epoch = to_number<std::uint64_t>(text);
     if (!epoch || *epoch >= kEpochMax / 2)
-      return Complaint{"\"" + text + "\" is no epoch", "write for example first_epoch = \"1000000\""};
+      return Complaint{"\"" + text + "\" is not an epoch", "write for example first_epoch = \"1000000\""};
     election.first_epoch = *epoch;
     return std::nullopt;
   }
   if (key == "voters_number") {
     const auto number = to_number<std::uint32_t>(text);
     if (!number || *number == 0)
-      return Complaint{"\"" + text + "\" is no number of a list", "write for example voters_number = \"2\""};
+      return Complaint{"\"" + text + "\" is not a number of a list", "write for example voters_number = \"2\""};
     election.voters.number = *number;
     return std::nullopt;
   }

@@ -63,8 +63,8 @@ TEST(ReadElections, a_mistake_is_named_with_its_cure) {
               HasSubstr("it has certificates, and speaks plaintext with etcd; write"));
   EXPECT_THAT(fault("name = \"db\"\netcd = []"), HasSubstr("names 0 places"));
   EXPECT_THAT(fault(good + "leas = \"10s\""), HasSubstr("it has no key \"leas\"; did you mean lease?"));
-  EXPECT_THAT(fault(good + "lease = \"10\""), HasSubstr("no time that a lease may have"));
-  EXPECT_THAT(fault(good + "first_epoch = \"-1\""), HasSubstr("\"-1\" is no epoch"));
+  EXPECT_THAT(fault(good + "lease = \"10\""), HasSubstr("not a valid lease duration"));
+  EXPECT_THAT(fault(good + "first_epoch = \"-1\""), HasSubstr("\"-1\" is not an epoch"));
   EXPECT_THAT(fault(good + "watch = \"a\"\npatroni = \"b\""), HasSubstr("it has patroni and watch; one name"));
   EXPECT_THAT(fault(good + "watch = \"a\"\naddress = \"b\""), HasSubstr("does not go with \"watch\""));
   EXPECT_THAT(fault(good + "[[leader]]\n" + good), HasSubstr("there are two of the name \"db\""));
@@ -109,7 +109,7 @@ TEST(ReadElections, a_mistake_about_voters_is_named_with_its_cure) {
   EXPECT_THAT(fault("voters = [\"n1\", \"n2\", \"n1\"]"), HasSubstr("the voter n1 is named twice"));
   EXPECT_THAT(fault(three + "etcd = \"10.0.0.1\""), HasSubstr("\"etcd\" does not go with \"voters\""));
   EXPECT_THAT(fault("etcd = \"10.0.0.1\"\nstand = \"never\""), HasSubstr("\"stand\" does not go with \"etcd\""));
-  EXPECT_THAT(fault(three + "voters_number = \"0\""), HasSubstr("is no number of a list"));
+  EXPECT_THAT(fault(three + "voters_number = \"0\""), HasSubstr("is not a number of a list"));
   EXPECT_THAT(fault(three + "stand = \"no\""), HasSubstr("the choices are always, never and while_listening"));
   EXPECT_THAT(fault(three + "stand = \"while_listening\""), HasSubstr("\"address\" has no port"));
   EXPECT_THAT(fault(three, "name = \"n1\"\n"), HasSubstr("has no disk for its votes; give it --data-dir"));

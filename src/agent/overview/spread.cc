@@ -41,7 +41,7 @@ Result<Subject> event_subject(const Cluster& cluster, const std::string& name, s
   if (found == events.rend()) {
     return fail(Errc::not_found,
                 "this agent knows no event " + in_quotes(name) + (time ? " of time " + std::to_string(*time) : ""),
-                "`hearsay timeline` shows the events of late");
+                "`hearsay timeline` shows recent events");
   }
   return Subject{
       "event", name, std::to_string(found->time.value), {{"ask", "event"}, {"hash", event_hash(*found)}}};

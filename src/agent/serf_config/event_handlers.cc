@@ -27,7 +27,7 @@ Entry table_for_script(const std::string& kind, const std::vector<std::string>& 
 
 Failure<Error> unknown_serf_filter(std::string_view filter) {
   const std::string_view near = closest(filter, kSerfFilters);
-  return fail(Errc::invalid_argument, "\"" + public_shell_line(filter) + "\" is no filter",
+  return fail(Errc::invalid_argument, "\"" + public_shell_line(filter) + "\" is not a filter",
               !near.empty() ? "did you mean " + std::string(near) + "?"
                             : "the text before the first = names filters, so begin with *= if it belongs to the "
                               "command; they are user:NAME, query:NAME, " +

@@ -216,7 +216,7 @@ class SerfReader {
     const Given at{key, where, std::string()};
     switch (known->kind) {
       case SerfKind::text:
-        if (!value.is_string()) return refuse(at, value, "a text", "put it into quotes");
+        if (!value.is_string()) return refuse(at, value, "a text", "put it in quotes");
         if (!value.get_string().empty()) replace(at, json_string(value));
         return;
       case SerfKind::duration:
@@ -256,7 +256,7 @@ class SerfReader {
     const std::string text = json_string(value);
     if (text.empty()) return;
     const auto duration = parse_duration(text);
-    if (!duration) return add_fault(at.where, at.key, "\"" + text + "\" is no duration", cure);
+    if (!duration) return add_fault(at.where, at.key, "\"" + text + "\" is not a duration", cure);
     if (*duration != Duration::zero()) replace(at, text);
   }
 
@@ -273,8 +273,8 @@ class SerfReader {
     std::vector<std::string> texts;
     for (const auto& entry : value.get_array()) {
       if (!entry.is_string()) {
-        return add_fault(at.where, at.key, std::string("an entry is ") + json_kind_text(entry) + ", not a text",
-                         "put it into quotes");
+        return add_fault(at.where, at.key, std::string("an entry is ") + json_kind_text(entry) + ", not a string",
+                         "put it in quotes");
       }
       // Templates leave empty entries, which mean nothing to Serf.
       if (!entry.get_string().empty()) texts.push_back(json_string(entry));
@@ -290,7 +290,7 @@ class SerfReader {
       if (entry.value().is_string() || entry.value().is_null()) {
         tags[name] = entry.value().is_null() ? std::string() : json_string(entry.value());
       } else {
-        refuse({at.key + "." + name, at.where, std::string()}, entry.value(), "a text", "put it into quotes");
+        refuse({at.key + "." + name, at.where, std::string()}, entry.value(), "a text", "put it in quotes");
       }
     }
     if (!tags.empty()) out_.values[at.key].push_back({at.key, at.where, std::move(tags)});

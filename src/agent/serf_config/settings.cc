@@ -41,11 +41,11 @@ void check_settings_from_serf(Loaded& loaded) {
         {place == config.places.end() ? "" : place->second, key, std::move(cause), std::move(cure)});
   };
   if (config.syslog && !syslog_facility_of(config.syslog_facility)) {
-    refuse("syslog_facility", "\"" + config.syslog_facility + "\" is no facility of syslog",
+    refuse("syslog_facility", "\"" + config.syslog_facility + "\" is not a syslog facility",
            "write for example daemon, user, or local0 to local7");
   }
   if (config.syslog && !is_syslog_tag(config.syslog_tag)) {
-    refuse("syslog_tag", "\"" + config.syslog_tag + "\" is no tag of syslog",
+    refuse("syslog_tag", "\"" + config.syslog_tag + "\" is not a valid syslog tag",
            "use 1 to 32 letters, digits, '-', '_' and '.'");
   }
   if (const DiscoverConfig& discover = config.discover; !discover.name.empty()) {

@@ -102,7 +102,7 @@ Result<SerfSnapshot> read_serf_snapshot(const AgentConfig& config) {
     if (line.ends_with('\r')) line.pop_back();
     if (file.eof() ? is_cut_record(line) : take_snapshot_line(line, config.rejoin_after_leave, snapshot)) continue;
     return fail(Errc::invalid_argument,
-                "Serf's snapshot " + path + " is damaged: line " + std::to_string(number) + " is no record: \"" +
+                "Serf's snapshot " + path + " is damaged: line " + std::to_string(number) + " is not a record: \"" +
                     printable(std::string_view(line).substr(0, 60)) + "\"",
                 "remove that line; " + without);
   }

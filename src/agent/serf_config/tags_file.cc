@@ -26,7 +26,7 @@ Result<Tags> read_tags_file(const std::string& path) {
   for (const auto& entry : parsed->get_object()) {
     const std::string key(entry.key().data(), entry.key().size());
     const auto* value = entry.value().if_string();
-    if (value == nullptr) return fail(Errc::invalid_argument, path + ": the tag " + key + " is no text", cure);
+    if (value == nullptr) return fail(Errc::invalid_argument, path + ": the tag " + key + " is not a string", cure);
     tags[key] = std::string(value->data(), value->size());
   }
   return tags;

@@ -126,7 +126,7 @@ class SerfTranslator {
   }
 
   void tell(const Given& from, std::string_view what) {
-    out_.not_taken_over.push_back(from.where + ": " + from.key + " is not taken over: " + std::string(what));
+    out_.not_taken_over.push_back(from.where + ": " + from.key + " is not applied: " + std::string(what));
   }
 
   void give_defaults() {

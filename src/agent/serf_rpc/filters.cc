@@ -15,8 +15,7 @@ constexpr std::string_view kStreamEvents[] = {"member-join", "member-leave", "me
 
 Result<base::Pattern> anchored(const std::string& expression) {
   if (auto pattern = base::Pattern::compile("^" + expression + "$")) return *std::move(pattern);
-  return fail(Errc::invalid_argument,
-              "\"" + expression.substr(0, 100) + "\" is no regular expression that is understood here",
+  return fail(Errc::invalid_argument, "\"" + expression.substr(0, 100) + "\" is not a supported regular expression",
               "use . [a-z] \\d ( | ) * + ? {2}, at most 510 bytes");
 }
 

@@ -56,7 +56,7 @@ void validate_zones(const Config& config, Faults& faults) {
   if (config.zone.empty()) return;
   if (!is_zone_name(config.zone)) {
     return faults.add(
-        "zone", "\"" + config.zone.substr(0, 2 * kZoneBytesMax) + "\" is no name for a zone",
+        "zone", "\"" + config.zone.substr(0, 2 * kZoneBytesMax) + "\" is not a valid zone name",
         "use 1 to " + std::to_string(kZoneBytesMax) + " letters, digits, '-', '_' and '.', as in \"eu-west\"");
   }
   if (config.family != Family::swim)
@@ -127,7 +127,7 @@ void validate_heartbeat(const Config& config, Faults& faults) {
   faults.add("heartbeat.suspect_after",
              duration_text(heartbeat.suspect_after) + " is too short for mode " + name_of(heartbeat.mode) +
                  " with fanout " + std::to_string(heartbeat.fanout) + " and " +
-                 std::to_string(heartbeat.expected_members) + " members: news is up to " +
+                 std::to_string(heartbeat.expected_members) + " members: updates are up to " +
                  duration_text(std::chrono::ceil<seconds>(age)) + " old there" +
                  (phi_used ? ", and phi ends at four times this" : ""),
              "choose at least " + duration_text(wanted) + ", or a shorter heartbeat." +

@@ -4,7 +4,7 @@ namespace hearsay {
 
 void CoordinateFigures::fields(Fields& to) const {
   to.number("known", known, "members whose network coordinate is known");
-  to.number("resets", resets, "times that the own network coordinate was absurd and began anew");
+  to.number("resets", resets, "times that the own network coordinate was invalid and was reset");
 }
 
 std::string CoordinateFigures::line() const {

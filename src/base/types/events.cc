@@ -29,7 +29,7 @@ void EventFigures::fields(Fields& to) const {
   to.number("recent", recent, "user events kept for members that missed them");
 }
 
-std::string EventFigures::line() const { return std::to_string(recent) + " user events of late"; }
+std::string EventFigures::line() const { return std::to_string(recent) + " recent user events"; }
 
 std::optional<Error> fault_of_event_name(std::string_view name) {
   if (!name.empty() && name.size() <= kEventNameBytesMax && base::is_printable(name)) return std::nullopt;
@@ -37,7 +37,7 @@ std::optional<Error> fault_of_event_name(std::string_view name) {
                name.empty() ? "the event has no name"
                : name.size() > kEventNameBytesMax
                    ? "the event's name is " + std::to_string(name.size()) + " bytes long"
-                   : "the event's name holds control characters, or bytes that are no UTF-8",
+                   : "the event's name holds control characters, or bytes that are not UTF-8",
                "use 1 to " + std::to_string(kEventNameBytesMax) + " bytes, for example \"deploy\""};
 }
 

@@ -12,7 +12,7 @@ Result<Holders> parse_holders(std::string_view text) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), holders.value);
   const bool whole = error == std::errc() && end == digits.data() + digits.size();
   if (whole && holders.value > 0 && (!percent || holders.value <= 100)) return holders;
-  return fail(Errc::invalid_argument, "\"" + std::string(text.substr(0, 32)) + "\" says not how many members",
+  return fail(Errc::invalid_argument, "\"" + std::string(text.substr(0, 32)) + "\" does not say how many members",
               "write for example 95%, all, or 7");
 }
 

@@ -102,7 +102,7 @@ std::optional<Error> fault_of_kv_key(std::string_view key) {
   }
   if (key.empty()) return Error{Errc::invalid_argument, "the key is empty", "name one, such as app/limit"};
   if (!base::is_printable(key)) {
-    return Error{Errc::invalid_argument, "the key holds control characters, or bytes that are no UTF-8",
+    return Error{Errc::invalid_argument, "the key holds control characters, or bytes that are not UTF-8",
                  "use letters, digits, '-', '_', '.' and '/'"};
   }
   return std::nullopt;

@@ -66,7 +66,7 @@ std::optional<Error> fault_of_query_name(std::string_view name) {
                name.empty() ? "the query has no name"
                : name.size() > kQueryNameBytesMax
                    ? "the query's name is " + std::to_string(name.size()) + " bytes long"
-                   : "the query's name holds control characters, or bytes that are no UTF-8",
+                   : "the query's name holds control characters, or bytes that are not UTF-8",
                kCure};
 }
 

@@ -53,7 +53,7 @@ std::optional<Error> fault_of(const StateWrite& write) {
     }
     return Error{Errc::invalid_argument,
                  write.key.empty() ? "the key is empty"
-                                   : "a key holds spaces, control characters, '=' or bytes that are no UTF-8",
+                                   : "a key holds spaces, control characters, '=' or bytes that are not UTF-8",
                  "use letters, digits, '-', '_', '.' and '/'"};
   }
   if (write.value && write.value->size() > kStateValueBytesMax) {

@@ -51,7 +51,7 @@ Result<double> read_number(std::string_view text) {
   if (good) decimals.resize(kDecimals, '0');
   good = good && read_digits(decimals, part) && whole * kMillionths + part <= 1'000'000'000 * kMillionths;
   if (good) return static_cast<double>(whole * kMillionths + part) / static_cast<double>(kMillionths);
-  return fail(Errc::invalid_argument, in_quotes(text) + " is no number from 0 to 1000000000",
+  return fail(Errc::invalid_argument, in_quotes(text) + " is not a number from 0 to 1000000000",
               "write it as 0.7, with at most six decimals");
 }
 
@@ -68,7 +68,7 @@ Result<std::vector<std::uint64_t>> read_tokens(std::string_view text) {
     const std::size_t end = std::min(text.find(',', begin), text.size());
     std::uint64_t token = 0;
     if (!read_digits(text.substr(begin, end - begin), token)) {
-      return fail(Errc::invalid_argument, in_quotes(text) + " is no list of tokens",
+      return fail(Errc::invalid_argument, in_quotes(text) + " is not a list of tokens",
                   "write whole numbers below 2^64 with commas between them, as 1,42,7000");
     }
     tokens.push_back(token);
@@ -94,7 +94,8 @@ Result<Health> read_health(std::string_view text) {
   for (const Health health : {Health::passing, Health::warning, Health::critical}) {
     if (text == name_of(health)) return health;
   }
-  return fail(Errc::invalid_argument, in_quotes(text) + " is no health", "write passing, warning or critical");
+  return fail(Errc::invalid_argument, in_quotes(text) + " is not a health status",
+              "write passing, warning or critical");
 }
 
 std::optional<Error> fault_of_value(std::string_view key, std::string_view value) {

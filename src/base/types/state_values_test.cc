@@ -42,8 +42,8 @@ TEST(StateValues, tokens_read_back_and_others_are_refused) {
 TEST(StateValues, faults_name_the_key_and_untyped_keys_take_anything) {
   EXPECT_EQ(read_health("warning").value(), Health::warning);
   EXPECT_FALSE(fault_of_value("health", "passing"));
-  EXPECT_EQ(fault_of_value("health", "fine")->cause, "health: \"fine\" is no health");
-  EXPECT_EQ(fault_of_value("load", "high")->cause, "load: \"high\" is no number from 0 to 1000000000");
+  EXPECT_EQ(fault_of_value("health", "fine")->cause, "health: \"fine\" is not a health status");
+  EXPECT_EQ(fault_of_value("load", "high")->cause, "load: \"high\" is not a number from 0 to 1000000000");
   EXPECT_TRUE(fault_of_value("severity", "x"));
   EXPECT_TRUE(fault_of_value("tokens", "x"));
   EXPECT_FALSE(fault_of_value("loads", "high"));

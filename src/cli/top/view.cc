@@ -23,8 +23,8 @@ constexpr const char* kTopHelp[] = {"j k  Down Up           next and previous me
                                     "/  F3 F4               show only members with this text; Esc shows all",
                                     "< >  F6                sort by another column",
                                     "I                      reverse the order",
-                                    "Enter                  why the member has its status; Esc shows the news",
-                                    "Ctrl-L                 paint the screen anew",
+                                    "Enter                  why the member has its status; Esc shows the updates",
+                                    "Ctrl-L                 redraw the screen",
                                     "q  F10                 quit",
                                     "",
                                     "The same as text: hearsay summary, members, timeline, why NAME"};

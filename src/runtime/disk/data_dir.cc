@@ -268,7 +268,7 @@ Result<SavedState> decode_state(std::string_view text) {
        {std::pair{"event_time", &state.event_time}, std::pair{"query_time", &state.query_time}}) {
     if (object.if_contains(key) == nullptr) continue;
     const auto value = number_at(object, key, std::numeric_limits<std::uint64_t>::max());
-    if (!value || *value == 0) return fail(Errc::invalid_argument, std::string(key) + " is no Lamport time");
+    if (!value || *value == 0) return fail(Errc::invalid_argument, std::string(key) + " is not a Lamport time");
     time->value = *value;
   }
   if (object.if_contains("generation") != nullptr) {  // missing in files of earlier versions
@@ -369,7 +369,7 @@ Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*dec
 }
 
 Result<std::optional<SavedState>> DataDir::load() const {
-  return load(kFile, decode_state, "start the node: it puts the file aside and goes on without");
+  return load(kFile, decode_state, "start the node: it puts the file aside and continues without it");
 }
 
 Result<std::optional<SavedKeys>> DataDir::load_keys() const {

@@ -52,7 +52,7 @@ Failure<Error> io_fault(const std::string& what, int error, std::string_view els
   const std::string other = "choose another " + std::string(elsewhere);
   std::string cure = "look at the kernel's log for the state of the disk";
   if (error == EACCES || error == EPERM)
-    cure = "give this process's user the right to read and write there (`chown -R USER DIRECTORY`), or " + other;
+    cure = "give this process's user permission to read and write there (`chown -R USER DIRECTORY`), or " + other;
   if (error == EROFS)
     cure = "the file system is mounted read-only: " + other + "; under systemd, add it to ReadWritePaths=";
   if (error == ENOSPC) cure = "the disk is full: free some space";

@@ -531,7 +531,7 @@ void KvFile::look_at_log() {
   if (log.st_size <= kLogBytesMax || has_warned_ || !writer_->file().is_log_held()) return;
   has_warned_ = true;
   warning_ = path_ + "-wal has grown to " + std::to_string(log.st_size >> 20) +
-             " MiB and grows on, because another " + "program reads " + path_ +
+             " MiB and keeps growing, because another " + "program reads " + path_ +
              " in a transaction that does not end: end that program (`fuser " + path_ +
              "` names it, beside this one)";
 }

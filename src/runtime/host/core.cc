@@ -26,7 +26,7 @@ constexpr auto kHostLook = std::chrono::seconds(30);
 constexpr std::size_t kPeersAsked = 8;
 
 Error defunct() {
-  return {Errc::defunct, "the node hit a fault of its own and stopped", "restart it and report the fault"};
+  return {Errc::defunct, "the node hit an internal error and stopped", "restart it and report the error"};
 }
 
 void add_contacts(Config& config, const std::vector<std::string>& more) {
@@ -76,7 +76,7 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
       net::interface_addresses(options.advertise_interface).empty()) {  // find_place would also take a host name
     return Error{Errc::invalid_config,
                  "advertise_interface: \"" + options.advertise_interface +
-                     "\" is no interface of this machine that is up and has an address",
+                     "\" is not an interface of this machine that is up and has an address",
                  "it has " + net::interface_names() + "; advertise_host takes host names"};
   }
   const std::string& place_name =
@@ -180,7 +180,7 @@ void Core::look_for_seeds() {
           callbacks_->log(LogLevel::info, joined.error().cause + "; others may join it");
         } else {
           callbacks_->log(LogLevel::warning,
-                          "could not join: " + describe(joined.error()) + "; it is tried again, ever more seldom");
+                          "could not join: " + describe(joined.error()) + "; retrying at increasing intervals");
         }
       });
 }

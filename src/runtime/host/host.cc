@@ -156,7 +156,7 @@ struct Host::Impl {
     // An unlimited wait would overflow the clock.
     if (future.wait_for(std::min<Duration>(patience, std::chrono::hours(24 * 365))) == std::future_status::ready)
       return future.get();
-    return fail(Errc::timed_out, "no end within the time that was given; it goes on", "wait for longer");
+    return fail(Errc::timed_out, "it did not finish in the given time, and continues", "wait for longer");
   }
   // Returns a function that removes the listener. After it has returned, the listener gets nothing more.
   std::function<void()> remover_of(const Core::Listening& listening) const {
@@ -234,7 +234,7 @@ void Host::join(std::vector<std::string> peers, std::initializer_list<std::monos
 Result<std::uint32_t> Host::join(std::vector<std::string> peers, Duration patience) {
   if (impl_->core->on_loop()) {
     join(std::move(peers), Done());
-    return fail(Errc::wrong_state, "a callback of the host cannot wait for the end of the join, which goes on",
+    return fail(Errc::wrong_state, "a callback of the host cannot wait for the end of the join, which continues",
                 "hand over a function, to be called at the end");
   }
   impl_->core->set_leaves(false);

@@ -31,18 +31,16 @@ std::optional<Error> Persistence::read(HostOptions& options) {
   auto loaded = dir_->load();
   if (!loaded && loaded.error().code == Errc::invalid_argument) {
     const auto aside = dir_->put_aside();
-    log_(
-        LogLevel::error,
-        loaded.error().cause + (aside ? "; it is now " + *aside : "; " + aside.error().cause) +
-            ". This node goes on without memory: the peers that it knew and tags that were changed at run time are "
-            "lost");
+    log_(LogLevel::error, loaded.error().cause + (aside ? "; it is now " + *aside : "; " + aside.error().cause) +
+                              ". This node continues without its saved state: the peers that it knew and tags that "
+                              "were changed at run time are lost");
     loaded = std::optional<disk::SavedState>();
   }
   if (!loaded) return loaded.error();
   const std::optional<disk::SavedState>& last = *loaded;
   if (last && last->name != config.name) {
     log_(LogLevel::warning, "the data directory is of \"" + last->name + "\", and this is \"" + config.name +
-                                "\": the known peers are kept; incarnation and changed tags are not taken over");
+                                "\": the known peers are kept; incarnation and changed tags are not applied");
   } else if (last && last->incarnation.value >= kFirstIncarnationMax) {
     return Error{Errc::invalid_argument,
                  "the incarnation in " + dir_->path() + "/state.json is " +
@@ -77,11 +75,11 @@ std::optional<Error> Persistence::read_keys(HostOptions& options) {
   const std::string configured = key_fingerprint(configured_keys_.front());
   config.crypto.keys = saving::keys_at_start(saved, configured_keys_);
   if (saved.configured != configured_keys_ && saving::was_removed(saved, configured_keys_.front())) {
-    log_(LogLevel::warning, "the configuration has key " + configured +
-                                ", which was removed from the cluster: this node goes on with the newer keys in " +
-                                dir_->path() +
-                                "/keys.json. Configure the present key; to go back to the old one, "
-                                "remove that file on all nodes");
+    log_(LogLevel::warning,
+         "the configuration has key " + configured +
+             ", which was removed from the cluster: this node continues with the newer keys in " + dir_->path() +
+             "/keys.json. Configure the present key; to go back to the old one, "
+             "remove that file on all nodes");
   }
   return std::nullopt;
 }

@@ -130,7 +130,8 @@ TEST_F(PersistenceTest, a_damaged_file_is_put_aside_and_a_disk_that_fails_later_
   std::ofstream(root_ / "a" / "state.json") << "{\"form";
   complaints();
   auto a = Host::start(options("a")).value();
-  EXPECT_THAT(complaints(), Contains(AllOf(HasSubstr("is damaged"), HasSubstr("goes on without memory"))));
+  EXPECT_THAT(complaints(),
+              Contains(AllOf(HasSubstr("is damaged"), HasSubstr("continues without its saved state"))));
   a.reset();
 
   fs::create_directory(root_ / "a" / "state.json.new");  // makes writing fail, even for root

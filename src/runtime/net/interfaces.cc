@@ -205,12 +205,13 @@ Result<Place, NoPlace> find_place(std::string_view text, std::uint16_t default_p
   const Resolved resolved = Resolver::system_lookup(parts->host, parts->port, true, true);
   if (!resolved.addresses.empty()) return Place{pick_of_host(parts->host, resolved.addresses, {}), {}, parts->host};
   const bool may_come = may_be_interface(parts->host) || Resolver::may_know_later(resolved);
-  return Failure(NoPlace(
-      {Errc::not_found,
-       "\"" + parts->host + "\" is no IP address, no interface of this machine, and no host name that resolves (" +
-           resolved.why + ")" + (may_come ? " so far" : ""),
-       "the interfaces are " + interface_names()},
-      may_come));
+  return Failure(
+      NoPlace({Errc::not_found,
+               "\"" + parts->host +
+                   "\" is not an IP address, an interface of this machine, or a host name that resolves (" +
+                   resolved.why + ")" + (may_come ? " so far" : ""),
+               "the interfaces are " + interface_names()},
+              may_come));
 }
 
 }  // namespace hearsay::net

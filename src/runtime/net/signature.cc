@@ -77,7 +77,7 @@ Result<std::string> Signer::sign_value(std::string_view key, std::optional<std::
   const std::string signer = base::to_base64(public_key_);
   SignedValue made{static_cast<std::uint64_t>(now.count()), signer, {}, !value, value.value_or("")};
   const Bytes signature = sign(as_bytes(text_to_sign(key, made)));
-  if (signature.empty()) return fail(Errc::io, "OpenSSL cannot sign", "look whether it is well installed");
+  if (signature.empty()) return fail(Errc::io, "OpenSSL cannot sign", "check that it is installed correctly");
   const std::string text = base::to_base64(signature);
   made.signature = text;
   return write_signed(made);

@@ -177,7 +177,7 @@ TEST(interfaces, a_place_is_an_address_an_interface_or_a_host_name) {
   EXPECT_FALSE(find_place("1.2.3", 7)) << "a number is missing";
   const auto none = find_place("not..a..name", 7);
   ASSERT_FALSE(none);
-  EXPECT_THAT(none.error().cause, HasSubstr("no interface"));
+  EXPECT_THAT(none.error().cause, HasSubstr("an interface"));
   EXPECT_THAT(none.error().cure, HasSubstr("lo"));
 }
 

@@ -140,7 +140,7 @@ Result<FileStatus> Files::wait(const std::string& name, Holders wanted, Duration
     if (!fault && now->held >= needed(wanted, now->members)) return now;
     if (now->members > 0 && wait_a_little(*engine_, began, patience)) continue;
     if (are_ending(*engine_)) return files_ended();
-    return Failure(fault.value_or(Error{Errc::timed_out, now->line(), "it goes on; wait for longer"}));
+    return Failure(fault.value_or(Error{Errc::timed_out, now->line(), "the transfer continues; wait for longer"}));
   }
 }
 

@@ -80,7 +80,7 @@ Result<std::unique_ptr<Destination>> Destination::open(const std::string& path, 
   std::error_code error;
   const auto status = std::filesystem::status(path, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status))
-    return fail(Errc::invalid_argument, path + " is no ordinary file",
+    return fail(Errc::invalid_argument, path + " is not a regular file",
                 "name the file that is to be written; `--to -` is standard output");
   const auto real = std::filesystem::canonical(path, error);  // a link stays
   auto out = std::make_unique<Destination>(error ? path : real.string());

@@ -46,7 +46,7 @@ TEST(Store, refusals_name_cause_and_cure_and_change_nothing) {
       {{set("", "1")}, Errc::invalid_argument, "the key is empty"},
       {{set("a b", "1")}, Errc::invalid_argument, "spaces"},
       {{set("a=b", "1")}, Errc::invalid_argument, "'='"},
-      {{set("\xc3", "1")}, Errc::invalid_argument, "no UTF-8"},
+      {{set("\xc3", "1")}, Errc::invalid_argument, "not UTF-8"},
       {{set(std::string(129, 'k'), "1")}, Errc::too_large, "129 bytes"},
       {{set("b", std::string(kStateValueBytesMax + 1, 'v'))}, Errc::too_large, "262145 bytes"},
       {{set("b", std::string(990, 'v'))}, Errc::too_large, "of which 1000 are allowed"},
