@@ -73,6 +73,10 @@ inline constexpr Duration kStateWatchMax = std::chrono::minutes(10);
 struct WriteState {
   using Answer = NodeState;
   OneOrMore<StateWrite> writes;
+  bool brief = false;  // the answer has no items, so its cost does not grow with their number
+  // The values may exceed StateConfig::node_bytes_max. For updates that must never be lost, such as that a service
+  // is down.
+  bool urgent = false;
 };
 
 // Which members have a version of our values.

@@ -42,7 +42,7 @@ void Store::update(Owners::iterator owner, Change change) {
   add_shares(*owner, true);
 }
 
-Result<void> Store::write(Time now, std::span<const StateWrite> writes) {
+Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urgent) {
   std::size_t bytes = own().bytes();
   std::set<std::string_view> keys;
   for (const StateWrite& write : writes) {
@@ -66,10 +66,13 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes) {
     if (entry != nullptr) bytes -= bytes_of(*entry);
     bytes += kStateEntryBytes + write.key.size() + (write.value ? write.value->size() : 0);
   }
-  if (bytes > limits_.own_bytes_max && bytes >= own().bytes()) {
+  // Other members accept kOwnerBytesMax, for what they have and what they are sent together.
+  const std::size_t bytes_max =
+      urgent ? std::max(limits_.own_bytes_max, kOwnerBytesMax * 3 / 4) : limits_.own_bytes_max;
+  if (bytes > bytes_max && bytes >= own().bytes()) {
     return fail(Errc::too_large,
                 "the state of this node would take " + std::to_string(bytes) + " bytes, of which " +
-                    std::to_string(limits_.own_bytes_max) + " are allowed",
+                    std::to_string(bytes_max) + " are allowed",
                 "delete keys or raise state.node_bytes_max");
   }
   update(owners_.find(self_), [&](Owner& own) {
@@ -197,12 +200,15 @@ const Store::Owner* Store::find(std::string_view name) const {
 
 NodeState Store::read(const Owner& owner, Time now, std::span<const std::string> keys) const {
   NodeState state{owner.name, owner.state.epoch().generation, owner.state.version(), {}, owner.state.epoch().life};
-  for (const auto& [version, entry] : owner.state.entries()) {
-    const bool wanted = keys.empty() || std::ranges::find(keys, entry.key) != keys.end();
-    if (!wanted || !entry.is_alive(now)) continue;
-    state.items.push_back({entry.key, entry.value, version,
-                           entry.expires == kNever ? Duration::zero() : entry.expires - now, now - entry.since});
-  }
+  const auto add = [&](const Entry* entry) {
+    if (entry == nullptr || !entry->is_alive(now)) return;
+    state.items.push_back({entry->key, entry->value, entry->version,
+                           entry->expires == kNever ? Duration::zero() : entry->expires - now, now - entry->since});
+  };
+  for (const std::string_view key : std::set<std::string_view>(keys.begin(), keys.end()))
+    add(owner.state.find(key));
+  if (!keys.empty()) return state;
+  for (const auto& [version, entry] : owner.state.entries()) add(&entry);
   std::ranges::sort(state.items, {}, &StateItem::key);
   return state;
 }

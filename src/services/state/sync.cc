@@ -52,10 +52,12 @@ void StateSync::on_command(Context& context, CommandId id, const WriteState& com
   if (command.writes.empty())
     return refuse(context, id, {Errc::invalid_argument, "nothing is to be written", "name at least one key"});
   const std::uint64_t before = store_.own().version();
-  const auto written = store_.write(context.now.steady, command.writes);
+  const auto written = store_.write(context.now.steady, command.writes, command.urgent);
   if (!written) return refuse(context, id, written.error());
   if (store_.own().version() > before) spread(context, before);
-  if (id.value != 0) done<WriteState>(context, id, store_.read(*store_.find(store_.self()), context.now.steady));
+  if (id.value == 0) return;
+  const std::vector<std::string> no_key(command.brief ? 1 : 0);  // no value has the empty key
+  done<WriteState>(context, id, store_.read(*store_.find(store_.self()), context.now.steady, no_key));
 }
 
 void StateSync::spread(Context& context, std::uint64_t since) {
