@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,7 +25,7 @@
 namespace hearsay {
 
 inline constexpr std::size_t kServiceNameBytesMax = 63;  // a label in DNS
-inline constexpr std::size_t kInstanceIdBytesMax = 120;
+inline constexpr std::size_t kInstanceIdBytesMax = 512;
 // For everything that an instance says about itself, its checks included.
 inline constexpr std::size_t kInstanceBytesMax = std::size_t{64} << 10;
 
@@ -34,13 +35,24 @@ struct CheckResult {
   std::string name{};  // for people
   std::string kind{};  // how it is checked: "http", "tcp", "ttl", ...
   Health health = Health::critical;
+  std::string notes{};  // for people: what is checked, or the reason of a maintenance
   bool operator==(const CheckResult&) const = default;
+};
+// The kinds of checks that only say why something is out of service. They are published even if the member's values
+// have reached their limit.
+inline constexpr std::string_view kMaintenanceCheck = "maintenance", kProcessCheck = "process";
+
+// Another place at which an instance can be reached.
+struct TaggedAddress {
+  std::string address;
+  std::uint16_t port = 0;
+  bool operator==(const TaggedAddress&) const = default;
 };
 
 struct ServiceInstance {
   std::string service;     // 1 .. 63 letters, digits, '-' and '_', so that DNS can carry it
   std::string id{};        // unique among the instances of a member; empty: the name of the service
-  std::string address{};   // an IP address or a host name, without a port; empty: that of its member
+  std::string address{};   // an IP address or a host name, without a port; empty, 0.0.0.0, "::": its member's
   std::uint16_t port = 0;  // 0: none
   std::vector<std::string> tags{};
   Tags meta{};
@@ -48,6 +60,12 @@ struct ServiceInstance {
   std::uint16_t weight_warning = 1;  // ... while its health is `warning`
   Health health = Health::passing;   // what its member found
   std::vector<CheckResult> checks{};
+  // These two are kept for clients of Consul's API. hearsay does not use them.
+  std::map<std::string, TaggedAddress> tagged_addresses{};
+  bool enable_tag_override = false;
+  // Its member has seen a process listen on `port` at the member's own address. So while the member restarts,
+  // others take a refused connection to that port for the end of the instance.
+  bool listens = false;
   bool operator==(const ServiceInstance&) const = default;
 };
 
@@ -60,16 +78,24 @@ std::optional<Error> fault_of(const ServiceInstance& instance);
 // ---- commands ----
 
 // Registers an instance of this member, or replaces the one with the same id. If only its health and checks differ,
-// only these are sent. Without a restart it stays until it is deregistered. Errors: those of fault_of() and
-// WriteState.
+// only these are sent, and a change of health is never refused for lack of room. Without a restart it stays until
+// it is deregistered. Errors: those of fault_of() and WriteState.
 struct RegisterService {
   using Answer = NodeState;
   ServiceInstance instance;
+  bool brief = false;  // as in WriteState
 };
 // Errors: not_found (this member has no such instance).
 struct DeregisterService {
   using Answer = NodeState;
   std::string id;
+  bool brief = false;
+};
+// Tells others about the checks of this whole member, so that they can show why it is not healthy. Its health
+// itself is the value "health" (state.h). The answer has no items. Errors: those of WriteState.
+struct PublishMemberChecks {
+  using Answer = NodeState;
+  std::vector<CheckResult> checks;
 };
 
 // ---- questions ----
@@ -83,6 +109,8 @@ struct FoundInstance : ServiceInstance {
   Health member_health = Health::passing;
   std::uint64_t created = 0;  // when this node learned of it, and of its latest change: as ServiceView::version
   std::uint64_t changed = 0;
+  std::string datacenter{};  // of its member: the published value "dc", or else its zone; empty: it has neither
+  bool member_is_up = true;  // false: `member_health` is critical for another reason than the member's own checks
 
   // The worse of both.
   Health overall() const { return member_health > health ? member_health : health; }
@@ -131,7 +159,7 @@ struct ServiceSummary {
   std::uint64_t version = 0;
 };
 struct ServiceList {
-  std::uint64_t version = 0;  // grows when a service or a tag appears or disappears
+  std::uint64_t version = 0;  // grows when an instance appears, disappears, or is described differently
   std::vector<ServiceSummary> services;
 };
 struct ListServices {
@@ -144,6 +172,25 @@ struct ReadInstances {
   static constexpr bool kIsQuestion = true;
   using Answer = std::vector<FoundInstance>;
   std::string member;
+};
+
+// What a member publishes about itself as a whole.
+struct MemberFacts {
+  std::string datacenter{};  // the value "dc"; empty: none
+  Health health = Health::passing;
+  std::vector<CheckResult> checks{};  // PublishMemberChecks
+  bool operator==(const MemberFacts&) const = default;
+};
+struct ReadMemberFacts {
+  static constexpr bool kIsQuestion = true;
+  using Answer = MemberFacts;
+  std::string member;
+};
+
+// A number that grows with each change of any instance or MemberFacts, as ServiceView::version does.
+struct ReadCatalogueVersion {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::uint64_t;
 };
 
 // ---- notices ----

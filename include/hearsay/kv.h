@@ -57,6 +57,9 @@ struct KvEntry {
   // How many other values this key has, which were written without knowledge of this one (KvConfig::siblings). This
   // one is the latest.
   std::uint32_t siblings = 0;
+  // When the key appeared and when it last changed, in the order in which this node saw the changes (KvPage).
+  std::uint64_t created = 0;
+  std::uint64_t changed = 0;
 };
 
 // One change of a write.
@@ -102,6 +105,27 @@ struct ListKv {
   bool values = true;  // false: values are empty
   // Includes keys with a signed deletion. Only ReadKvSiblings has the text that was written.
   bool raw = false;
+};
+
+// The same for callers that must know whether anything in a range has changed, deletions included. It looks at
+// `most` keys, present or deleted, so its time is bounded.
+//
+// Each change gets a higher number than all that this node has seen before, even if it was written earlier. The
+// number is the time of the write (milliseconds since 1970 times 1024), unless the write arrives late.
+struct KvPage {
+  std::vector<KvEntry> entries;
+  std::optional<std::string> after{};  // set if there is more: ask again with this
+  std::uint64_t changed = 0;           // the latest change of these keys; 0: none is remembered
+  std::uint64_t latest = 0;            // the latest change of any key
+};
+struct ReadKvPage {
+  static constexpr bool kIsQuestion = true;
+  using Answer = KvPage;
+  std::string prefix{};
+  std::string after{};
+  std::optional<std::string> until{};  // the last key that is wanted
+  std::uint32_t most = 1000;
+  bool values = true;
 };
 
 // All values of a key, the latest first. More than one only with KvConfig::siblings.
@@ -172,7 +196,7 @@ struct WatchKv {
   bool whole = false;    // the prefix is the complete key
   bool present = true;   // begin with the existing entries
 };
-inline constexpr std::size_t kKvWatchesMax = 4096;
+inline constexpr std::size_t kKvWatchesMax = 32768;
 
 // Waits until enough members have this write, or until the timeout. In the answer, `answered` members have it,
 // `silent` ones may not, and `others` do not run hearsay, or run version 0.1. Errors: not_found (this node has no

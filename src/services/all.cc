@@ -62,13 +62,13 @@ constexpr Entry kAll[] = {
                     {HearsayType::serf_query, HearsayType::serf_query_response, HearsayType::serf_relay}}),
     entry<Coordinates, ReadCoordinate, ReadRoundTrip, ReadNearest>("coordinates", {}, has_probes),
     entry<GossipAggregation, Tally>("tallies", {HearsayType::tally, HearsayType::tally}),
-    entry<Catalogue, RegisterService, DeregisterService, FindInstances, ReadService, ListServices, ReadInstances>(
-        "catalogue", {}),
+    entry<Catalogue, RegisterService, DeregisterService, PublishMemberChecks, FindInstances, ReadService,
+          ListServices, ReadInstances, ReadMemberFacts, ReadCatalogueVersion>("catalogue", {}),
     entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
-          ListKv, ReadKvHistory, ListKvHistory, ReadUnsavedKv>("kv",
-                                                               {HearsayType::kv_view, HearsayType::kv_answer}),
+          ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv>(
+        "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
 };

@@ -158,9 +158,9 @@ REFUSED = (
     ("web", {"check": {"udp": "127.0.0.1:53", "interval": "1s"}}, "is not supported"),
     ("web", {"check": {"interval": "1s"}}, "it does not say what to check"),
     ("web", {"check": {"run": ["/bin/true"]}}, "commands come only from the configuration"),
-    ("web.eu", {}, "is no name for a service"),
-    ("größe", {}, "is no name for a service"),
-    ("w" * 64, {}, "is no name for a service"),
+    ("web.eu", {}, "is not a valid name for a service"),
+    ("größe", {}, "is not a valid name for a service"),
+    ("w" * 64, {}, "is not a valid name for a service"),
     ("web", {"port": 70000}, "port"),
 )
 

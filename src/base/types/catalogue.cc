@@ -25,16 +25,25 @@ bool is_label(std::string_view name) {
 
 // An IP address or a host name. Clients add the port, so "10.0.0.1:80" would become "10.0.0.1:80:80".
 bool is_machine(std::string_view text) {
-  return is_word(text, 255) && text.find_first_of("/[]") == std::string_view::npos &&
-         std::ranges::count(text, ':') != 1;
+  if (!is_word(text, 255) || text.find_first_of("/[]*@?#,") != std::string_view::npos) return false;
+  if (std::ranges::count(text, ':') == 1) return false;
+  if (const auto ip = parse_address(text.substr(0, text.find('%'))))
+    return ip->is_unspecified() || ip->is_unicast();
+  if (text.ends_with('.')) text.remove_suffix(1);
+  if (text.starts_with('.') || text.find("..") != std::string_view::npos ||
+      text.find(':') != std::string_view::npos)
+    return false;
+  // The last label of a host name is never a number (RFC 3696, section 2), so "10.0.0.256" is a mistake.
+  return text.substr(text.rfind('.') + 1).find_first_not_of("0123456789") != std::string_view::npos;
 }
 
 std::size_t bytes_of(const ServiceInstance& instance) {
   std::size_t bytes = instance.address.size();
   for (const std::string& tag : instance.tags) bytes += tag.size() + 8;
   for (const auto& [key, value] : instance.meta) bytes += key.size() + value.size() + 8;
+  for (const auto& [tag, place] : instance.tagged_addresses) bytes += tag.size() + place.address.size() + 16;
   for (const CheckResult& check : instance.checks)
-    bytes += check.id.size() + check.name.size() + check.kind.size() + 32;
+    bytes += check.id.size() + check.name.size() + check.kind.size() + check.notes.size() + 32;
   return bytes;
 }
 
@@ -45,18 +54,21 @@ std::string service_key(std::string_view service) { return base::lower_case(serv
 std::optional<Error> fault_of(const ServiceInstance& instance) {
   if (!is_label(instance.service)) {
     return Error{Errc::invalid_argument,
-                 instance.service.empty() ? "the service has no name"
-                                          : "\"" + instance.service.substr(0, 128) + "\" is no name for a service",
+                 instance.service.empty()
+                     ? "the service has no name"
+                     : "\"" + instance.service.substr(0, 128) + "\" is not a valid name for a service",
                  "use 1 to 63 letters, digits, '-' and '_', as in \"web-frontend\": DNS carries nothing else"};
   }
-  if (!instance.id.empty() && !is_word(instance.id, kInstanceIdBytesMax)) {
-    return Error{Errc::invalid_argument, "\"" + instance.id.substr(0, 128) + "\" is no id for an instance",
-                 "use 1 to 120 bytes without spaces, '=' and control characters, as in \"web-1\""};
+  if (!instance.id.empty() && (instance.id.size() > kInstanceIdBytesMax || !base::is_printable(instance.id))) {
+    return Error{
+        Errc::invalid_argument, "\"" + instance.id.substr(0, 128) + "\" is not a valid id for an instance",
+        "use 1 to " + std::to_string(kInstanceIdBytesMax) + " bytes without control characters, as in \"web-1\""};
   }
   if (!instance.address.empty() && !is_machine(instance.address)) {
     return Error{
         Errc::invalid_argument,
-        "\"" + instance.address.substr(0, 128) + "\" is no address for \"" + instance.service + "\"",
+        "\"" + instance.address.substr(0, 128) + "\" is not an address at which clients can reach \"" +
+            instance.service + "\"",
         "write an IP address or a host name, as in \"10.0.0.1\" or \"fd00::1\"; the port has its own field"};
   }
   if (const std::size_t bytes = bytes_of(instance); bytes > kInstanceBytesMax) {

@@ -13,9 +13,12 @@ TEST(ServiceInstance, its_address_names_a_machine_without_a_port) {
     web.port = 80;
     return !fault_of(web);
   };
-  for (const char* address : {"", "10.0.0.1", "fd00::1", "::1", "fe80::1%eth0", "db.example.org", "db_1"})
+  for (const char* address :
+       {"", "10.0.0.1", "fd00::1", "::1", "fe80::1%eth0", "db.example.org", "db_1", "db.example.", "0.0.0.0", "::"})
     EXPECT_TRUE(is_accepted(address)) << address;
-  for (const char* address : {"10.0.0.1:80", "db:80", "[::1]", "[::1]:80", "http://db/", "10.0.0.0/8", "a b"})
+  for (const char* address :
+       {"10.0.0.1:80", "db:80", "[::1]", "[::1]:80", "http://db/", "10.0.0.0/8", "a b", "10.0.0.256", "10.0.0", "0",
+        "224.0.0.1", "255.255.255.255", "ff02::1", "fd00:::1", "*", "a..b", "."})
     EXPECT_FALSE(is_accepted(address)) << address;
 }
 

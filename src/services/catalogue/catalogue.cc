@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "hearsay/coordinates.h"
+#include "membership/component/zone_rules.h"
 #include "services/catalogue/codec.h"
 
 namespace hearsay::services {
@@ -18,8 +19,32 @@ std::string facts_key(std::string_view id) { return std::string(kFactsPrefix) + 
 std::string health_key(std::string_view id) { return std::string(kHealthPrefix) + std::string(id); }
 
 const std::string* value_of(const NodeState& state, std::string_view key) {
-  const auto item = std::ranges::find(state.items, key, &StateItem::key);
-  return item == state.items.end() ? nullptr : &item->value;
+  const auto item = std::ranges::lower_bound(state.items, key, {}, &StateItem::key);
+  return item == state.items.end() || item->key != key ? nullptr : &item->value;
+}
+
+bool is_about_member(std::string_view key) {
+  return key == state_keys::kHealth || key == state_keys::kDc || key == kHealthPrefix;
+}
+
+MemberFacts facts_in(const NodeState& state) {
+  MemberFacts facts;
+  if (const std::string* dc = value_of(state, state_keys::kDc)) facts.datacenter = *dc;
+  if (const std::string* health = value_of(state, state_keys::kHealth))
+    facts.health = read_health(*health).value_or(Health::passing);
+  ServiceInstance whole;
+  if (const std::string* checks = value_of(state, kHealthPrefix)) catalogue::decode_health(*checks, whole);
+  facts.checks = std::move(whole.checks);
+  return facts;
+}
+
+// Whether the checks only have other results, or say why something is out of service.
+bool only_reports(const std::vector<CheckResult>& before, const std::vector<CheckResult>& after) {
+  std::set<std::string_view> known;
+  for (const CheckResult& check : before) known.insert(check.id);
+  return std::ranges::all_of(after, [&](const CheckResult& check) {
+    return check.kind == kMaintenanceCheck || check.kind == kProcessCheck || known.contains(check.id);
+  });
 }
 
 bool has_tags(const ServiceInstance& instance, const std::vector<std::string>& tags) {
@@ -34,21 +59,39 @@ void Catalogue::on_command(Context& context, CommandId id, const RegisterService
   if (instance.id.empty()) instance.id = instance.service;
   for (const CheckResult& check : instance.checks) instance.health = std::max(instance.health, check.health);
   if (auto fault = fault_of(instance)) return refuse(context, id, *std::move(fault));
+  if (catalogue::is_any_address(instance.address)) instance.address.clear();
+  const std::string key = catalogue::key_of_id(instance.id);
+  const std::string facts = catalogue::encode_facts(instance);
+  const ServiceInstance* before = index_.find(self_, key);
+  const bool is_urgent = before != nullptr && catalogue::encode_facts(*before) == facts &&
+                         only_reports(before->checks, instance.checks);
   // What has not changed gets no new version, and is not sent.
-  const std::vector<StateWrite> writes{{facts_key(instance.id), catalogue::encode_facts(instance)},
-                                       {health_key(instance.id), catalogue::encode_health(instance)}};
-  registry_->on_command(context, Ask{id, WriteState{writes}});
+  const std::vector<StateWrite> writes{{facts_key(key), facts},
+                                       {health_key(key), catalogue::encode_health(instance)}};
+  registry_->on_command(context, Ask{id, WriteState{writes, command.brief, is_urgent}});
+}
+
+void Catalogue::on_command(Context& context, CommandId id, const PublishMemberChecks& command) {
+  const MemberFacts before = index_.facts_of(self_);
+  if (before.checks == command.checks) return done<PublishMemberChecks>(context, id, {});
+  ServiceInstance whole;
+  whole.checks = command.checks;
+  for (const CheckResult& check : whole.checks) whole.health = std::max(whole.health, check.health);
+  StateWrite write{std::string(kHealthPrefix)};
+  if (!whole.checks.empty()) write.value = catalogue::encode_health(whole);
+  const std::vector<StateWrite> writes{std::move(write)};
+  registry_->on_command(context, Ask{id, WriteState{writes, true, only_reports(before.checks, whole.checks)}});
 }
 
 void Catalogue::on_command(Context& context, CommandId id, const DeregisterService& command) {
-  if (index_.find(self_, command.id) == nullptr) {
+  const std::string key = catalogue::key_of_id(command.id);
+  if (index_.find(self_, key) == nullptr) {
     return refuse(context, id,
                   {Errc::not_found, "this member has no instance \"" + command.id.substr(0, 128) + "\"",
                    "`hearsay service list` shows its instances; others are deregistered at their own member"});
   }
-  const std::vector<StateWrite> writes{{facts_key(command.id), std::nullopt},
-                                       {health_key(command.id), std::nullopt}};
-  registry_->on_command(context, Ask{id, WriteState{writes}});
+  const std::vector<StateWrite> writes{{facts_key(key), std::nullopt}, {health_key(key), std::nullopt}};
+  registry_->on_command(context, Ask{id, WriteState{writes, command.brief, true}});
 }
 
 std::vector<FoundInstance> Catalogue::read(const FindInstances& question, Time now) const {
@@ -79,7 +122,7 @@ ServiceRegistry::Reply Catalogue::on_own_query(Context& context, std::string_vie
 
 void Catalogue::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
   const auto concerns = [](const std::string& key) {
-    return key.starts_with(kFactsPrefix) || key.starts_with(kHealthPrefix) || key == state_keys::kHealth;
+    return key.starts_with(kFactsPrefix) || key.starts_with(kHealthPrefix) || is_about_member(key);
   };
   const bool has_returned = returned_.erase(std::string(member)) > 0;
   if (has_returned) doubts_.erase(std::string(member));
@@ -93,9 +136,10 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
   if (!id.valid()) return;
   // Both keys of an instance are needed.
   std::set<std::string> ids;
-  std::vector<std::string> wanted;
+  std::vector<std::string> wanted{std::string(state_keys::kHealth), std::string(state_keys::kDc),
+                                  std::string(kHealthPrefix)};
   for (const std::string& key : keys) {
-    if (key == state_keys::kHealth) wanted.push_back(key);
+    if (is_about_member(key)) continue;
     const bool facts = key.starts_with(kFactsPrefix);
     if (facts || key.starts_with(kHealthPrefix))
       ids.insert(key.substr((facts ? kFactsPrefix : kHealthPrefix).size()));
@@ -105,16 +149,7 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     wanted.push_back(health_key(one));
   }
   const auto state = answer_in<ReadState>(registry_->read(ReadState{member, wanted}, context.now.steady));
-  if (!wanted.empty() && wanted.front() == state_keys::kHealth) {
-    const std::string* text = state ? value_of(*state, state_keys::kHealth) : nullptr;
-    const auto health = text == nullptr ? Health::passing : read_health(*text).value_or(Health::passing);
-    if (health == Health::passing) {
-      published_.erase(member);
-    } else {
-      published_[member] = health;
-    }
-  }
-  index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+  index_.set_standing(context.now.wall, member, standing_of(context, id, state ? facts_in(*state) : MemberFacts{}));
   for (const std::string& one : ids) {
     const std::string* facts = state ? value_of(*state, facts_key(one)) : nullptr;
     const std::string* health = state ? value_of(*state, health_key(one)) : nullptr;
@@ -130,21 +165,19 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
   context.members.serves(id, index_.has_instances(member));
 }
 
-catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, const std::string& member) const {
-  const table::Row& row = context.members.row(id);
-  const Status status = table::status_of(row);
-  const auto published = published_.find(member);
-  Health health = published == published_.end() ? Health::passing : published->second;
-  const bool doubted = doubts_.contains(member);
-  if (!table::is_up(row.verdict) || doubted || context.members.is_unreachable(id)) health = Health::critical;
-  return {context.members.address(id), status != Status::left, health};
+catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, MemberFacts facts) const {
+  const table::MemberTable& members = context.members;
+  const table::Row& row = members.row(id);
+  const bool is_up =
+      table::is_up(row.verdict) && !doubts_.contains(members.name(id)) && !members.is_unreachable(id);
+  return {members.address(id), table::status_of(row) != Status::left, is_up,
+          component::zone_tags_in(members.meta(id)).zone, std::move(facts)};
 }
 
 void Catalogue::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted()) return;
   if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
     index_.forget(context.now.wall, forget->name);
-    published_.erase(forget->name);
     doubts_.erase(forget->name);
     returned_.erase(forget->name);
     return spread(context);
@@ -173,14 +206,14 @@ void Catalogue::on_zone_changed(Context& context) {
   for (const MemberId id : context.members.order()) {
     if (!context.members.is_far(id) || !context.members.is_serving(id)) continue;
     const std::string member(context.members.name(id));
-    index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+    index_.set_standing(context.now.wall, member, standing_of(context, id, index_.facts_of(member)));
   }
   spread(context);
 }
 
 void Catalogue::review(Context& context, MemberId id) {
   const std::string member(context.members.name(id));
-  index_.set_standing(context.now.wall, member, standing_of(context, id, member));
+  index_.set_standing(context.now.wall, member, standing_of(context, id, index_.facts_of(member)));
   spread(context);
 }
 

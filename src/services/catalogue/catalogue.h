@@ -33,6 +33,7 @@ class Catalogue final : public Service {
 
   void on_command(Context& context, CommandId id, const RegisterService& command);
   void on_command(Context& context, CommandId id, const DeregisterService& command);
+  void on_command(Context& context, CommandId id, const PublishMemberChecks& command);
   std::vector<FoundInstance> read(const FindInstances& question, Time now) const;
   std::shared_ptr<const ServiceView> read(const ReadService& question, Time /*now*/) const {
     return index_.view(question.service);
@@ -41,6 +42,8 @@ class Catalogue final : public Service {
   std::vector<FoundInstance> read(const ReadInstances& question, Time /*now*/) const {
     return index_.instances_of(question.member);
   }
+  MemberFacts read(const ReadMemberFacts& question, Time /*now*/) const { return index_.facts_of(question.member); }
+  std::uint64_t read(const ReadCatalogueVersion& /*question*/, Time /*now*/) const { return index_.version(); }
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
@@ -51,15 +54,13 @@ class Catalogue final : public Service {
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
-  void hash(component::HashArchive& archive) override {
-    archive(index_, rng_, published_, doubts_, tell_, notice_);
-  }
+  void hash(component::HashArchive& archive) override { archive(index_, rng_, doubts_, tell_, notice_); }
 
  private:
   // Reads these keys again, of a member in the table.
   void update(Context& context, const std::string& member, const std::vector<std::string>& keys);
-  // What the table and the member itself say about its health.
-  catalogue::Standing standing_of(const Context& context, MemberId id, const std::string& member) const;
+  // What the table says about a member, together with what the member says itself.
+  catalogue::Standing standing_of(const Context& context, MemberId id, MemberFacts facts) const;
   void review(Context& context, MemberId id);
   // Tells the application and other members what has changed.
   void spread(Context& context);
@@ -70,10 +71,9 @@ class Catalogue final : public Service {
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
   catalogue::Index index_;
-  std::map<std::string, Health, std::less<>> published_;  // "health" of members that publish one
-  std::map<std::string, Time, std::less<>> doubts_;       // members that are left out until this time
-  std::set<std::string, std::less<>> returned_;           // ... or until their values arrive
-  std::set<std::string> changed_;                         // services, not yet reported
+  std::map<std::string, Time, std::less<>> doubts_;  // members that are left out until this time
+  std::set<std::string, std::less<>> returned_;      // ... or until their values arrive
+  std::set<std::string> changed_;                    // services, not yet reported
   std::uint64_t changes_ = 0;
   Time told_{};
   Time tell_ = kNever;

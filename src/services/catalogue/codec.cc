@@ -3,6 +3,8 @@
 #include <charconv>
 #include <initializer_list>
 
+#include "base/hash.h"
+
 namespace hearsay::catalogue {
 namespace {
 
@@ -53,22 +55,44 @@ void each_line(std::string_view text, F f) {
 
 }  // namespace
 
+bool is_any_address(std::string_view text) {
+  const auto address = parse_address(text);
+  return address && address->is_unspecified();
+}
+
+std::string key_of_id(std::string_view id) {
+  constexpr std::size_t kKeptBytes = 96;
+  if (is_state_key(std::string(kFactsPrefix) + std::string(id))) return std::string(id);
+  std::string key(id.substr(0, kKeptBytes));
+  for (char& c : key) c = c > ' ' && c <= '~' && c != '=' ? c : '_';
+  base::Hasher hasher;
+  hasher.add(id);
+  return key + "~" + std::to_string(hasher.value());
+}
+
 std::string encode_facts(const ServiceInstance& instance) {
   std::string out;
   add_line(out, {"service", instance.service});
+  if (key_of_id(instance.id) != instance.id) add_line(out, {"id", instance.id});
   if (!instance.address.empty()) add_line(out, {"address", instance.address});
   if (instance.port != 0) add_line(out, {"port", std::to_string(instance.port)});
   if (instance.weight != 1 || instance.weight_warning != 1)
     add_line(out, {"weight", std::to_string(instance.weight), std::to_string(instance.weight_warning)});
   for (const std::string& tag : instance.tags) add_line(out, {"tag", tag});
   for (const auto& [key, value] : instance.meta) add_line(out, {"meta", key, value});
+  for (const auto& [tag, place] : instance.tagged_addresses)
+    add_line(out, {"tagged_address", tag, place.address, std::to_string(place.port)});
+  if (instance.enable_tag_override) add_line(out, {"enable_tag_override"});
   return out;
 }
 
 std::string encode_health(const ServiceInstance& instance) {
   std::string out = name_of(instance.health);
-  for (const CheckResult& check : instance.checks)
+  for (const CheckResult& check : instance.checks) {
     add_line(out, {"check", name_of(check.health), check.kind, check.id, check.name});
+    if (!check.notes.empty()) add_line(out, {"notes", check.notes});
+  }
+  if (instance.listens) add_line(out, {"listens"});
   return out;
 }
 
@@ -76,8 +100,17 @@ bool decode_facts(std::string_view text, ServiceInstance& instance) {
   each_line(text, [&](const std::string& word, std::string_view rest) {
     if (word == "service") {
       instance.service = take_word(rest);
+    } else if (word == "id") {
+      std::string id = take_word(rest);
+      if (key_of_id(id) == instance.id) instance.id = std::move(id);
     } else if (word == "address") {
       instance.address = take_word(rest);
+    } else if (word == "tagged_address") {
+      TaggedAddress& place = instance.tagged_addresses[take_word(rest)];
+      place.address = take_word(rest);
+      place.port = take_number(rest);
+    } else if (word == "enable_tag_override") {
+      instance.enable_tag_override = true;
     } else if (word == "port") {
       instance.port = take_number(rest);
     } else if (word == "weight") {
@@ -90,6 +123,7 @@ bool decode_facts(std::string_view text, ServiceInstance& instance) {
       instance.meta[std::move(key)] = take_word(rest);
     }
   });
+  if (is_any_address(instance.address)) instance.address.clear();  // releases up to 0.3 published it
   return !fault_of(instance);
 }
 
@@ -97,6 +131,8 @@ void decode_health(std::string_view text, ServiceInstance& instance) {
   instance.health = Health::critical;
   each_line(text, [&](const std::string& word, std::string_view rest) {
     if (const auto health = read_health(word)) instance.health = *health;
+    if (word == "listens") instance.listens = true;
+    if (word == "notes" && !instance.checks.empty()) instance.checks.back().notes = take_word(rest);
     if (word != "check") return;
     CheckResult check;
     check.health = read_health(take_word(rest)).value_or(Health::critical);

@@ -17,7 +17,9 @@ TEST(CatalogueCodec, an_instance_reads_back) {
   web.meta = {{"rack", "7"}, {"a key", ""}, {"", "x"}};
   web.health = Health::warning;
   web.checks = {{"service:web-1", "Service 'web' check", "http", Health::warning},
-                {"tcp", "", "tcp", Health::passing}};
+                {"tcp", "", "tcp", Health::passing, "two\nlines"}};
+  web.tagged_addresses = {{"wan", {"198.51.100.7", 443}}};
+  web.enable_tag_override = web.listens = true;
   ServiceInstance back;
   back.id = "web-1";
   ASSERT_TRUE(decode_facts(encode_facts(web), back));

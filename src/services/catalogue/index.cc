@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "services/catalogue/codec.h"
+
 namespace hearsay::catalogue {
 namespace {
 
@@ -27,7 +29,7 @@ void Index::touch(WallTime now, const std::string& service, bool listed) {
   Service& changed = services_[service];
   changed.version = next_version(now);
   changed.view.reset();
-  list_.reset();
+  changed.summary.reset();
   if (listed) list_version_ = changed.version;
   changes_.services.insert(service);
 }
@@ -36,31 +38,35 @@ void Index::set_standing(WallTime now, const std::string& member, const Standing
   MemberEntry& entry = members_[member];
   if (entry.standing == standing) return;
   const Standing before = std::exchange(entry.standing, standing);
+  if (before.facts != standing.facts) next_version(now);
   std::set<std::string> names;
   for (const auto& [id, held] : entry.instances) {
     names.insert(service_key(held.instance.service));
-    const bool served = before.listed && serves(before.health, held.instance.health);
-    if (served && !(standing.listed && serves(standing.health, held.instance.health))) changes_.lost = true;
+    const bool served = before.listed && serves(before.health(), held.instance.health);
+    if (served && !(standing.listed && serves(standing.health(), held.instance.health))) changes_.lost = true;
   }
-  for (const std::string& name : names) touch(now, name, before.listed != standing.listed);
+  const bool moved = before.listed != standing.listed || before.zone != standing.zone ||
+                     before.facts.datacenter != standing.facts.datacenter;
+  for (const std::string& name : names) touch(now, name, moved);
 }
 
 void Index::put(WallTime now, const std::string& member, ServiceInstance instance) {
   MemberEntry& entry = members_[member];
-  const auto before = entry.instances.find(instance.id);
+  const std::string id = key_of_id(instance.id);
+  const auto before = entry.instances.find(id);
   const bool known = before != entry.instances.end();
   if (known && before->second.instance == instance) return;
   if (known && service_key(before->second.instance.service) != service_key(instance.service))
-    remove(now, member, instance.id);
-  Held& held = entry.instances[instance.id];
-  const bool same_list = held.created != 0 && held.instance.tags == instance.tags;
-  if (held.created != 0 && serves(entry.standing.health, held.instance.health) &&
-      !serves(entry.standing.health, instance.health))
+    remove(now, member, id);
+  Held& held = entry.instances[id];
+  const bool same_list = held.created != 0 && encode_facts(held.instance) == encode_facts(instance);
+  if (held.created != 0 && serves(entry.standing.health(), held.instance.health) &&
+      !serves(entry.standing.health(), instance.health))
     changes_.lost = true;
   const std::string key = service_key(instance.service);
   Service& service = services_[key];
   if (service.instances.empty() && service.version != 0) --empty_;
-  service.instances.emplace(member, instance.id);
+  service.instances.emplace(member, id);
   touch(now, key, !same_list);
   held.changed = version_;
   if (held.created == 0) held.created = version_;
@@ -73,7 +79,7 @@ void Index::remove(WallTime now, const std::string& member, const std::string& i
   const auto held = entry->second.instances.find(id);
   if (held == entry->second.instances.end()) return;
   const std::string name = service_key(held->second.instance.service);
-  changes_.lost = changes_.lost || serves(entry->second.standing.health, held->second.instance.health);
+  changes_.lost = changes_.lost || serves(entry->second.standing.health(), held->second.instance.health);
   entry->second.instances.erase(held);
   Service& service = services_[name];
   service.instances.erase({member, id});
@@ -107,9 +113,12 @@ FoundInstance Index::found(const std::string& member, const MemberEntry& entry, 
   static_cast<ServiceInstance&>(out) = held.instance;
   out.member = member;
   out.member_address = entry.standing.address;
-  out.member_health = entry.standing.health;
+  out.member_health = entry.standing.health();
   out.created = held.created;
   out.changed = held.changed;
+  const Standing& standing = entry.standing;
+  out.datacenter = standing.facts.datacenter.empty() ? standing.zone : standing.facts.datacenter;
+  out.member_is_up = standing.is_up;
   return out;
 }
 
@@ -150,24 +159,28 @@ std::vector<FoundInstance> Index::instances_of(std::string_view member) const {
   return out;
 }
 
-const ServiceList& Index::list() const {
-  if (list_) return *list_;
-  list_.emplace().version = std::max<std::uint64_t>(list_version_, 1);
-  for (const auto& [name, service] : services_) {
-    ServiceSummary summary{name_of(name, service), {}, 0, 0, 0, service.version};
-    std::set<std::string> tags;
-    each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
-      tags.insert(held.instance.tags.begin(), held.instance.tags.end());
-      const Health health = std::max(entry.standing.health, held.instance.health);
-      ++(health == Health::passing   ? summary.passing
-         : health == Health::warning ? summary.warning
-                                     : summary.critical);
-    });
-    if (summary.passing + summary.warning + summary.critical == 0) continue;
-    summary.tags.assign(tags.begin(), tags.end());
-    list_->services.push_back(std::move(summary));
+const ServiceSummary& Index::summary_of(const std::string& key, const Service& service) const {
+  if (service.summary) return *service.summary;
+  ServiceSummary summary{name_of(key, service), {}, 0, 0, 0, service.version};
+  std::set<std::string_view> tags;
+  each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
+    tags.insert(held.instance.tags.begin(), held.instance.tags.end());
+    const Health health = std::max(entry.standing.health(), held.instance.health);
+    ++(health == Health::passing   ? summary.passing
+       : health == Health::warning ? summary.warning
+                                   : summary.critical);
+  });
+  summary.tags = std::vector<std::string>(tags.begin(), tags.end());
+  return service.summary.emplace(std::move(summary));
+}
+
+ServiceList Index::list() const {
+  ServiceList all{std::max<std::uint64_t>(list_version_, 1), {}};
+  for (const auto& [key, service] : services_) {
+    const ServiceSummary& summary = summary_of(key, service);
+    if (summary.passing + summary.warning + summary.critical > 0) all.services.push_back(summary);
   }
-  return *list_;
+  return all;
 }
 
 ServiceChanged Index::summary(const std::string& name) const {
@@ -177,7 +190,7 @@ ServiceChanged Index::summary(const std::string& name) const {
   if (service == services_.end()) return out;
   out.version = service->second.version;
   each_of(service->second, [&](const std::string& member, const MemberEntry& entry, const Held& held) {
-    const Health health = std::max(entry.standing.health, held.instance.health);
+    const Health health = std::max(entry.standing.health(), held.instance.health);
     ++(health == Health::passing ? out.passing : health == Health::warning ? out.warning : out.critical);
     if (health != Health::critical && out.healthy.size() < kToldMax)
       out.healthy.push_back(place_of(found(member, entry, held)));

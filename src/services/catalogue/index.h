@@ -21,7 +21,10 @@ namespace hearsay::catalogue {
 struct Standing {
   Address address;
   bool listed = true;  // it has not left
-  Health health = Health::passing;
+  bool is_up = true;   // false: none of its instances should get requests
+  std::string zone{};
+  MemberFacts facts{};
+  Health health() const { return is_up ? facts.health : Health::critical; }
   bool operator==(const Standing&) const = default;
 };
 
@@ -32,7 +35,7 @@ class Index {
  public:
   // The functions that change something take the wall time, from which versions are made.
   void set_standing(WallTime now, const std::string& member, const Standing& standing);
-  // Adds or replaces an instance.
+  // Adds or replaces an instance. Below, `id` is always the form that keys have (key_of_id).
   void put(WallTime now, const std::string& member, ServiceInstance instance);
   void remove(WallTime now, const std::string& member, const std::string& id);
   void forget(WallTime now, const std::string& member);
@@ -44,9 +47,15 @@ class Index {
     return entry != members_.end() && !entry->second.instances.empty();
   }
 
+  MemberFacts facts_of(std::string_view member) const {
+    const auto entry = members_.find(member);
+    return entry == members_.end() ? MemberFacts{} : entry->second.standing.facts;
+  }
+  std::uint64_t version() const { return version_; }
+
   std::shared_ptr<const ServiceView> view(const std::string& service) const;
   std::vector<FoundInstance> instances_of(std::string_view member) const;
-  const ServiceList& list() const;
+  ServiceList list() const;
   ServiceChanged summary(const std::string& service) const;
 
   // The services that have changed since the last call, and whether an instance went out of service.
@@ -76,19 +85,22 @@ class Index {
     std::map<std::string, Held, std::less<>> instances;  // by id
     template <class Archive>
     void fields(Archive& archive) {
-      archive(standing.address, standing.listed, standing.health, instances);
+      Health health = standing.health();
+      archive(standing.address, standing.listed, health, instances);
     }
   };
   struct Service {
     std::uint64_t version = 0;
     std::set<std::pair<std::string, std::string>> instances;  // member and id
     mutable std::shared_ptr<const ServiceView> view;          // null: not built since the last change
+    mutable std::optional<ServiceSummary> summary;            // the same
     template <class Archive>
     void fields(Archive& archive) {
       archive(version);
     }
   };
   std::uint64_t next_version(WallTime now);
+  const ServiceSummary& summary_of(const std::string& key, const Service& service) const;
   // As its first instance spells it.
   std::string name_of(const std::string& key, const Service& service) const;
   // The service has changed. `listed`: the list of services may have changed, too.
@@ -103,7 +115,6 @@ class Index {
   std::size_t empty_ = 0;                                 // services without instances
   std::uint64_t version_ = 0;
   std::uint64_t list_version_ = 0;
-  mutable std::optional<ServiceList> list_;
   Changes changes_;
 };
 

@@ -23,7 +23,7 @@ ServiceInstance instance(std::string service, std::string id, Health health = He
 }
 
 Standing at(const char* ip, Health health = Health::passing) {
-  return {parse_address(ip, 7946).value(), true, health};
+  return {parse_address(ip, 7946).value(), true, true, "", {"", health}};
 }
 
 struct CatalogueIndex : testing::Test {

@@ -54,6 +54,7 @@ class Kv final : public Service {
     return replica_.store.siblings_of(all);
   }
   std::vector<KvEntry> read(const ListKv& some, Time /*now*/) const { return replica_.store.list(some); }
+  KvPage read(const ReadKvPage& some, Time /*now*/) const { return replica_.store.page(some); }
   std::vector<KvUpdate> read(const ReadKvHistory& one, Time /*now*/) const {
     return replica_.store.history_of(one.key);
   }

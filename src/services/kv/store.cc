@@ -14,9 +14,15 @@ namespace {
 // Limits for an answer about recent changes: the keys in it, and the keys to check.
 constexpr std::size_t kPastsMax = 1000;
 constexpr std::size_t kPastLooksMax = std::size_t{1} << 16;
+// A KvPage ends with the entry that brings it above this size.
+constexpr std::size_t kPageBytesAim = std::size_t{64} << 10;
 
 std::uint64_t bytes_of(std::string_view key, const Entry& entry) {
   return key.size() + entry.value.size() + kKvEntryBytes;
+}
+
+std::uint64_t number_of(std::uint64_t time) {
+  return (time >> 16) * 1024 + std::min<std::uint64_t>(time & 0xffff, 1023);
 }
 
 bool names_a_key_twice(std::span<const wire::KvRecord> write) {
@@ -79,6 +85,8 @@ std::string_view Store::value_of(const Entry& entry) {
   const auto read = read_signed(entry.value);
   return read ? read->value : std::string_view(entry.value);
 }
+
+std::uint64_t Store::next_number(std::uint64_t time) { return latest_ = std::max(latest_ + 1, number_of(time)); }
 
 std::uint64_t Store::id_of(std::uint64_t position, const Entry& entry) const {
   base::Hasher hash;
@@ -214,6 +222,7 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     if (!news.empty() && !has_room(write)) return Taken::no_room;
   }
   for (const wire::KvRecord* record : outranked) history.add(update_of(record->key, entry_of(*record, writer)));
+  const std::uint64_t number = news.empty() ? 0 : next_number(first.time);
   for (const wire::KvRecord* record : news) {
     Entry next = entry_of(*record, writer);
     next.deleted = record->deleted || (record->ends_ms != 0 && record->ends_ms <= now_ms);
@@ -221,7 +230,14 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     next.ends_ms = next.deleted ? std::max(record->time >> 16, end) + tombstone_ms_ : record->ends_ms;
     if (next.deleted) next.value = {};
     const Entry* before_it = find(record->key);
-    if (!next.deleted || (before_it != nullptr && is_visible(*before_it))) changed.emplace_back(record->key);
+    const bool was_visible = before_it != nullptr && is_visible(*before_it);
+    next.created = was_visible ? before_it->created : number;
+    if (!next.deleted || was_visible) {
+      changed.emplace_back(record->key);
+      next.changed = number;
+    } else if (before_it != nullptr) {
+      next.changed = before_it->changed;
+    }
     put(record->key, std::move(next), from);
   }
   if (before) {
@@ -263,6 +279,13 @@ void Store::restore(const KeptKv& kept) {
                          .emplace(kept.key, Entry{kept.value.value_or(""), kept.version.time, ends_ms, writer,
                                                   !kept.value, kept.together})
                          .first;
+  Entry& entry = place->second;
+  entry.created = entry.changed = std::max(number_of(entry.time), number_of(changed_ms(entry) << 16));
+  latest_ = std::max(latest_, entry.changed);
+  // The disk does not have these numbers, but the history tells since when the key has had a value.
+  const std::vector<KvUpdate> former = history.of(key_of_people(kept.key));
+  for (auto past = former.rbegin(); past != former.rend() && past->value; ++past)
+    entry.created = std::min(entry.created, number_of(past->version.time));
   settle(place);
 }
 
@@ -283,6 +306,7 @@ void Store::expire(std::uint64_t now_ms, std::vector<std::string>& ended) {
     entry.deleted = true;
     entry.value = {};
     entry.ends_ms = now_ms + tombstone_ms_;
+    entry.changed = next_number(now_ms << 16);
     ended.push_back(place->first);
     settle(place);
     note_unsaved(place->first);
@@ -334,6 +358,7 @@ void Store::drop(std::string_view key) {
   if (place == entries_.end()) return;
   known.add(place->second.writer, place->second.time);
   remember(key, place->second);
+  dropped_ = next_number(0);
   lift(place);
   const std::string gone = place->first;
   const bool noted = place->second.unsaved;
@@ -360,6 +385,8 @@ Store::Seen Store::see_next(Place& place) const {
     const Entry& entry = place->second;
     const bool is_there = is_visible(entry);
     values += is_there ? 1 : 0;
+    seen.created = std::min(seen.created, entry.created);
+    seen.changed = std::max(seen.changed, entry.changed);
     if (seen.entry == nullptr ||
         std::pair(is_there, version_of(entry)) > std::pair(is_visible(*seen.entry), version_of(*seen.entry)))
       seen.entry = &entry;
@@ -383,6 +410,8 @@ KvEntry Store::read(const Seen& seen, bool value) const {
   KvEntry out{std::string(seen.key), value ? std::string(value_of(entry)) : std::string(), version_of(entry)};
   if (entry.ends_ms != 0) out.ends = WallTime(std::chrono::milliseconds(entry.ends_ms));
   out.siblings = seen.siblings;
+  out.created = std::min(seen.created, entry.created);
+  out.changed = std::max(seen.changed, entry.changed);
   return out;
 }
 
@@ -407,6 +436,27 @@ std::vector<KvEntry> Store::list(const ListKv& question) const {
     if (!seen.is_there() && !is_signed_away) continue;
     found.push_back(read(seen, question.values));
     bytes += found.back().key.size() + found.back().value.size();
+  }
+  return found;
+}
+
+KvPage Store::page(const ReadKvPage& question) const {
+  KvPage found{{}, {}, dropped_, latest_};
+  std::size_t bytes = 0;
+  std::string_view last;
+  Place place = question.after < question.prefix ? entries_.lower_bound(question.prefix) : behind(question.after);
+  for (std::uint32_t looks = 0; place != entries_.end() && place->first.starts_with(question.prefix); ++looks) {
+    if (question.until && key_of_people(place->first) > *question.until) break;
+    if (looks > 0 && (looks >= question.most || bytes >= kPageBytesAim)) {
+      found.after.emplace(last);
+      break;
+    }
+    const Seen seen = see_next(place);
+    last = seen.key;
+    found.changed = std::max(found.changed, seen.changed);
+    if (!seen.is_there()) continue;
+    found.entries.push_back(read(seen, question.values));
+    bytes += found.entries.back().key.size() + found.entries.back().value.size();
   }
   return found;
 }

@@ -38,6 +38,8 @@ struct Entry {
   bool deleted = false;
   bool together = false;  // other entries have the same version
   bool unsaved = false;
+  std::uint64_t created = 0;  // as in KvEntry
+  std::uint64_t changed = 0;
 };
 
 class Store {
@@ -105,6 +107,8 @@ class Store {
     std::string_view key;
     const Entry* entry = nullptr;
     std::uint32_t siblings = 0;  // number of other values
+    std::uint64_t created = UINT64_MAX;
+    std::uint64_t changed = 0;
     bool is_there() const { return entry != nullptr && is_visible(*entry); }
   };
   Seen see(std::string_view key) const;
@@ -119,8 +123,9 @@ class Store {
   }
   KvEntry read(const Seen& seen, bool value = true) const;
   KvUpdate update_of(std::string_view key, const Entry& entry, std::uint32_t siblings = 0) const;
-  // The answers to ListKv, ReadKvSiblings, ReadKvHistory and ListKvHistory.
+  // The answers to ListKv, ReadKvPage, ReadKvSiblings, ReadKvHistory and ListKvHistory.
   std::vector<KvEntry> list(const ListKv& question) const;
+  KvPage page(const ReadKvPage& question) const;
   std::vector<KvEntry> siblings_of(const ReadKvSiblings& question) const;
   std::vector<KvUpdate> history_of(std::string_view key) const;
   KvPasts changed_since(const ListKvHistory& question) const;
@@ -151,6 +156,8 @@ class Store {
   std::uint64_t changed_ms(const Entry& entry) const {
     return entry.deleted && entry.ends_ms > tombstone_ms_ ? entry.ends_ms - tombstone_ms_ : entry.time >> 16;
   }
+  // The number of a change with this time (KvPage).
+  std::uint64_t next_number(std::uint64_t time);
   std::uint64_t id_of(std::uint64_t position, const Entry& entry) const;
   bool outranks(const wire::KvRecord& record, const Entry& entry) const;
   const KvSigners* signers_of(std::string_view key) const;
@@ -174,6 +181,8 @@ class Store {
   std::uint64_t bytes_max_ = 0;
   std::uint64_t tombstone_ms_ = 0;
   std::uint64_t believed_ = UINT64_MAX;
+  std::uint64_t latest_ = 0;   // the number of the latest change
+  std::uint64_t dropped_ = 0;  // ... and of the latest one that left no deletion behind
   std::vector<KvSigners> signers_;
   std::vector<std::string> siblings_;
   VerifySignature verify_ = nullptr;

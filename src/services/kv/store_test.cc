@@ -314,5 +314,40 @@ TEST(KvStore, an_entry_of_ours_that_was_deleted_is_forgotten_in_time_after_a_res
   EXPECT_EQ(store.find("a"), nullptr);
 }
 
+TEST(KvStore, every_change_has_a_higher_number_than_all_before_it) {
+  Store store{KvConfig{}};
+  const auto write = [&](std::string_view key, std::uint64_t ms, std::string_view writer, bool deleted = false) {
+    take(store,
+         {{{.key = key, .value = "", .deleted = deleted, .writer = writer, .life = 1, .time = ms << 16}}, 0});
+    return store.page({"p/"});
+  };
+  const KvPage first = write("p/a", kNowMs - 10, "n1");
+  EXPECT_EQ(first.changed, (kNowMs - 10) * 1024);
+  const KvPage late = write("p/late", kNowMs - 5000, "n2");
+  EXPECT_GT(late.entries.at(1).changed, first.changed);
+  const KvPage again = write("p/a", kNowMs - 9, "n1");
+  EXPECT_EQ(again.entries.at(0).created, first.changed);
+  EXPECT_GT(again.entries.at(0).changed, late.changed);
+  EXPECT_EQ(write("other", kNowMs - 8, "n1").changed, again.changed);
+  const KvPage deleted = write("p/late", kNowMs - 4000, "n2", true);
+  EXPECT_GT(deleted.changed, again.changed);
+  EXPECT_GT(write("p/late", kNowMs - 3000, "n2").entries.at(1).created, deleted.changed);
+  const std::uint64_t before = store.page({"p/"}).changed;
+  store.drop("p/late");
+  EXPECT_GT(store.page({"p/"}).changed, before);
+}
+
+TEST(KvStore, a_restored_key_is_as_old_as_its_history) {
+  Store store{KvConfig{}};
+  const auto at = [](std::uint64_t ms) { return KvVersion{ms << 16, "n1", 1}; };
+  store.history.restore({{1, {"a", "0", at(1)}}, {2, {"a", std::nullopt, at(2)}}, {3, {"a", "1", at(3)}}});
+  store.restore({"a", "2", at(4)});
+  store.restore({"b", "2", at(4)});
+  const KvPage page = store.page({"", "", std::nullopt, 1});
+  EXPECT_EQ(page.entries.at(0).created, 3u * 1024);
+  EXPECT_EQ(page.entries.at(0).changed, 4u * 1024);
+  EXPECT_EQ(page.after, "a");
+}
+
 }  // namespace
 }  // namespace hearsay::services::kv

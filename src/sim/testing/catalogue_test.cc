@@ -122,5 +122,56 @@ TEST_F(ServicesInACluster, names_that_dns_cannot_carry_are_refused) {
   EXPECT_THAT(cause, testing::HasSubstr("my.web"));
 }
 
+TEST_F(ServicesInACluster, an_id_that_cannot_be_a_key_arrives_whole) {
+  const std::string nomad(300, 'x');
+  for (const std::string& id : {nomad + "1", nomad + "2", std::string("a b=c")}) {
+    RegisterService command = web();
+    command.instance.id = id;
+    EXPECT_TRUE(cluster["n104"].ask(command));
+  }
+  EXPECT_TRUE(cluster["n104"].ask(DeregisterService{nomad + "1"}));
+  cluster.run_for(5s);
+  EXPECT_THAT(
+      cluster["n105"].read(ReadInstances{"n104"}),
+      ElementsAre(testing::Field(&FoundInstance::id, "a b=c"), testing::Field(&FoundInstance::id, nomad + "2")));
+}
+
+TEST_F(ServicesInACluster, the_address_for_listening_everywhere_is_never_handed_out) {
+  RegisterService command = web();
+  command.instance.address = "0.0.0.0";
+  cluster["n102"].ask(command);
+  cluster.run_for(1s);
+  EXPECT_EQ(cluster["n101"].read(ReadInstances{"n102"}).at(0).address, "");
+}
+
+TEST_F(ServicesInACluster, instances_have_the_datacenter_and_the_checks_of_their_member) {
+  const std::vector<CheckResult> checks{{"_node_maintenance", "", "maintenance", Health::critical, "new disk"}};
+  const std::uint64_t before = cluster["n101"].read(ReadService{"web"})->version;
+  cluster["n102"].ask(WriteState{{"dc", "west"}});
+  cluster["n102"].ask(PublishMemberChecks{checks});
+  cluster.run_for(5s);
+  EXPECT_GT(cluster["n101"].read(ReadService{"web"})->version, before);
+  EXPECT_EQ(cluster["n101"].read(ReadInstances{"n102"}).at(0).datacenter, "west");
+  EXPECT_EQ(cluster["n101"].read(ReadInstances{"n103"}).at(0).datacenter, "");
+  EXPECT_EQ(cluster["n101"].read(ReadMemberFacts{"n102"}).checks, checks);
+}
+
+TEST(ServicesOfAFullMember, bad_health_is_published_and_new_instances_are_refused) {
+  VirtualCluster cluster{names(2)};
+  cluster.run_for(5s);
+  cluster["n101"].ask(web());
+  int keys = 0;
+  for (std::size_t bytes = kStateValueBytesMax; bytes > 0; bytes /= 2) {
+    while (cluster["n101"].ask(WriteState{{"k" + std::to_string(++keys), std::string(bytes - 1, 'x')}})) continue;
+  }
+  RegisterService command = web();
+  command.instance.checks = {
+      {"_service_maintenance:web", "", "maintenance", Health::critical, std::string(100, 'x')}};
+  EXPECT_TRUE(cluster["n101"].ask(command));
+  EXPECT_EQ(cluster["n101"].read(ReadInstances{"n101"}).at(0).health, Health::critical);
+  command.instance.id = "another";
+  EXPECT_FALSE(cluster["n101"].ask(command));
+}
+
 }  // namespace
 }  // namespace hearsay
