@@ -281,6 +281,7 @@ void Connection::respond(Response response) {
   guard_ = nullptr;
   mode_ = Mode::writing;
   manner_.keep_alive = manner_.keep_alive && !server_->stopping;
+  for (const auto& part : response.parts) response.body += *part;
   std::string bytes = encode_head(response, response.body.size(), manner_.keep_alive);
   if (!manner_.head_only) bytes += response.body;
   write(std::move(bytes));

@@ -1,6 +1,7 @@
 // HTTP requests and responses, independent of any library, and the one format of all errors.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,6 +40,8 @@ struct Response {
   std::string type = "application/json";
   std::string body;
   Fields fields;  // in addition to Content-Type, Content-Length and Connection
+  // More of the body, after `body`. Many responses can share these parts, so that a large answer is in memory once.
+  std::vector<std::shared_ptr<const std::string>> parts{};
 };
 
 const char* reason_of(unsigned status);
