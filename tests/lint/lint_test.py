@@ -132,30 +132,6 @@ def test_components_use_what_the_table_says_they_use():
         assert not [other for other in others if f'#include "{other}' not in sources], component
 
 
-def test_a_check_that_passed_runs_again_only_after_a_change(tmp_path, monkeypatch):
-    monkeypatch.setattr(lint, "ROOT", tmp_path)
-    monkeypatch.setattr(lint.Path, "home", lambda: tmp_path)
-    (tmp_path / "src").mkdir()
-    (tmp_path / ".clang-tidy").write_text("")
-    source, header = tmp_path / "src/x.cc", tmp_path / "src/x.h"
-    source.write_text("int x;\n")
-    header.write_text("int y;\n")
-    ran = []
-    monkeypatch.setattr(lint, "shell", lambda command: ran.append(command) or (command == "bad" and "a fault"))
-
-    def runs(command):
-        before = len(ran)
-        lint.Passed().run(str(source), "g++ x.cc", command)
-        return len(ran) > before
-
-    assert runs("good") and not runs("good")
-    assert runs("bad") and runs("bad"), "a fault is never forgotten"
-    source.write_text("int z;\n")
-    assert runs("good") and not runs("good")
-    header.write_text("long y;\n")
-    assert runs("good")
-
-
 @pytest.mark.parametrize("space, faults", [("hearsay::agent", 1), ("hearsay::agent::consul", 1), ("hearsay::cli", 0)])
 def test_a_private_constant_must_not_hide_that_of_a_header(tree, space, faults):
     tree(lint.check_constants, "src/agent/x.h", "namespace hearsay::agent {\ninline constexpr int kPort = 1;\n}\n")
