@@ -6,10 +6,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)  # health checks of gRPC servers
 pkg_check_modules(NCURSES REQUIRED ncursesw)  # hearsay top
 
-hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)
-target_compile_options(hearsay_sim PRIVATE -ffp-contract=off)
-
-# ---- the product ----
+# Ninja starts with the targets that come first. The agent takes longest, and would otherwise end alone on one processor.
 include(HearsayPage)
 hearsay_library(agent FOLDERS http dns rpc agent
   APART agent/version.cc
@@ -17,6 +14,8 @@ hearsay_library(agent FOLDERS http dns rpc agent
   PRIVATE Boost::headers OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt
     PkgConfig::NGHTTP2 hearsay_page)
 set_source_files_properties(src/agent/version.cc PROPERTIES COMPILE_DEFINITIONS HEARSAY_VERSION_TEXT="${PROJECT_VERSION}")
+hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)
+target_compile_options(hearsay_sim PRIVATE -ffp-contract=off)
 hearsay_library(experiments FOLDERS cli/console experiments EXCEPT experiments/epidemic experiments/mpi
   APART experiments/ranks.cc
   PUBLIC hearsay_agent hearsay_sim

@@ -26,6 +26,11 @@ if("$ENV{CI}" STREQUAL "true" AND PROJECT_IS_TOP_LEVEL AND hearsay_compiler IN_L
 endif()
 cmake_dependent_option(HEARSAY_UNITY "Compile many sources as one; three times faster" OFF HEARSAY_DEVELOPER ON)
 set(HEARSAY_UNITY_MAX 1000 CACHE STRING "How many sources at most: few are quicker to build again after a change")
+# The scripts set this variable in the environment if the machine has less than 7 GB.
+option(HEARSAY_LITTLE_MEMORY "Compile the libraries in pieces, for which 1.5 GB are enough" $ENV{HEARSAY_LITTLE_MEMORY})
+if(HEARSAY_LITTLE_MEMORY AND HEARSAY_UNITY_MAX GREATER 30 AND NOT HEARSAY_PROFILE STREQUAL "RECORD")
+  set(HEARSAY_UNITY_MAX 30)
+endif()
 if(HEARSAY_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(hearsay_flags INTERFACE -Wno-subobject-linkage)  # nothing includes these sources
 endif()
@@ -105,7 +110,12 @@ function(hearsay_profile name)
   endif()
   # g++ looks for the profile beside the object.
   set(profile ${PROJECT_SOURCE_DIR}/profile/${name}.gcda)
-  configure_file(${profile} CMakeFiles/hearsay_${name}.dir/unity/${name}_0.cc.gcda COPYONLY)
+  get_target_property(pieces hearsay_${name} SOURCES)
+  list(FILTER pieces INCLUDE REGEX "/unity/${name}_[0-9]+\\.cc$")
+  foreach(piece IN LISTS pieces)
+    get_filename_component(piece ${piece} NAME)
+    configure_file(${profile} CMakeFiles/hearsay_${name}.dir/unity/${piece}.gcda COPYONLY)
+  endforeach()
   file(SHA256 ${profile} hash)  # compile again if the profile changes
   # g++ accepts --X for -fX. With -f, ccache would not know the option, and cache nothing.
   target_compile_options(hearsay_${name} PRIVATE -fprofile-use --profile-partial-training -fprofile-correction

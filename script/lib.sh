@@ -7,7 +7,39 @@ this_script=$(readlink -f "$0")
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$root" || exit
 
-jobs=$(nproc 2>/dev/null || echo 2)
+# Prints the megabytes of this machine's memory, or the lowest limit of this process's control groups.
+memory_megabytes() {
+  local least kinds group top file limit
+  least=$(($(sed -n 's/^MemTotal: *\([0-9]*\) kB$/\1/p' /proc/meminfo) / 1024))
+  while IFS=: read -r _ kinds group; do
+    case ,$kinds, in
+      ,,) top=/sys/fs/cgroup file=memory.max ;;
+      *,memory,*) top=/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
+      *) continue ;;
+    esac
+    while :; do
+      limit=$(cat "$top$group/$file") || true
+      if [[ $limit =~ ^[0-9]{1,18}$ ]] && ((limit >> 20 < least)); then least=$((limit >> 20)); fi
+      [[ $group == */* ]] || break
+      group=${group%/*}
+    done
+  done </proc/self/cgroup || true
+  echo "$least"
+}
+
+# A compiler takes up to 1.5 GB, but twice as much for each of the two largest libraries. With little memory, these are
+# compiled in pieces (cmake/HearsayTargets.cmake). HEARSAY_MEMORY_MB says how much memory the builds may use.
+memory=${HEARSAY_MEMORY_MB:-$(memory_megabytes 2>/dev/null || echo 8000)}
+[[ $memory =~ ^[1-9][0-9]{0,8}$ ]] || { echo "HEARSAY_MEMORY_MB must be a number of megabytes, such as 4000" >&2 && exit 2; }
+if ((memory < 7000)); then
+  export HEARSAY_LITTLE_MEMORY=ON
+  jobs=$((memory < 2000 ? 1 : (memory - 500) / 1500))
+else
+  export HEARSAY_LITTLE_MEMORY=OFF
+  jobs=$(((memory - 4000) / 1500))
+fi
+processors=$(nproc 2>/dev/null || echo 2)
+((jobs <= processors)) || jobs=$processors
 
 # Checkouts on this machine share compiled objects, wherever they are. Your own settings of ccache take precedence.
 if command -v ccache >/dev/null; then
@@ -43,7 +75,7 @@ configure() {
   make_build_folder
   # The checkout may have been moved or copied.
   [[ ! -e $cache || $(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache") -ef $root ]] || fresh=(--fresh)
-  cmake --preset "$1" "${fresh[@]}" >"build/$1.configure.log" 2>&1 || {
+  cmake --preset "$1" "${fresh[@]}" "-DHEARSAY_LITTLE_MEMORY=$HEARSAY_LITTLE_MEMORY" >"build/$1.configure.log" 2>&1 || {
     cat "build/$1.configure.log" >&2
     return 1
   }
