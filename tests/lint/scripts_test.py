@@ -82,3 +82,41 @@ def test_stopping_the_demo_ends_only_its_agents(checkout):
         assert agent.wait(timeout=60) < 0
         other.communicate(b"\n")
         assert other.returncode == 0
+
+
+@pytest.mark.parametrize("megabytes, expected", [(1000, "1 ON"), (3900, "2 ON"), (6900, "4 ON"), (7800, "2 OFF"),
+                                                 (16000, "8 OFF"), (64000, "16 OFF")])
+def test_the_memory_limits_the_compilers(checkout, megabytes, expected):
+    done = run("bash", "-c", ". script/lib.sh; echo $jobs $HEARSAY_LITTLE_MEMORY", cwd=checkout,
+               HEARSAY_MEMORY_MB=str(megabytes), OMP_NUM_THREADS="16")  # nproc prints this number
+    assert done.stdout.strip() == expected, done
+
+
+def parts_of(checkout, *words, failing="", megabytes=64000):
+    """Runs script/test with a stand-in for each part that has tests. Returns what ran, and the result."""
+    script = checkout / "script/stand-in"
+    script.write_text((checkout / "script/test").read_text().replace("\nif script/bootstrap", """
+        for part in $(compgen -A function part_ | grep -vE 'start_|background'); do
+          eval "$part() { echo $part >>ran; check $part test $part != part_$FAILING; }"
+        done
+        part_processes() { printf '%s\\n' "${folders[@]}" >>ran; }
+        build_program() { :; }
+        read_results() { :; }
+        if script/bootstrap"""))
+    (checkout / "ran").write_text("")
+    done = run("bash", script, *words, cwd=checkout, FAILING=failing, HEARSAY_MEMORY_MB=str(megabytes), OMP_NUM_THREADS="2")
+    return set((checkout / "ran").read_text().split()), done
+
+
+@pytest.mark.parametrize("megabytes", [2000, 64000])
+def test_continuous_integration_runs_the_default_and_the_deep_tests(checkout, megabytes):
+    default, deep, both = (parts_of(checkout, *words, megabytes=megabytes)[0] for words in ([], ["deep"], ["default", "deep"]))
+    assert "part_unit" in default and "part_tidy" in deep and not default & deep
+    assert both == (default | deep) - {"part_build_unit", "part_installable"}  # the part "unit" builds these
+
+
+@pytest.mark.parametrize("failing", ["lint", "tidy", "fuzz"])
+def test_a_failure_counts_also_in_the_background(checkout, failing):
+    ran, done = parts_of(checkout, "default", "deep", failing=failing)
+    parts = [part for part in ran if part.startswith("part_")]
+    assert done.returncode == 1 and done.stdout.splitlines()[-1] == f"hearsay: {len(parts) - 1} passed, 1 failed", done
