@@ -111,7 +111,8 @@ struct ListKv {
 // `most` keys, present or deleted, so its time is bounded.
 //
 // Each change gets a higher number than all that this node has seen before, even if it was written earlier. The
-// number is the time of the write (milliseconds since 1970 times 1024), unless the write arrives late.
+// number is the time of the write (milliseconds since 1970 times 1024), unless the write arrives late. Writing
+// the same value again is no change.
 struct KvPage {
   std::vector<KvEntry> entries;
   std::optional<std::string> after{};  // set if there is more: ask again with this

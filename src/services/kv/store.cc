@@ -232,12 +232,9 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     const Entry* before_it = find(record->key);
     const bool was_visible = before_it != nullptr && is_visible(*before_it);
     next.created = was_visible ? before_it->created : number;
-    if (!next.deleted || was_visible) {
-      changed.emplace_back(record->key);
-      next.changed = number;
-    } else if (before_it != nullptr) {
-      next.changed = before_it->changed;
-    }
+    const bool is_same_value = was_visible ? !next.deleted && next.value == before_it->value : next.deleted;
+    next.changed = !is_same_value ? number : before_it == nullptr ? 0 : before_it->changed;
+    if (!next.deleted || was_visible) changed.emplace_back(record->key);
     put(record->key, std::move(next), from);
   }
   if (before) {

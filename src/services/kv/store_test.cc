@@ -317,18 +317,20 @@ TEST(KvStore, an_entry_of_ours_that_was_deleted_is_forgotten_in_time_after_a_res
 TEST(KvStore, every_change_has_a_higher_number_than_all_before_it) {
   Store store{KvConfig{}};
   const auto write = [&](std::string_view key, std::uint64_t ms, std::string_view writer, bool deleted = false) {
+    const std::string value = std::to_string(ms / 2);
     take(store,
-         {{{.key = key, .value = "", .deleted = deleted, .writer = writer, .life = 1, .time = ms << 16}}, 0});
+         {{{.key = key, .value = value, .deleted = deleted, .writer = writer, .life = 1, .time = ms << 16}}, 0});
     return store.page({"p/"});
   };
   const KvPage first = write("p/a", kNowMs - 10, "n1");
   EXPECT_EQ(first.changed, (kNowMs - 10) * 1024);
   const KvPage late = write("p/late", kNowMs - 5000, "n2");
   EXPECT_GT(late.entries.at(1).changed, first.changed);
-  const KvPage again = write("p/a", kNowMs - 9, "n1");
+  const KvPage again = write("p/a", kNowMs - 8, "n1");
   EXPECT_EQ(again.entries.at(0).created, first.changed);
   EXPECT_GT(again.entries.at(0).changed, late.changed);
-  EXPECT_EQ(write("other", kNowMs - 8, "n1").changed, again.changed);
+  EXPECT_EQ(write("p/a", kNowMs - 7, "n1").changed, again.changed);  // the same value
+  EXPECT_EQ(write("other", kNowMs - 6, "n1").changed, again.changed);
   const KvPage deleted = write("p/late", kNowMs - 4000, "n2", true);
   EXPECT_GT(deleted.changed, again.changed);
   EXPECT_GT(write("p/late", kNowMs - 3000, "n2").entries.at(1).created, deleted.changed);
