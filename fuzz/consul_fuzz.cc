@@ -4,6 +4,7 @@
 
 #include "agent/checks/definition.h"
 #include "agent/consul/filter.h"
+#include "agent/consul/shapes.h"
 #include "fuzz/fuzz.h"
 #include "runtime/disk/json.h"
 
@@ -16,11 +17,12 @@ void try_filter(std::string_view text) {
       disk::parse_json(R"({"Service":{"Service":"web","Port":80,"Tags":["v1","eu"],
     "Meta":{"os":"linux"},"EnableTagOverride":false},"Checks":[{"Status":"passing"}],"Value":null})")
           .value();
-  const auto filter = agent::consul::Filter::parse(text);
+  const auto& example = agent::consul::example_of(agent::consul::Shape::health_row);
+  const auto filter = agent::consul::Filter::parse(text, example);
   if (!filter) return;
-  const auto accepted = filter->accepts(kRow);
-  const auto opposite = agent::consul::Filter::parse("not (" + std::string(text) + ")");
-  if (accepted && opposite) REQUIRE(opposite->accepts(kRow) == !*accepted);
+  const bool accepted = filter->accepts(kRow);
+  const auto opposite = agent::consul::Filter::parse("not (" + std::string(text) + ")", example);
+  if (opposite) REQUIRE(opposite->accepts(kRow) != accepted);
 }
 
 void try_registration(std::string_view text) {

@@ -166,7 +166,6 @@ Result<void> Agent::Impl::start_discovery() {
   options.certificate = certificate();
   options.member = config.node.name;
   options.is_ready = is_ready;
-  options.datacenter = datacenter_of(config);
   options.names = config.http_names;
   options.access = config.access;
   options.on_left = [weak = weak_from_this()] {

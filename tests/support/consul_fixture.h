@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <map>
 #include <memory>
@@ -18,9 +19,22 @@
 #include "hearsay/coordinates.h"
 #include "hearsay/kv.h"
 #include "http/parser.h"
+#include "services/kv/store.h"
 #include "support/api_fixture.h"
 
 namespace hearsay::agent::consul {
+
+// Tells the members later, as the real one does.
+class PostingCluster : public FakeCluster {
+ public:
+  explicit PostingCluster(asio::io_context& loop) : loop_(loop) {}
+  void members(std::function<void(Members, Now)> done) override {
+    asio::post(loop_, [this, done] { FakeCluster::members(done); });
+  }
+
+ private:
+  asio::io_context& loop_;
+};
 
 class ConsulTest : public testing::Test {
  protected:
@@ -88,10 +102,15 @@ class ConsulTest : public testing::Test {
                      make_member("n1", Status::alive, {{"rack", "7"}}), make_member("n3", Status::failed),
                      make_member("gone", Status::left)};
     cluster_.reads = [this](const std::any& question) { return on_question(question); };
-    cluster_.asks = [this](const std::any& command, const auto& done, const auto&) {
-      on_command(command, done);
+    cluster_.asks = [this](const std::any& command, const auto& done, const auto& part) {
+      if (std::any_cast<WatchKv>(&command) != nullptr) {
+        tell_keys_ = part;
+      } else {
+        on_command(command, done);
+      }
       return [] {};
     };
+    cluster_.rows[1].is_self = true;
     put("n1", "web-1", Health::passing, {"v1"});
     put("n2", "web-1", Health::warning, {"v1", "V2"});
     put("n3", "web-1", Health::passing, {"v2"}, Health::critical);
@@ -138,6 +157,8 @@ class ConsulTest : public testing::Test {
     instance.member = member;
     instance.member_address = parse_address("10.0.0.1:7946").value();
     instance.member_health = member_health;
+    instance.member_is_up = member_health != Health::critical;
+    instance.datacenter = facts_[member].datacenter;
     instance.created = instance.changed = ++version_;
     versions_[service_key(instance.service)] = version_;
     instances_.push_back(instance);
@@ -148,6 +169,28 @@ class ConsulTest : public testing::Test {
     ServiceChanged changed;
     changed.service = service;
     server_->on_notice({kNow, Told(changed)});
+  }
+
+  // ---- the keys ----
+  // `ms`: when it was written; 0: after all others.
+  KvVersion write_keys(const std::vector<KvChange>& changes, std::uint64_t ms = 0) {
+    KvVersion version{(ms == 0 ? ++version_ + 1'766'208'941'000 : ms) << 16, ms == 0 ? "n1" : "n2"};
+    std::vector<wire::KvRecord> records;
+    for (const KvChange& change : changes) {
+      records.push_back({change.key, change.value ? std::string_view(*change.value) : "", !change.value,
+                         changes.size() > 1, 0, version.writer, 0, version.time});
+    }
+    std::vector<std::string> keys;
+    store_.take(records, std::nullopt, version.time >> 16, keys);
+    KvUpdates news;
+    for (const std::string& key : keys) news.updates.push_back({key, {}, version});
+    if (tell_keys_) tell_keys_(news);
+    return version;
+  }
+  std::map<std::string, std::string> stored() const {
+    std::map<std::string, std::string> all;
+    for (const KvEntry& entry : store_.list({})) all[entry.key] = entry.value;
+    return all;
   }
 
   std::any on_question(const std::any& question) const {
@@ -178,16 +221,17 @@ class ConsulTest : public testing::Test {
     if (std::any_cast<ReadState>(&question) != nullptr) return std::optional<NodeState>();
     if (std::any_cast<ReadEvents>(&question) != nullptr) return events_;
     if (const auto* key = std::any_cast<ReadKv>(&question)) {
-      const auto found = store_.find(key->key);
-      return found == store_.end() ? std::optional<KvEntry>() : std::optional(found->second);
+      const auto seen = store_.see(key->key);
+      return seen.is_there() ? std::optional(store_.read(seen)) : std::nullopt;
     }
-    if (std::any_cast<ListKv>(&question) == nullptr) return {};
-    const auto& list = std::any_cast<const ListKv&>(question);
-    std::vector<KvEntry> out;
-    for (const auto& [name, entry] : store_) {
-      if (name.starts_with(list.prefix) && name > list.after && out.size() < list.most) out.push_back(entry);
+    if (const auto* page = std::any_cast<ReadKvPage>(&question)) {
+      if (on_page_) on_page_();
+      return store_.page(*page);
     }
-    return out;
+    if (const auto* of = std::any_cast<ReadMemberFacts>(&question))
+      return facts_.contains(of->member) ? facts_.at(of->member) : MemberFacts{};
+    if (std::any_cast<ReadCatalogueVersion>(&question) != nullptr) return version_;
+    return {};
   }
 
   void on_command(const std::any& command, const Services::AnyDone& done) {
@@ -196,18 +240,10 @@ class ConsulTest : public testing::Test {
     };
     if (const auto* write = std::any_cast<WriteKv>(&command)) {
       for (const KvChange& change : write->changes) {
-        if (!change.value && !store_.contains(change.key)) return answer(fail(Errc::not_found, "no such key"));
+        if (!change.value && !store_.see(change.key).is_there())
+          return answer(fail(Errc::not_found, "no such key"));
       }
-      const KvVersion version{(++version_ + 1'766'208'941'000) << 16, "n1"};
-      KvChanged changed;
-      for (const KvChange& change : write->changes) {
-        store_.erase(change.key);
-        if (change.value) store_[change.key] = {change.key, *change.value, version};
-        changed.keys.push_back(change.key);
-        ++changed.count;
-      }
-      answer(boxed(version));
-      return server_->on_notice({kNow, Told(changed)});
+      return answer(boxed(write_keys(write->changes)));
     }
     if (const auto* fire = std::any_cast<FireEvent>(&command)) {
       events_.push_back({{++version_}, fire->name, fire->payload});
@@ -220,18 +256,25 @@ class ConsulTest : public testing::Test {
       versions_[service_key(given.service)] = version_;
     } else if (const auto* gone = std::any_cast<DeregisterService>(&command)) {
       std::erase_if(instances_, [&](const auto& one) { return one.member == "n1" && one.id == gone->id; });
+      versions_[service_key(gone->id)] = ++version_;
+    } else if (const auto* own = std::any_cast<PublishMemberChecks>(&command)) {
+      facts_["n1"].checks = own->checks;
+      ++version_;
     }
     answer(boxed(NodeState{}));
   }
 
   std::vector<FoundInstance> instances_;
   std::map<std::string, std::uint64_t> versions_;
-  std::map<std::string, KvEntry> store_;
+  std::map<std::string, MemberFacts> facts_;
+  services::kv::Store store_{KvConfig{}};
+  Services::AnyPart tell_keys_;
+  std::function<void()> on_page_;  // called before a page of keys is read
   std::vector<UserEvent> events_;
   std::uint64_t version_ = 1000;
 
   asio::io_context loop_;
-  FakeCluster cluster_;
+  PostingCluster cluster_{loop_};
   Log log_{LogLevel::error, LogFormat::text};
   LocalServices services_{loop_, cluster_, log_, ""};
   std::unique_ptr<Server> server_;

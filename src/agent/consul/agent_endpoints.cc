@@ -1,8 +1,12 @@
 // /v1/agent: what this agent says about itself, its services and its members, and how members join and leave.
+#include <fmt/format.h>
+
+#include <boost/json/serialize.hpp>
+
 #include "agent/checks/local_services.h"
 #include "agent/consul/endpoint.h"
-#include "agent/consul/selection.h"
 #include "agent/version.h"
+#include "base/hash.h"
 #include "http/json.h"
 
 namespace hearsay::agent::consul {
@@ -10,13 +14,10 @@ namespace {
 
 namespace json = boost::json;
 
-// The version of Consul whose API this resembles most. Some clients read it as a number.
-constexpr std::string_view kLikeConsul = "1.11.0";
-
 Found read_self(const Context& context, const Call& call) {
-  const Member* self = call.nodes.find(context.self);
+  const Member* self = call.nodes->find(context.self);
   const std::string like = std::string(kLikeConsul) + "+hearsay." + std::string(agent::version());
-  json::object config{{"Datacenter", text_of(context.objects.datacenter())},
+  json::object config{{"Datacenter", text_of(context.objects.own_datacenter(*call.nodes))},
                       {"NodeName", text_of(context.self)},
                       {"NodeID", text_of(node_id(context.self))},
                       {"Server", false},
@@ -31,82 +32,107 @@ Found read_self(const Context& context, const Call& call) {
 }
 
 Found read_members(const Context& context, const Call& call) {
-  json::array rows;
-  // There is no second cluster of servers in other datacenters.
-  if (has(call.request, "wan") || call.nodes.members() == nullptr) return found(list_answer(call.request, rows));
-  for (const Member& member : *call.nodes.members()) rows.push_back(context.objects.member(member));
-  return found(list_answer(call.request, std::move(rows)));
+  if (const std::string segment = value_of(call.request, "segment"); !segment.empty() && segment != "_all")
+    return found(text_answer(400, "hearsay has no network segments; leave out ?segment"));
+  return {[&](Rows& out) {
+    out.begin_list(Shape::member);
+    if (read_switch(call.request, "wan") != false) return;  // there are no servers, which would form that pool
+    std::vector<const Member*> members;
+    for (const Member& member : *call.nodes->members()) members.push_back(&member);
+    out.each(std::move(members), [&](const Member* member) { out.add(context.objects.member(*member)); });
+  }};
 }
 
-json::object own_service(const Context& context, const ServiceInstance& instance) {
-  json::object row = context.objects.service(instance, 0, 0);
-  row["Datacenter"] = text_of(context.objects.datacenter());
-  return row;
-}
-
+// Clients wait for a change of it with its hash in place of an index.
 Found read_own_service(const Context& context, const Call& call) {
-  for (const LocalInstance& local : context.services.instances()) {
-    const ServiceInstance& instance = local.definition.instance;
-    if (instance.id == call.name) return found(json_answer(call.request, own_service(context, instance)));
-  }
-  return found(text_answer(404, "unknown service ID: " + http::clean_text(call.name)));
+  return {[&](Rows& out) {
+    for (const LocalInstance& local : context.services.instances()) {
+      if (local.definition.instance.id != call.name) continue;
+      json::object service = context.objects.own_service(local.definition.instance, *call.nodes);
+      out.index = base::quick_hash(as_bytes(json::serialize(service)));
+      const std::string hash = fmt::format("{:x}", *out.index);
+      service["ContentHash"] = hash;
+      http::Response response = json_answer(call.request, service);
+      response.fields.emplace_back("X-Consul-ContentHash", hash);
+      return out.answer(std::move(response));
+    }
+    out.answer(text_answer(404, "unknown service ID: " + http::clean_text(call.name)));
+  }};
 }
 
 Found read_own_services(const Context& context, const Call& call) {
-  json::object rows;
-  for (const LocalInstance& local : context.services.instances()) {
-    json::object row = own_service(context, local.definition.instance);
-    const json::string id = row.at("ID").as_string();
-    rows[id] = std::move(row);
-  }
-  return found(map_answer(call.request, std::move(rows)));
+  return {[&](Rows& out) {
+    out.begin_map(Shape::service);
+    out.each(context.services.instances(), [&](const LocalInstance& local) {
+      const ServiceInstance& instance = local.definition.instance;
+      out.add(instance.id, context.objects.own_service(instance, *call.nodes));
+    });
+  }};
 }
 
-Found read_own_checks(const Context& context, const Call& call) {
-  json::object rows;
-  for (const CheckStatus& check : context.services.member_checks())
-    rows[text_of(check.definition.id)] = context.objects.check(context.self, check, nullptr);
-  for (const LocalInstance& local : context.services.instances()) {
-    for (const CheckStatus& check : local.checks)
-      rows[text_of(check.definition.id)] = context.objects.check(context.self, check, &local.definition.instance);
-  }
-  return found(map_answer(call.request, std::move(rows)));
+// Nobody has registered the checks of the machine, and nobody can remove them. So they are only listed while they
+// explain why this member is not healthy.
+std::vector<CheckStatus> listed_member_checks(const Context& context) {
+  std::vector<CheckStatus> checks = context.services.member_checks();
+  const Health worst = context.services.member_health();
+  std::erase_if(checks, [&](const CheckStatus& check) {
+    return check.kind == "machine" && (check.health == Health::passing || check.health > worst);
+  });
+  return checks;
+}
+
+Found read_own_checks(const Context& context, const Call&) {
+  return {[&](Rows& out) {
+    out.begin_map(Shape::check);
+    for (const CheckStatus& check : listed_member_checks(context))
+      out.add(check.definition.id, context.objects.own_check(check, nullptr));
+    out.each(context.services.instances(), [&](const LocalInstance& local) {
+      for (const CheckStatus& check : local.checks)
+        out.add(check.definition.id, context.objects.own_check(check, &local.definition.instance));
+    });
+  }};
 }
 
 // For load balancers: the status says whether an instance should get requests. Of several, the worst counts.
-http::Response own_health(const Context& context, const Call& call, const std::string& wanted, bool by_id) {
-  const std::vector<CheckStatus> of_member = context.services.member_checks();
+template <bool by_id>
+Found read_own_health(const Context& context, const Call& call) {
+  const std::string format = value_of(call.request, "format");
+  if (!format.empty() && format != "text" && format != "json")
+    return found(text_answer(400, "?format is text or json"));
+  const std::vector<CheckStatus> of_member = listed_member_checks(context);
   const Health member_health = context.services.member_health();
-  std::optional<Health> worst;
+  Health worst = Health::passing;
+  bool any_maintenance = false;
   json::array rows;
   for (const LocalInstance& local : context.services.instances()) {
     const ServiceInstance& instance = local.definition.instance;
-    if ((by_id ? instance.id : instance.service) != wanted) continue;
-    const Health health = std::max(member_health, local.health);
-    worst = std::max(worst.value_or(health), health);
+    if ((by_id ? instance.id : instance.service) != call.name) continue;
     json::array checks;
-    for (const CheckStatus& check : of_member)
-      checks.push_back(context.objects.check(context.self, check, nullptr));
-    for (const CheckStatus& check : local.checks)
-      checks.push_back(context.objects.check(context.self, check, &instance));
-    rows.push_back(json::object{{"AggregatedStatus", name_of(health)},
-                                {"Service", context.objects.service(instance, 0, 0)},
+    bool maintenance = false;
+    const auto add = [&](const CheckStatus& check, const ServiceInstance* owner) {
+      maintenance = maintenance || check.kind == kMaintenanceCheck;
+      checks.push_back(context.objects.own_check(check, owner));
+    };
+    for (const CheckStatus& check : of_member) add(check, nullptr);
+    for (const CheckStatus& check : local.checks) add(check, &instance);
+    const Health health = std::max(member_health, local.health);
+    worst = std::max(worst, health);
+    any_maintenance = any_maintenance || maintenance;
+    rows.push_back(json::object{{"AggregatedStatus", maintenance ? "maintenance" : name_of(health)},
+                                {"Service", context.objects.own_service(instance, *call.nodes)},
                                 {"Checks", std::move(checks)}});
   }
-  if (!worst) return text_answer(404, "this agent has no such service");
-  const unsigned status = *worst == Health::passing ? 200 : *worst == Health::warning ? 429 : 503;
-  if (value_of(call.request, "format") == "text") return text_answer(status, name_of(*worst));
-  http::Response response =
-      by_id ? json_answer(call.request, rows.front()) : json_answer(call.request, json::value(std::move(rows)));
+  const unsigned status = rows.empty()               ? 404
+                          : worst == Health::passing ? 200
+                          : worst == Health::warning ? 429
+                                                     : 503;
+  if (format == "text" && rows.empty()) return found(text_answer(status, "this agent has no such service"));
+  if (format == "text") return found(text_answer(status, any_maintenance ? "maintenance" : name_of(worst)));
+  if (by_id && rows.empty())
+    rows.push_back(json::object{{"AggregatedStatus", "critical"}, {"Service", nullptr}, {"Checks", nullptr}});
+  http::Response response = by_id ? json_answer(call.request, rows.front()) : json_answer(call.request, rows);
   response.status = status;
-  return response;
-}
-
-Found read_health_by_name(const Context& context, const Call& call) {
-  return found(own_health(context, call, call.name, false));
-}
-Found read_health_by_id(const Context& context, const Call& call) {
-  return found(own_health(context, call, call.name, true));
+  return found(std::move(response));
 }
 
 Cluster::Done answer_when_done(const Reply& reply) {
@@ -142,14 +168,14 @@ void leave_cluster(const Context& context, const Call&, const Reply& reply) {
 
 std::vector<Endpoint> agent_endpoints() {
   return {{"GET", "/v1/agent/self", &read_self},
-          {"GET", "/v1/agent/members", &read_members},
-          {"GET", "/v1/agent/services", &read_own_services},
-          {"GET", "/v1/agent/service/", &read_own_service},
-          {"GET", "/v1/agent/checks", &read_own_checks},
-          {"GET", "/v1/agent/health/service/name/", &read_health_by_name},
-          {"GET", "/v1/agent/health/service/id/", &read_health_by_id},
-          {"PUT", "/v1/agent/join/", &join_cluster},
-          {"PUT", "/v1/agent/force-leave/", &force_leave},
+          {"GET", "/v1/agent/members", &read_members, "wan segment filter"},
+          {"GET", "/v1/agent/services", &read_own_services, "filter"},
+          {"GET", "/v1/agent/service/", &read_own_service, "hash", Topic::catalogue},
+          {"GET", "/v1/agent/checks", &read_own_checks, "filter"},
+          {"GET", "/v1/agent/health/service/name/", &read_own_health<false>, "format"},
+          {"GET", "/v1/agent/health/service/id/", &read_own_health<true>, "format"},
+          {"PUT", "/v1/agent/join/", &join_cluster, "wan"},
+          {"PUT", "/v1/agent/force-leave/", &force_leave, "prune"},
           {"PUT", "/v1/agent/leave", &leave_cluster}};
 }
 

@@ -25,8 +25,9 @@ TEST_F(ConsulTest, a_row_of_health_has_exactly_the_fields_of_consul) {
   EXPECT_THAT(names_in(row), ElementsAre("Checks", "Node", "Service"));
   EXPECT_THAT(names_in(row.at("Node")), ElementsAre("Address", "CreateIndex", "Datacenter", "ID", "Meta",
                                                     "ModifyIndex", "Node", "TaggedAddresses"));
-  EXPECT_THAT(names_in(row.at("Service")), ElementsAre("Address", "CreateIndex", "EnableTagOverride", "ID", "Meta",
-                                                       "ModifyIndex", "Port", "Service", "Tags", "Weights"));
+  EXPECT_THAT(names_in(row.at("Service")),
+              ElementsAre("Address", "Connect", "CreateIndex", "EnableTagOverride", "ID", "Meta", "ModifyIndex",
+                          "Port", "Proxy", "Service", "Tags", "Weights"));
   EXPECT_THAT(names_in(row.at("Checks").at(0)),
               ElementsAre("CheckID", "CreateIndex", "Definition", "ModifyIndex", "Name", "Node", "Notes", "Output",
                           "ServiceID", "ServiceName", "ServiceTags", "Status", "Type"));
@@ -41,7 +42,6 @@ TEST_F(ConsulTest, catalogue_and_health_have_the_same_rows_in_the_same_order) {
     const auto catalogue = get(std::string("/v1/catalog/service/web") + query);
     EXPECT_EQ(health.each("Node", "Node"), catalogue.each("", "Node")) << query;
     EXPECT_EQ(health.each("Node", "ID"), catalogue.each("", "ID")) << query;
-    EXPECT_EQ(health.index(), catalogue.index());
   }
   EXPECT_THAT(get("/v1/catalog/service/web").each("", "Node"), ElementsAre("n1", "n2", "n3"));
   EXPECT_THAT(get("/v1/catalog/service/web?near=_agent").each("", "Node"), ElementsAre("n1", "n3", "n2"));
@@ -49,8 +49,9 @@ TEST_F(ConsulTest, catalogue_and_health_have_the_same_rows_in_the_same_order) {
   EXPECT_THAT(get("/v1/catalog/service/web?tag=v1&tag=v2").each("", "Node"), ElementsAre("n2"));
   EXPECT_THAT(names_in(get("/v1/catalog/service/web").body.at(0)),
               ElementsAre("Address", "CreateIndex", "Datacenter", "ID", "ModifyIndex", "Node", "NodeMeta",
-                          "ServiceAddress", "ServiceEnableTagOverride", "ServiceID", "ServiceKind", "ServiceMeta",
-                          "ServiceName", "ServicePort", "ServiceTags", "ServiceWeights", "TaggedAddresses"));
+                          "ServiceAddress", "ServiceConnect", "ServiceEnableTagOverride", "ServiceID",
+                          "ServiceKind", "ServiceMeta", "ServiceName", "ServicePort", "ServiceProxy", "ServiceTags",
+                          "ServiceWeights", "TaggedAddresses"));
 }
 
 TEST_F(ConsulTest, only_passing_instances_of_living_members_are_passing) {
@@ -88,7 +89,7 @@ TEST_F(ConsulTest, unknown_services_and_nodes_are_empty_and_not_missing) {
     const auto answer = get(target);
     EXPECT_EQ(answer.status, 200u) << target;
     EXPECT_EQ(answer.text, "[]") << target;
-    EXPECT_EQ(answer.index(), "1") << target;
+    EXPECT_GT(std::stoull(answer.index()), 0u) << target;
   }
   EXPECT_EQ(get("/v1/catalog/node/none").text, "null");
   EXPECT_EQ(get("/v1/health/service/").status, 400u);
@@ -127,6 +128,58 @@ TEST_F(ConsulTest, checks_are_found_by_node_and_by_state) {
   EXPECT_THAT(get("/v1/health/state/critical").each("", "CheckID"), ElementsAre("serfHealth"));
   EXPECT_THAT(get("/v1/health/state/any?filter=CheckID!=serfHealth").body.as_array().size(), 3u);
   EXPECT_EQ(get("/v1/health/state/fine").status, 400u);
+}
+
+TEST_F(ConsulTest, a_node_in_maintenance_does_not_look_dead) {
+  facts_["n1"] = {"", Health::critical, {{"_node_maintenance", "", "maintenance", Health::critical, "new disk"}}};
+  facts_["n2"] = {"", Health::warning, {}};  // an older release does not name its checks
+  const auto checks = get("/v1/health/node/n1");
+  EXPECT_THAT(checks.each("", "CheckID"), ElementsAre("serfHealth", "_node_maintenance", "service:web-1"));
+  EXPECT_THAT(checks.each("", "Status"), ElementsAre("passing", "critical", "passing"));
+  EXPECT_EQ(checks.body.at(1).at("Notes").as_string(), "new disk");
+  EXPECT_THAT(get("/v1/health/node/n2").each("", "Status"), ElementsAre("passing", "warning", "warning"));
+}
+
+TEST_F(ConsulTest, each_member_is_in_its_own_datacenter) {
+  facts_["n1"].datacenter = "West";
+  cluster_.rows[0].zone = "east";
+  put("n1", "db-1", Health::passing, {});
+  put("n2", "db-1", Health::passing, {}).datacenter = "east";
+  EXPECT_EQ(get("/v1/catalog/datacenters").text, R"(["west","dc1","east"])");
+  EXPECT_THAT(get("/v1/catalog/service/db").each("", "Datacenter"), ElementsAre("west", "east"));
+  EXPECT_THAT(get("/v1/health/service/db?dc=east").each("Node", "Node"), ElementsAre("n2"));
+  EXPECT_THAT(get("/v1/catalog/nodes?dc=west").each("", "Node"), ElementsAre("n1"));
+  EXPECT_EQ(get("/v1/catalog/services?dc=dc1").text, R"({"web":["V2","v1","v2"]})");
+  EXPECT_EQ(get("/v1/catalog/node/n1?dc=east").text, "null");
+  EXPECT_EQ(get("/v1/kv/?keys&dc=north").status, 500u);
+  EXPECT_EQ(ask("PUT", "/v1/event/fire/x?dc=east").status, 501u);
+}
+
+TEST_F(ConsulTest, an_index_moves_only_with_what_it_stands_for) {
+  const auto before = get("/v1/health/service/web").body.at(0);
+  const std::string created = get("/v1/catalog/service/web").index();
+  FoundInstance& web = instances_.front();
+  web.health = web.checks.front().health = Health::critical;
+  versions_["web"] = web.changed = ++version_;
+  const auto after = get("/v1/health/service/web").body.at(0);
+  EXPECT_EQ(after.at("Node"), before.at("Node"));
+  EXPECT_EQ(after.at("Service"), before.at("Service"));
+  EXPECT_EQ(after.at("Checks").at(1).at("CreateIndex"), before.at("Checks").at(1).at("CreateIndex"));
+  EXPECT_NE(after.at("Checks").at(1).at("ModifyIndex"), before.at("Checks").at(1).at("ModifyIndex"));
+  EXPECT_EQ(get("/v1/catalog/service/web").index(), created);
+
+  const auto waits = begin_to_wait("/v1/health/service/web");
+  cluster_.rows[1].tags["rack"] = "9";
+  MemberChange change;
+  change.what = MemberChange::What::updated;
+  server_->on_notice({kNow, change});
+  EXPECT_EQ(waits->answer().body.at(0).at("Node").at("CreateIndex"), before.at("Node").at("CreateIndex"));
+}
+
+TEST_F(ConsulTest, a_node_has_its_services_as_a_map_or_a_list) {
+  EXPECT_EQ(get("/v1/catalog/node-services/n1").body.at("Services").at(0),
+            get("/v1/catalog/node/N1?pretty").body.at("Services").at("web-1"));
+  EXPECT_TRUE(get("/v1/catalog/node/n1?filter=Port==81").body.at("Services").as_object().empty());
 }
 
 TEST_F(ConsulTest, a_filter_that_is_not_understood_is_refused) {

@@ -46,12 +46,11 @@ Found read_events(const Context& context, const Call& call) {
   std::erase_if(events, [&](const UserEvent& event) { return !name.empty() && event.name != name; });
   if (events.size() > kEventsListedMax)
     events.erase(events.begin(), events.end() - static_cast<std::ptrdiff_t>(kEventsListedMax));
-  const std::uint64_t index = events.empty() ? Indexes::kNone : index_of_event(event_id(events.back()));
-  return {index, [&call, events = std::move(events)] {
-            json::array rows;
-            for (const UserEvent& event : events) rows.push_back(event_view(event));
-            return json_answer(call.request, rows);
-          }};
+  return {[listed = std::move(events)](Rows& out) {
+    out.index = listed.empty() ? Indexes::kNone : index_of_event(event_id(listed.back()));
+    out.begin_list(Shape::event);
+    out.each(listed, [&](const UserEvent& event) { out.add(event_view(event)); });
+  }};
 }
 
 void fire_event(const Context& context, const Call& call, const Reply& reply) {
@@ -59,7 +58,7 @@ void fire_event(const Context& context, const Call& call, const Reply& reply) {
   for (const char* filter : {"node", "service", "tag"}) {
     if (value_of(call.request, filter).empty()) continue;
     return reply->respond(text_answer(
-        501, "hearsay sends each event to all members; put the ones it is for into its name or its payload"));
+        501, "hearsay sends each event to all members; name the ones that it is for in its name or its payload"));
   }
   const FireEvent event{call.name, call.request.body};
   context.cluster.ask(event, [reply, event, pretty = call.request](const Result<FiredEvent>& fired) {
@@ -71,7 +70,8 @@ void fire_event(const Context& context, const Call& call, const Reply& reply) {
 }  // namespace
 
 std::vector<Endpoint> event_endpoints() {
-  return {{"PUT", "/v1/event/fire/", &fire_event}, {"GET", "/v1/event/list", &read_events, Topic::events}};
+  return {{"PUT", "/v1/event/fire/", &fire_event, "node service tag"},
+          {"GET", "/v1/event/list", &read_events, "name", Topic::events}};
 }
 
 }  // namespace hearsay::agent::consul

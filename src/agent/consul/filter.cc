@@ -20,25 +20,9 @@ std::string field_text(const std::vector<std::string>& field) {
   return out;
 }
 
-// The keys of these objects are free, so that a missing one is no fault.
-bool is_map(std::string_view name) {
-  return name.ends_with("Meta") || name == "Tags" || name == "TaggedAddresses" || name == "ServiceTaggedAddresses";
-}
-
-// Null: the map has no such key. Errors: the object has no such field.
-Result<const json::value*> find_field(const json::value& object, const std::vector<std::string>& field) {
-  const json::value* at = &object;
-  std::string_view above;
-  for (const std::string& part : field) {
-    const json::value* next =
-        at->is_object() ? at->get_object().if_contains(json::string_view(part.data(), part.size())) : nullptr;
-    if (next == nullptr && at->is_object() && is_map(above)) return nullptr;
-    if (next == nullptr)
-      return fail(Errc::invalid_argument, "there is no field \"" + field_text(field) + "\" to filter by");
-    at = next;
-    above = part;
-  }
-  return at;
+// Null: there is no such field.
+const json::value* field_in(const json::value* object, std::string_view name) {
+  return object != nullptr && object->is_object() ? object->get_object().if_contains(name) : nullptr;
 }
 
 std::string_view text_in(const json::value& value) {
@@ -127,7 +111,8 @@ class FilterParser {
       if (!take("empty")) return wrong("\"empty\"");
       if (left.kind != Kind::word) return wrong_field(left);
       term.kind = Term::Kind::empty;
-      return opposite ? inverse(std::move(term)) : Result<Term>(std::move(term));
+      term.is_opposite = opposite;
+      return term;
     }
     const bool opposite = take("not");
     if (take("in")) {
@@ -136,7 +121,8 @@ class FilterParser {
       term.field = token_.field;
       term.value = left.text;
       step();
-      return opposite ? inverse(std::move(term)) : Result<Term>(std::move(term));
+      term.is_opposite = opposite;
+      return term;
     }
     if (take("contains")) {
       term.kind = Term::Kind::contains;
@@ -157,7 +143,8 @@ class FilterParser {
       if (!term.pattern) return wrong("a regular expression without flags, \\b and named classes");
     }
     step();
-    return opposite ? inverse(std::move(term)) : Result<Term>(std::move(term));
+    term.is_opposite = opposite;
+    return term;
   }
 
   bool is_word(std::string_view word) const { return token_.kind == Kind::word && token_.text == word; }
@@ -239,37 +226,60 @@ class FilterParser {
   unsigned depth_ = 0;
 };
 
-Result<Filter> Filter::parse(std::string_view text) {
+Result<Filter> Filter::parse(std::string_view text, const json::value& example) {
   if (text.size() > kFilterBytesMax) {
     return fail(Errc::invalid_argument,
                 "the filter is longer than " + std::to_string(kFilterBytesMax) + " characters");
   }
   auto root = FilterParser(text).parse();
   if (!root) return Failure(root.error());
+  if (auto fault = fault_of(*root, example)) return Failure(*std::move(fault));
   Filter filter;
+  filter.example_ = &example;
   filter.root_ = *std::move(root);
   return filter;
 }
 
-Result<bool> Filter::holds(const Term& term, const json::value& object) {
-  if (term.kind == Term::Kind::inverse) {
-    return holds(term.terms.front(), object).map([](bool held) { return !held; });
+std::optional<Error> Filter::fault_of(const Term& term, const json::value& example) {
+  for (const Term& one : term.terms) {
+    if (auto fault = fault_of(one, example)) return fault;
   }
-  if (term.kind == Term::Kind::all || term.kind == Term::Kind::any) {
-    // All are looked at, so that a wrong field is always reported.
-    const bool is_all = term.kind == Term::Kind::all;
-    bool held = is_all;
-    for (const Term& one : term.terms) {
-      const auto result = holds(one, object);
-      if (!result) return result;
-      held = is_all ? held && *result : held || *result;
-    }
-    return held;
+  if (term.field.empty()) return std::nullopt;
+  const json::value* at = &example;
+  for (const std::string& part : term.field) {
+    if (at->is_array()) at = &at->get_array().front();
+    const json::value* any = field_in(at, "*");
+    at = any != nullptr ? any : field_in(at, part);
+    if (at == nullptr)
+      return Error{Errc::invalid_argument, "there is no field \"" + field_text(term.field) + "\" to filter by", ""};
   }
-  const auto found = find_field(object, term.field);
-  if (!found) return Failure(found.error());
-  if (*found == nullptr) return term.kind == Term::Kind::empty;
-  return compare(term, **found);
+  const auto compared = compare(term, *at);
+  return compared ? std::nullopt : std::optional(compared.error());
+}
+
+bool Filter::holds(const Term& term, const json::value& object) const {
+  const auto is_true = [&](const Term& one) { return holds(one, object); };
+  if (term.kind == Term::Kind::all) return std::ranges::all_of(term.terms, is_true);
+  if (term.kind == Term::Kind::any) return std::ranges::any_of(term.terms, is_true);
+  if (term.kind == Term::Kind::inverse) return !is_true(term.terms.front());
+  return holds(term, 0, &object, *example_);
+}
+
+bool Filter::holds(const Term& term, std::size_t depth, const json::value* found, const json::value& example) {
+  const bool holds_for_nothing = (term.kind == Term::Kind::empty) != term.is_opposite;
+  if (depth == term.field.size()) {
+    if (found == nullptr && example.is_structured()) return holds_for_nothing;
+    return compare(term, found == nullptr ? example : *found).value_or(false) != term.is_opposite;
+  }
+  if (example.is_array()) {
+    return found != nullptr && found->is_array() && std::ranges::any_of(found->get_array(), [&](const auto& entry) {
+             return holds(term, depth, &entry, example.get_array().front());
+           });
+  }
+  const json::value* next = field_in(found, term.field[depth]);
+  const json::value* any = field_in(&example, "*");
+  if (any != nullptr && next == nullptr) return holds_for_nothing;  // the map does not have this key
+  return holds(term, depth + 1, next, any != nullptr ? *any : example.at(term.field[depth]));
 }
 
 Result<bool> Filter::compare(const Term& term, const json::value& found) {

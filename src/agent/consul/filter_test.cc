@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "agent/consul/shapes.h"
 #include "http/json.h"
 
 namespace hearsay::agent::consul {
@@ -10,7 +11,9 @@ namespace {
 const char* const kFilteredRow = R"({
   "Node": {"Node": "db1", "Meta": {"os": "linux", "rack row": "7"}},
   "Service": {"Service": "web", "ID": "web-1", "Port": 80, "Tags": ["v1", "eu"], "Meta": {}, "EnableTagOverride": false},
-  "Checks": [{"Status": "passing"}]})";
+  "Checks": [{"Status": "passing", "ServiceTags": []}, {"Status": "warning", "ServiceTags": ["v1"]}]})";
+
+Result<Filter> parse_filter(std::string_view text) { return Filter::parse(text, example_of(Shape::health_row)); }
 
 struct FilterCase {
   const char* text;
@@ -46,17 +49,27 @@ TEST(ConsulFilter, expressions_mean_the_same_as_in_consul) {
            {R"(Node.Node not matches "^db")", false},
            {R"(not Service.Service == "web")", false},
            {R"(not not Service.Service == "web")", true},
+           // Any entry of a list counts.
+           {"Checks.Status == warning", true},
+           {"Checks.Status != warning", true},
+           {"not Checks.Status == warning", false},
+           {"Checks.Status == critical", false},
+           {"v1 in Checks.ServiceTags", true},
+           // Fields that are left out are empty.
+           {R"(Service.Kind != "connect-proxy")", true},
+           {"Service.Connect.Native == false", true},
+           {"Service.Proxy.Upstreams is empty", true},
+           {"Service.Proxy.Upstreams.DestinationName != db", false},
+           {"Service.TaggedAddresses.wan.Port == 0", false},
            // "and" binds tighter than "or", "not" tighter than both.
            {"Service.Port == 80 or Service.Port == 1 and Service.Port == 2", true},
            {"(Service.Port == 80 or Service.Port == 1) and Service.Port == 2", false},
            {"not Service.Port == 1 and Service.Port == 80", true},
            {R"( ( Service.Service == "w\"eb" ) )", false},
        }) {
-    const auto filter = Filter::parse(text);
+    const auto filter = parse_filter(text);
     ASSERT_TRUE(filter) << text << ": " << filter.error().cause;
-    const auto accepted = filter->accepts(row);
-    ASSERT_TRUE(accepted) << text << ": " << accepted.error().cause;
-    EXPECT_EQ(*accepted, accepts) << text;
+    EXPECT_EQ(filter->accepts(row), accepts) << text;
   }
 }
 
@@ -85,19 +98,18 @@ TEST(ConsulFilter, what_is_not_understood_is_an_error_and_never_ignored) {
                            "a == 1 and",
                            "and",
                            "a == 1 or or"}) {
-    EXPECT_FALSE(Filter::parse(text)) << text;
+    EXPECT_FALSE(parse_filter(text)) << text;
   }
-  EXPECT_FALSE(Filter::parse(std::string(kFilterBytesMax + 1, 'a')));
-  EXPECT_FALSE(Filter::parse(std::string(kFilterDepthMax + 1, '(') + "a == 1"));
-  EXPECT_EQ(Filter::parse("Port == ?").error().cause, "the filter is wrong at character 9: expected a value");
+  EXPECT_FALSE(parse_filter(std::string(kFilterBytesMax + 1, 'a')));
+  EXPECT_FALSE(parse_filter(std::string(kFilterDepthMax + 1, '(') + "a == 1"));
+  EXPECT_EQ(parse_filter("Port == ?").error().cause, "the filter is wrong at character 9: expected a value");
 }
 
 TEST(ConsulFilter, fields_that_do_not_exist_or_fit_are_errors) {
-  const auto row = http::parse_json(kFilteredRow).value();
-  for (const char* text : {"Servce.Port == 80", "Service.Port.x == 80", "Service.Port == x",
+  for (const char* text : {"Servce.Port == 80", "Checks.Nope == 1", "Service.Port.x == 80", "Service.Port == x",
                            "Service.Port matches \"8\"", "Service.Port is empty", "Service.Tags == v1",
                            "\"a\" in Checks", "Service.EnableTagOverride == 1", "Service.Port == 80 or Nope == 1"})
-    EXPECT_FALSE(Filter::parse(text).value().accepts(row)) << text;
+    EXPECT_FALSE(parse_filter(text)) << text;
 }
 
 }  // namespace

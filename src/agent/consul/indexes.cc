@@ -1,23 +1,66 @@
 #include "agent/consul/indexes.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 
+#include "agent/text.h"
 #include "base/hash.h"
 
 namespace hearsay::agent::consul {
+namespace {
 
-Indexes::Indexes(std::string_view agent) : agent_(base::quick_hash(as_bytes(agent)) % 1024) {}
+constexpr std::uint64_t kAgents = 1024;
 
-std::uint64_t Indexes::of_hash(std::string_view thing, std::uint64_t hash, WallTime now) {
-  const std::uint64_t key = base::quick_hash(as_bytes(thing));
-  const auto known = seen_.find(key);
-  if (known != seen_.end() && known->second.hash == hash) return of_version(known->second.version);
-  // Those who wait for a forgotten thing are answered once without a change.
-  if (known == seen_.end() && seen_.size() >= kThingsMax) seen_.clear();
-  const auto ms = std::max<std::int64_t>(now.time_since_epoch() / std::chrono::milliseconds(1), 1);
-  last_ = std::max(last_ + 1, static_cast<std::uint64_t>(ms));
-  seen_[key] = {hash, last_};
-  return of_version(last_);
+std::uint64_t milliseconds_now() {
+  return static_cast<std::uint64_t>(
+      std::max<std::int64_t>(wall_now().time_since_epoch() / std::chrono::milliseconds(1), 1));
+}
+
+std::uint64_t hash_of_text(std::string_view text) {
+  base::Hasher hasher;
+  hasher.add(text);
+  return hasher.value();
+}
+
+}  // namespace
+
+Indexes::Indexes(std::string_view agent)
+    : agent_(base::quick_hash(as_bytes(agent)) % kAgents), started_(milliseconds_now()) {}
+
+std::uint64_t Indexes::of_version(std::uint64_t version) const {
+  return (version == 0 ? started_ : version) * kAgents + agent_;
+}
+
+std::uint64_t Indexes::of_now() const { return of_version(milliseconds_now()); }
+
+Indexes::Seen& Indexes::see(Memory& memory, std::string_view name, const Seen& now, std::uint64_t step) {
+  const std::uint64_t key = hash_of_text(name);
+  if (memory.size() >= kRememberedMax && !memory.contains(key)) memory.clear();
+  Seen& seen = memory.try_emplace(key, now).first->second;
+  if (seen.hash != now.hash) seen = {now.hash, seen.created, std::max(seen.changed + step, now.changed)};
+  return seen;
+}
+
+void Indexes::stamp(boost::json::object& object, std::string_view name, std::uint64_t created,
+                    std::uint64_t changed) {
+  const Seen& seen = see(objects_, name, {hash_of_text(boost::json::serialize(object)), created, changed}, kAgents);
+  object["CreateIndex"] = seen.created;
+  object["ModifyIndex"] = seen.changed;
+}
+
+std::uint64_t Indexes::of_answer(std::string_view request, std::uint64_t hash, std::uint64_t least) {
+  const std::uint64_t index = see(answers_, request, {hash, 0, least}, kAgents).changed;
+  highest_ = std::max(highest_, index);
+  return index;
+}
+
+std::uint64_t Indexes::of_keys(std::string_view request, std::uint64_t hash, std::uint64_t least) {
+  Seen& seen = see(answers_, request, {hash, 0, kNone}, 1);
+  return seen.changed = std::max(seen.changed, least);
+}
+
+bool Indexes::covers(std::uint64_t known, std::uint64_t present) const {
+  return known % kAgents == agent_ && present <= known && known <= highest_;
 }
 
 }  // namespace hearsay::agent::consul

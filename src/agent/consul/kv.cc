@@ -1,42 +1,20 @@
-// /v1/kv: hearsay's own shared configuration (hearsay/kv.h) in the form of Consul's. What needs one order of writes
-// for all members is refused: ?cas, ?acquire and ?release.
-//
-// The index of a key comes from the version of its value, and so it is the same at all members.
-#include <algorithm>
+// /v1/kv: hearsay's own key-value store (hearsay/kv.h) in the form of Consul's. What needs one order of writes for
+// all members is refused: ?cas, ?acquire and ?release.
+#include "hearsay/kv.h"
+
 #include <boost/json/array.hpp>
-#include <set>
 
 #include "agent/consul/endpoint.h"
+#include "agent/consul/kv_entries.h"
+#include "agent/consul/kv_listing.h"
 #include "agent/text.h"
-#include "base/base64.h"
-#include "base/hash.h"
-#include "hearsay/kv.h"
 
 namespace hearsay::agent::consul {
 namespace {
 
 namespace json = boost::json;
 
-// For the keys and values of one answer.
-constexpr std::size_t kKvListBytesMax = std::size_t{32} << 20;
 constexpr unsigned kDeletionsMax = 8;  // attempts, if others delete the same keys
-
-std::uint64_t index_of_write(const KvVersion& version) {
-  // Two writers can have the same time. Then their names make the difference.
-  const std::uint64_t counter = (version.time & 0xffff) + base::quick_hash(as_bytes(version.writer)) % 1024;
-  return std::max<std::uint64_t>((version.time >> 16) * 1024 + counter % 1024, 2);
-}
-
-json::object kv_view(const KvEntry& entry) {
-  const std::uint64_t index = index_of_write(entry.version);
-  return {
-      {"LockIndex", 0},
-      {"Key", text_of(entry.key)},
-      {"Flags", 0},
-      {"Value", entry.value.empty() ? json::value() : json::value(text_of(base::to_base64(as_bytes(entry.value))))},
-      {"CreateIndex", index},
-      {"ModifyIndex", index}};
-}
 
 http::Response raw_answer(const std::string& value) {
   http::Response response = text_answer(200, value);
@@ -45,76 +23,28 @@ http::Response raw_answer(const std::string& value) {
   return response;
 }
 
-Result<std::vector<KvEntry>> list_below(const Cluster& cluster, const std::string& prefix, bool values) {
-  std::vector<KvEntry> all;
-  std::size_t bytes = 0;
-  for (ListKv list{prefix, {}, 1000, values};;) {
-    auto page = cluster.read(list);
-    if (page.empty()) return all;
-    list.after = page.back().key;
-    for (KvEntry& entry : page) {
-      bytes += entry.key.size() + entry.value.size();
-      all.push_back(std::move(entry));
-    }
-    if (bytes > kKvListBytesMax) {
-      return fail(Errc::invalid_argument, "there is more below \"" + prefix + "\" than fits into one answer",
-                  "ask for a longer prefix, or for ?keys");
-    }
-  }
-}
-
-json::array names_below(const std::vector<KvEntry>& entries, const std::string& prefix,
-                        const std::string& separator) {
-  json::array out;
-  std::string last;
-  for (const KvEntry& entry : entries) {
-    const std::size_t cut = separator.empty() ? std::string::npos : entry.key.find(separator, prefix.size());
-    std::string name = cut == std::string::npos ? entry.key : entry.key.substr(0, cut + separator.size());
-    if (!out.empty() && name == last) continue;
-    out.emplace_back(text_of(name));
-    last = std::move(name);
-  }
-  return out;
-}
-
-Found read_below(const Context& context, const Call& call, const std::string& prefix) {
-  const bool names = has(call.request, "keys");
-  auto entries = list_below(context.cluster, prefix, !names);
-  if (!entries) return found(error_answer(entries.error()));
-  if (entries->empty()) {
-    return {Indexes::kNone, [&call, empty_list = names && prefix.empty()] {
-              return empty_list ? json_answer(call.request, json::array()) : text_answer(404, "");
-            }};
-  }
-  base::Hasher hasher;
-  for (const KvEntry& entry : *entries) {
-    hasher.add(entry.key);
-    hasher.add(entry.version.time);
-    hasher.add(entry.version.writer);
-  }
-  return {context.indexes.of_hash("kv " + prefix, hasher.value(), wall_now()),
-          [&call, names, prefix, entries = *std::move(entries)] {
-            if (names) {
-              const std::string separator =
-                  value_of(call.request, has(call.request, "separator") ? "separator" : "seperator");
-              return json_answer(call.request, names_below(entries, prefix, separator));
-            }
-            json::array rows;
-            for (const KvEntry& entry : entries) rows.push_back(kv_view(entry));
-            return json_answer(call.request, rows);
-          }};
-}
+http::Response true_answer() { return {200, "application/json", "true", {}}; }
 
 Found read_key(const Context& context, const Call& call) {
-  const std::string& key = call.name;
-  if (has(call.request, "recurse") || has(call.request, "keys")) return read_below(context, call, key);
-  if (key.empty()) return found(text_answer(400, "Missing key name"));
-  const auto entry = context.cluster.read(ReadKv{key});
-  if (!entry) return {Indexes::kNone, [] { return text_answer(404, ""); }};
-  return {index_of_write(entry->version), [&call, entry] {
-            if (has(call.request, "raw")) return raw_answer(entry->value);
-            return json_answer(call.request, json::array{kv_view(*entry)});
-          }};
+  if (call.name.empty()) return found(text_answer(400, "Missing key name"));
+  return {[&](Rows& out) {
+    const KvPage page = context.cluster.read(ReadKvPage{call.name, "", call.name});
+    if (page.entries.empty() || call.name.starts_with(kFlagsPrefix)) {
+      // The store forgets a deletion after a while, and the index must not fall then.
+      out.index = context.indexes.of_keys(call.request.target, 0, page.changed);
+      return out.answer(text_answer(404, ""));
+    }
+    const KvEntry& entry = page.entries.front();
+    const auto flags = context.cluster.read(ReadKv{flags_key(call.name)});
+    out.index = index_of_key(entry, flags);
+    out.answer(has(call.request, "raw") ? raw_answer(entry.value)
+                                        : json_answer(call.request, json::array(1, kv_view(entry, flags))));
+  }};
+}
+
+std::unique_ptr<Reading> open_keys(const Context& context, Call call) {
+  if (has(call.request, "recurse") || has(call.request, "keys")) return open_kv_listing(context, std::move(call));
+  return open_read(context, std::move(call), &read_key, true);
 }
 
 // Consul calls these conditions atomic, which no store without consensus can promise.
@@ -127,61 +57,88 @@ std::optional<http::Response> refuse_conditions(const http::Request& request) {
   if (cas) {
     return text_answer(501,
                        "hearsay keeps keys by gossip, so that two agents could both accept the same ?cas; write "
-                       "without it, or use \"if_version\" of hearsay's own API, which guards against mistakes");
+                       "without it, use \"if_version\" of hearsay's own API against mistakes, or use etcd");
   }
-  const auto flags = value_of(request, "flags");
-  if (!flags.empty() && to_number<std::uint64_t>(flags) != 0u)
-    return text_answer(501, "hearsay keeps no flags beside a value; put them into the value, or into another key");
   return std::nullopt;
 }
 
+std::optional<http::Response> refuse_key(const std::string& key) {
+  if (key.empty()) return text_answer(400, "Missing key name");
+  if (!key.starts_with(kFlagsPrefix)) return std::nullopt;
+  return text_answer(400,
+                     "hearsay keeps the flags of keys below " + std::string(kFlagsPrefix) + "; use another key");
+}
+
 void put_key(const Context& context, const Call& call, const Reply& reply) {
-  if (auto refusal = refuse_conditions(call.request)) return reply->respond(*std::move(refusal));
   const std::string& key = call.name;
-  if (key.empty()) return reply->respond(text_answer(400, "Missing key name"));
-  context.cluster.ask(WriteKv{{KvChange{key, call.request.body}}}, [reply](const Result<KvVersion>& written) {
-    reply->respond(written ? http::Response{200, "application/json", "true", {}} : error_answer(written.error()));
+  if (auto refusal = refuse_conditions(call.request)) return reply->respond(*std::move(refusal));
+  if (auto refusal = refuse_key(key)) return reply->respond(*std::move(refusal));
+  const auto flags = to_number<std::uint64_t>(call.request.parameter("flags").value_or("0"));
+  if (!flags) return reply->respond(text_answer(400, "Invalid flags: use a whole number from 0 to 2^64 - 1"));
+  WriteKv write{{KvChange{key, call.request.body}}};
+  if (*flags != 0 && flags_key(key).size() > kKvKeyBytesMax) {
+    return reply->respond(text_answer(
+        413, "a key with flags has at most " + std::to_string(kKvKeyBytesMax - kFlagsPrefix.size()) + " bytes"));
+  }
+  // Flags that were set become 0 instead of being deleted, so that their index shows the change.
+  if (*flags != 0 || context.cluster.read(ReadKv{flags_key(key)}))
+    write.changes.push_back({flags_key(key), std::to_string(*flags)});
+  context.cluster.ask(std::move(write), [reply](const Result<KvVersion>& written) {
+    reply->respond(written ? true_answer() : error_answer(written.error()));
   });
 }
 
-// Deletes a page of keys, and then the next one.
-void delete_below(Cluster& cluster, const std::string& prefix, unsigned attempts, const Reply& reply) {
-  const auto page = cluster.read(ListKv{prefix, {}, kKvChangesMax, false});
-  if (page.empty()) return reply->respond({200, "application/json", "true", {}});
+// Deletes a page of keys with their flags, and then the next one.
+void delete_range(Cluster& cluster, const ReadKvPage& range, unsigned attempts, const Reply& reply) {
+  const KvPage page = cluster.read(range);
   WriteKv write;
-  for (const KvEntry& entry : page) write.changes.push_back(KvChange{entry.key});
-  cluster.ask(std::move(write), [&cluster, prefix, attempts, reply](const Result<KvVersion>& written) {
+  for (const KvEntry& entry : page.entries) {
+    if (entry.key.starts_with(kFlagsPrefix)) continue;
+    write.changes.push_back({entry.key});
+    if (cluster.read(ReadKv{flags_key(entry.key)})) write.changes.push_back({flags_key(entry.key)});
+  }
+  const auto delete_rest = [&cluster, range, after = page.after, reply] {
+    if (!after) return reply->respond(true_answer());
+    ReadKvPage rest = range;
+    rest.after = *after;
+    delete_range(cluster, rest, 1, reply);
+  };
+  // Asking for the members lets the loop do other work first.
+  if (write.changes.empty()) return cluster.members([delete_rest](const Cluster::Members&, Now) { delete_rest(); });
+  cluster.ask(std::move(write), [&cluster, range, attempts, reply, delete_rest](const Result<KvVersion>& written) {
+    if (written) return delete_rest();
     // Somebody else has deleted one of them, and so none was deleted here.
-    const bool again = !written && written.error().code == Errc::not_found && attempts < kDeletionsMax;
-    if (!written && !again) return reply->respond(error_answer(written.error()));
-    delete_below(cluster, prefix, again ? attempts + 1 : 1, reply);
+    if (written.error().code == Errc::not_found && attempts < kDeletionsMax)
+      return delete_range(cluster, range, attempts + 1, reply);
+    reply->respond(error_answer(written.error()));
   });
 }
 
 void delete_key(const Context& context, const Call& call, const Reply& reply) {
   if (auto refusal = refuse_conditions(call.request)) return reply->respond(*std::move(refusal));
-  const std::string& key = call.name;
-  if (has(call.request, "recurse")) return delete_below(context.cluster, key, 1, reply);
-  if (key.empty()) return reply->respond(text_answer(400, "Missing key name"));
-  context.cluster.ask(WriteKv{{KvChange{key}}}, [reply](const Result<KvVersion>& written) {
-    const bool gone = written || written.error().code == Errc::not_found;
-    reply->respond(gone ? http::Response{200, "application/json", "true", {}} : error_answer(written.error()));
-  });
+  ReadKvPage range{call.name, "", std::nullopt, kKvChangesMax / 2, false};
+  if (!has(call.request, "recurse")) {
+    if (auto refusal = refuse_key(call.name)) return reply->respond(*std::move(refusal));
+    range.until = call.name;
+  }
+  delete_range(context.cluster, range, 1, reply);
 }
 
 // Nobody can open a session (kNoLocks).
 Found read_sessions(const Context&, const Call& call) {
-  return {Indexes::kNone, [&call] { return json_answer(call.request, json::array()); }};
+  return {[&](Rows& out) {
+    out.index = Indexes::kNone;
+    out.answer(json_answer(call.request, json::array()));
+  }};
 }
 
 }  // namespace
 
 std::vector<Endpoint> kv_endpoints() {
   return {{"GET", "/v1/session/list", &read_sessions},
-
-          {"GET", kKeysPath, &read_key, Topic::kv},
-          {"PUT", kKeysPath, &put_key},
-          {"DELETE", kKeysPath, &delete_key}};
+          {"GET", kKeysPath, &open_keys, "recurse keys separator seperator raw", Topic::kv},
+          {"PUT", kKeysPath, &put_key, "flags cas acquire release"},
+          {"DELETE", kKeysPath, &delete_key, "recurse cas"}};
 }
 
 }  // namespace hearsay::agent::consul

@@ -18,11 +18,65 @@ json::object map_view(const Map& map) {
   return out;
 }
 
-json::object weights_of(const ServiceInstance& instance) {
-  return {{"Passing", instance.weight}, {"Warning", instance.weight_warning}};
+json::array tags_view_of(const ServiceInstance& instance) {
+  json::array tags;
+  for (const std::string& tag : instance.tags) tags.emplace_back(text_of(tag));
+  return tags;
 }
 
-json::object addresses_of(const std::string& ip) { return {{"lan", text_of(ip)}, {"wan", text_of(ip)}}; }
+// As in Consul, an IP address is tagged by itself.
+json::object tagged_addresses_of(const ServiceInstance& instance) {
+  auto all = instance.tagged_addresses;
+  if (const auto ip = parse_address(instance.address)) {
+    for (const std::string network : {"lan", "wan"})
+      all.try_emplace(network + (ip->is_v4() ? "_ipv4" : "_ipv6"), TaggedAddress{instance.address, instance.port});
+  }
+  json::object out;
+  for (const auto& [tag, place] : all)
+    out[text_of(tag)] = {{"Address", text_of(place.address)}, {"Port", place.port}};
+  return out;
+}
+
+json::object service_fields(const ServiceInstance& instance) {
+  json::object out{{"ID", text_of(instance.id.empty() ? instance.service : instance.id)},
+                   {"Service", text_of(instance.service)},
+                   {"Tags", tags_view_of(instance)},
+                   {"Address", text_of(instance.address)},
+                   {"Port", instance.port},
+                   {"Meta", map_view(instance.meta)},
+                   {"Weights", {{"Passing", instance.weight}, {"Warning", instance.weight_warning}}},
+                   {"EnableTagOverride", instance.enable_tag_override}};
+  if (json::object tagged = tagged_addresses_of(instance); !tagged.empty())
+    out["TaggedAddresses"] = std::move(tagged);
+  return out;
+}
+
+json::object check_fields(const std::string& node, const CheckResult& check, const ServiceInstance* instance) {
+  return {{"Node", text_of(node)},
+          {"CheckID", text_of(check.id)},
+          {"Name", text_of(check.name.empty() ? check.id : check.name)},
+          {"Status", name_of(check.health)},
+          {"Notes", text_of(check.notes)},
+          {"Output", ""},
+          {"ServiceID", instance == nullptr ? json::string() : text_of(instance->id)},
+          {"ServiceName", instance == nullptr ? json::string() : text_of(instance->service)},
+          {"ServiceTags", instance == nullptr ? json::array() : tags_view_of(*instance)},
+          {"Type", text_of(check.kind)},
+          {"Definition", json::object()}};
+}
+
+// Clients compute the health from the checks. So if it is worse than all of them, one more check says so.
+std::vector<CheckResult> explaining(std::vector<CheckResult> checks, CheckResult whole) {
+  const auto is_as_bad = [&](const CheckResult& check) { return check.health >= whole.health; };
+  if (whole.health != Health::passing && std::ranges::none_of(checks, is_as_bad))
+    checks.push_back(std::move(whole));
+  return checks;
+}
+
+// An instance that is deregistered and registered again is another one.
+std::string name_of_instance(const FoundInstance& instance) {
+  return instance.member + "\n" + instance.id + "\n" + std::to_string(instance.created);
+}
 
 unsigned status_number(Status status) {
   switch (status) {
@@ -64,28 +118,18 @@ json::string text_of(std::string_view text) {
   return json::string(json::string_view(clean.data(), clean.size()));
 }
 
-Nodes::Nodes(Members members) : members_(std::move(members)) {
-  for (const Member& member : *members_) {
-    if (member.status != Status::left) listed_.push_back(&member);
-  }
-  std::ranges::sort(listed_, {}, &Member::name);
-}
-
-const Member* Nodes::find(std::string_view name) const {
-  const auto found = std::ranges::lower_bound(listed_, name, {}, &Member::name);
-  return found == listed_.end() || (*found)->name != name ? nullptr : *found;
-}
-
 json::object Objects::node(const Member& member) const {
   const std::string ip = ip_to_string(member.address);
-  return {{"ID", text_of(node_id(member.name))},
-          {"Node", text_of(member.name)},
-          {"Address", text_of(ip)},
-          {"Datacenter", text_of(datacenter_)},
-          {"TaggedAddresses", addresses_of(ip)},
-          {"Meta", map_view(member.tags)},
-          {"CreateIndex", 1},
-          {"ModifyIndex", std::uint64_t{member.incarnation.value} + 1}};
+  const std::string family = member.address.is_v4() ? "_ipv4" : "_ipv6";
+  json::object out{{"ID", node_id(member.name)},
+                   {"Node", text_of(member.name)},
+                   {"Address", ip},
+                   {"Datacenter", text_of(datacenter_of(member, cluster_))},
+                   {"TaggedAddresses", {{"lan", ip}, {"lan" + family, ip}, {"wan", ip}, {"wan" + family, ip}}},
+                   {"Meta", map_view(member.tags)}};
+  const std::uint64_t now = indexes_.of_now();
+  indexes_.stamp(out, member.name, now, now);
+  return out;
 }
 
 json::object Objects::node(const FoundInstance& instance, const Member* node) const {
@@ -93,83 +137,59 @@ json::object Objects::node(const FoundInstance& instance, const Member* node) co
   Member member;
   member.name = instance.member;
   member.address = instance.member_address;
+  member.zone = instance.datacenter;
   return this->node(member);
 }
 
-json::array tags_view_of(const ServiceInstance& instance) {
-  json::array tags;
-  for (const std::string& tag : instance.tags) tags.emplace_back(text_of(tag));
-  return tags;
+json::object Objects::service(const FoundInstance& instance) const {
+  json::object out = service_fields(instance);
+  out["Proxy"] = {{"MeshGateway", json::object()}, {"Expose", json::object()}};
+  out["Connect"] = json::object();
+  indexes_.stamp(out, name_of_instance(instance), indexes_.of_version(instance.created),
+                 indexes_.of_version(instance.changed));
+  return out;
 }
 
-json::object Objects::service(const ServiceInstance& instance, std::uint64_t created, std::uint64_t changed) const {
-  return {{"ID", text_of(instance.id.empty() ? instance.service : instance.id)},
-          {"Service", text_of(instance.service)},
-          {"Tags", tags_view_of(instance)},
-          {"Address", text_of(instance.address)},
-          {"Port", instance.port},
-          {"Meta", map_view(instance.meta)},
-          {"Weights", weights_of(instance)},
-          {"EnableTagOverride", false},
-          {"CreateIndex", indexes_.of_version(created)},
-          {"ModifyIndex", indexes_.of_version(changed)}};
-}
-
-json::object Objects::check(const CheckView& check) const {
-  const ServiceInstance* instance = check.instance;
-  return {{"Node", text_of(check.node)},
-          {"CheckID", text_of(check.id)},
-          {"Name", text_of(check.name.empty() ? check.id : check.name)},
-          {"Status", name_of(check.health)},
-          {"Notes", text_of(check.notes)},
-          {"Output", text_of(check.output)},
-          {"ServiceID", instance == nullptr ? json::string() : text_of(instance->id)},
-          {"ServiceName", instance == nullptr ? json::string() : text_of(instance->service)},
-          {"ServiceTags", instance == nullptr ? json::array() : tags_view_of(*instance)},
-          {"Type", text_of(check.kind)},
-          {"Definition", json::object()},
-          {"CreateIndex", indexes_.of_version(check.created)},
-          {"ModifyIndex", indexes_.of_version(check.changed)}};
-}
-
-json::object Objects::node_check(const std::string& member, Health health) const {
-  const char* output = health == Health::passing   ? "Agent alive and reachable"
-                       : health == Health::warning ? "Agent alive and reachable, but its own checks warn"
-                                                   : "Agent not live or unreachable, or its own checks fail";
-  return check({member, "serfHealth", "Serf Health Status", health, "", output});
-}
-
-json::object Objects::check(const std::string& node, const CheckStatus& status,
-                            const ServiceInstance* instance) const {
-  const CheckDefinition& definition = status.definition;
-  CheckView view{node,          definition.id, definition.name, status.health, definition.notes,
-                 status.output, status.kind,   instance};
-  // Consul's clients look for the reason there.
-  if (status.kind == "maintenance") view.notes.swap(view.output);
-  return check(view);
+json::array Objects::node_checks(const std::string& member, bool is_up) const {
+  const std::uint64_t now = indexes_.of_now();
+  json::array out;
+  const auto add = [&](const CheckResult& check, const char* output) {
+    json::object one = check_fields(member, check, nullptr);
+    one["Output"] = output;
+    indexes_.stamp(one, member + "\n" + check.id, now, now);
+    out.emplace_back(std::move(one));
+  };
+  add({"serfHealth", "Serf Health Status", "", is_up ? Health::passing : Health::critical},
+      is_up ? "Agent alive and reachable" : "Agent not live or unreachable");
+  MemberFacts facts = cluster_.read(ReadMemberFacts{member});
+  for (const CheckResult& check :
+       explaining(std::move(facts.checks), {"_node_health", "Health that the node publishes", "", facts.health}))
+    add(check, "");
+  return out;
 }
 
 json::array Objects::checks(const FoundInstance& instance) const {
+  const std::uint64_t changed = indexes_.of_version(instance.changed);
   json::array out;
-  Health worst = Health::passing;
-  const auto add = [&](const CheckResult& result) {
-    worst = std::max(worst, result.health);
-    out.push_back(check({instance.member, result.id, result.name, result.health, "", "", result.kind, &instance,
-                         instance.created, instance.changed}));
-  };
-  for (const CheckResult& result : instance.checks) add(result);
   // A program that registers an instance with RegisterService may know its health without checks.
-  if (instance.health > worst)
-    add({"service:" + instance.id, "Service '" + instance.service + "' check", "", instance.health});
+  for (const CheckResult& check :
+       explaining(instance.checks,
+                  {"service:" + instance.id, "Service '" + instance.service + "' check", "", instance.health})) {
+    json::object one = check_fields(instance.member, check, &instance);
+    indexes_.stamp(one, name_of_instance(instance) + "\n" + check.id, changed, changed);
+    out.emplace_back(std::move(one));
+  }
   return out;
 }
 
 json::object Objects::health_row(const FoundInstance& instance, const Member* node) const {
-  json::array all{node_check(instance.member, instance.member_health)};
+  json::array all = node_checks(instance.member, instance.member_is_up);
   for (json::value& one : checks(instance)) all.push_back(std::move(one));
-  return {{"Node", this->node(instance, node)},
-          {"Service", service(instance, instance.created, instance.changed)},
-          {"Checks", std::move(all)}};
+  json::object row;
+  row["Node"] = this->node(instance, node);
+  row["Service"] = service(instance);
+  row["Checks"] = std::move(all);
+  return row;
 }
 
 json::object Objects::catalogue_row(const FoundInstance& instance, const Member* node) const {
@@ -177,25 +197,50 @@ json::object Objects::catalogue_row(const FoundInstance& instance, const Member*
   json::value meta = std::move(row["Meta"]);
   row.erase("Meta");
   row["NodeMeta"] = std::move(meta);
-  row["ServiceID"] = text_of(instance.id);
-  row["ServiceName"] = text_of(instance.service);
-  row["ServiceTags"] = tags_view_of(instance);
-  row["ServiceAddress"] = text_of(instance.address);
-  row["ServicePort"] = instance.port;
-  row["ServiceMeta"] = map_view(instance.meta);
-  row["ServiceWeights"] = weights_of(instance);
-  row["ServiceEnableTagOverride"] = false;
   row["ServiceKind"] = "";
-  row["CreateIndex"] = indexes_.of_version(instance.created);
-  row["ModifyIndex"] = indexes_.of_version(instance.changed);
+  for (auto& field : service(instance)) {
+    const std::string name(field.key());
+    row[name.ends_with("Index") ? name
+        : name == "Service"     ? "ServiceName"
+                                : "Service" + name] = std::move(field.value());
+  }
   return row;
+}
+
+std::string Objects::own_datacenter(const Nodes& nodes) const {
+  const Member* self = nodes.find(self_);
+  return self == nullptr ? std::string(kDefaultDatacenter) : datacenter_of(*self, cluster_);
+}
+
+json::object Objects::own_service(const ServiceInstance& instance, const Nodes& nodes) const {
+  json::object out = service_fields(instance);
+  out["Datacenter"] = text_of(own_datacenter(nodes));
+  for (const char* index : {"CreateIndex", "ModifyIndex"}) out[index] = Indexes::kNone;
+  return out;
+}
+
+json::object Objects::own_check(const CheckStatus& status, const ServiceInstance* instance) const {
+  const CheckDefinition& definition = status.definition;
+  // Consul's clients look for the reason of a maintenance in the notes.
+  const bool has_reason = status.kind == kMaintenanceCheck;
+  json::object out = check_fields(
+      self_,
+      {definition.id, definition.name, status.kind, status.health, has_reason ? status.output : definition.notes},
+      instance);
+  if (!has_reason) out["Output"] = text_of(status.output);
+  for (const char* index : {"CreateIndex", "ModifyIndex"}) out[index] = 0;
+  return out;
 }
 
 json::object Objects::member(const Member& member) const {
   json::object tags = map_view(member.tags);
-  // The columns of `consul members`.
-  if (!tags.contains("role")) tags["role"] = "node";
-  if (!tags.contains("dc")) tags["dc"] = text_of(datacenter_);
+  // The columns of `consul members`. Nomad reads from "build" what an agent can do. The member's own tags win.
+  tags.emplace("role", "node");
+  tags.emplace("dc", text_of(datacenter_of(member, cluster_)));
+  tags.emplace("build", std::string(kLikeConsul) + ":hearsay");
+  tags.emplace("id", node_id(member.name));
+  tags.emplace("segment", "");
+  tags.emplace("vsn", "2");
   const Versions& versions = member.versions;
   return {{"Name", text_of(member.name)},
           {"Addr", text_of(ip_to_string(member.address))},

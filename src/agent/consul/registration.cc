@@ -107,15 +107,15 @@ void maintain_node(const Context& context, const Call& call, const Reply& reply)
 }  // namespace
 
 std::vector<Endpoint> registration_endpoints() {
-  return {{"PUT", "/v1/agent/service/register", &register_service},
+  return {{"PUT", "/v1/agent/service/register", &register_service, "replace-existing-checks"},
           {"PUT", "/v1/agent/service/deregister/", &deregister_service},
-          {"PUT", "/v1/agent/service/maintenance/", &maintain_service},
-          {"PUT", "/v1/agent/maintenance", &maintain_node},
+          {"PUT", "/v1/agent/service/maintenance/", &maintain_service, "enable reason"},
+          {"PUT", "/v1/agent/maintenance", &maintain_node, "enable reason"},
           {"PUT", "/v1/agent/check/register", &register_check},
           {"PUT", "/v1/agent/check/deregister/", &deregister_check},
-          {"PUT", "/v1/agent/check/pass/", &report_note<Health::passing>},
-          {"PUT", "/v1/agent/check/warn/", &report_note<Health::warning>},
-          {"PUT", "/v1/agent/check/fail/", &report_note<Health::critical>},
+          {"PUT", "/v1/agent/check/pass/", &report_note<Health::passing>, "note"},
+          {"PUT", "/v1/agent/check/warn/", &report_note<Health::warning>, "note"},
+          {"PUT", "/v1/agent/check/fail/", &report_note<Health::critical>, "note"},
           {"PUT", "/v1/agent/check/update/", &update_check}};
 }
 

@@ -3,11 +3,29 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <charconv>
 
 #include "agent/text.h"
 #include "http/json.h"
 
 namespace hearsay::agent::consul {
+namespace {
+
+// Parameters that say how to answer, not what. Go's client adds them to all requests.
+constexpr std::string_view kManner = "token index wait stale consistent cached max_stale leader";
+// Some clients send all parameters that they know, and leave those empty that were not set.
+constexpr std::string_view kEmptyMeansNothing = "filter near node-meta peer tag node service note reason segment";
+
+bool is_among(std::string_view name, std::string_view names) {
+  while (!names.empty()) {
+    const std::string_view next = names.substr(0, names.find(' '));
+    if (next == name) return true;
+    names.remove_prefix(std::min(next.size() + 1, names.size()));
+  }
+  return false;
+}
+
+}  // namespace
 
 http::Response text_answer(unsigned status, std::string text) {
   return {status, "text/plain; charset=utf-8", std::move(text), {}};
@@ -45,12 +63,45 @@ std::string value_of(const http::Request& request, std::string_view parameter) {
   return std::string(request.parameter(parameter).value_or(""));
 }
 
-std::optional<http::Response> refuse_parameters(const http::Request& request, const std::string& datacenter) {
-  const auto dc = value_of(request, "dc");
-  if (!dc.empty() && dc != datacenter) return text_answer(500, "No path to datacenter");
-  if (has(request, "stale") && has(request, "consistent"))
-    return text_answer(400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
+std::optional<http::Response> refuse_parameters(const http::Request& request, std::string_view understood) {
+  for (const auto& [name, value] : request.query) {
+    if (is_among(name, understood) || is_among(name, kManner) || is_among(name, "dc pretty ns partition")) continue;
+    if (value.empty() && is_among(name, kEmptyMeansNothing)) continue;
+    return text_answer(400,
+                       "hearsay does not support ?" + http::clean_text(name.substr(0, 64)) + " here; leave it out" +
+                           (understood.empty() ? "" : " (this endpoint takes: " + std::string(understood) + ")"));
+  }
+  for (const auto& [parameter, field] :
+       {std::pair("ns", "x-consul-namespace"), {"partition", "x-consul-partition"}}) {
+    for (const auto& value : {request.parameter(parameter), request.field(field)}) {
+      if (value && !value->empty() && *value != "default")
+        return text_answer(400, std::string("hearsay has no namespaces or partitions; leave out ?") + parameter);
+    }
+  }
+  for (const char* other : {"stale", "cached"}) {
+    if (has(request, other) && has(request, "consistent"))
+      return text_answer(400,
+                         std::string("Cannot specify ?") + other + " with ?consistent, conflicting semantics.");
+  }
+  if (const std::string age = value_of(request, "max_stale"); !age.empty() && !parse_duration(age))
+    return text_answer(400, "Invalid max_stale value");
   return std::nullopt;
+}
+
+http::Response no_such_datacenter() { return text_answer(500, "No path to datacenter"); }
+
+http::Request essence_of(const http::Request& request) {
+  http::Request essence;
+  essence.path = request.path;
+  for (const auto& parameter : request.query) {
+    if (!is_among(parameter.first, kManner) && parameter.first != "hash") essence.query.push_back(parameter);
+  }
+  if (request.path.starts_with("/v1/agent/health/") &&
+      request.field("accept").value_or("").starts_with("text/plain"))
+    essence.query.emplace_back("format", "text");
+  essence.target = http::percent_encode(request.path);
+  for (const auto& [name, value] : essence.query) essence.target += "&" + name + "=" + http::percent_encode(value);
+  return essence;
 }
 
 Result<Patience> read_patience(const http::Request& request) {
@@ -60,6 +111,10 @@ Result<Patience> read_patience(const http::Request& request) {
     const auto number = to_number<std::uint64_t>(index);
     if (!number) return fail(Errc::invalid_argument, "Invalid index");
     patience.index = *number;
+  }
+  if (const std::string hash = value_of(request, "hash"); !hash.empty()) {
+    patience.index = 0;  // stays 0 if no answer has had this hash
+    std::from_chars(hash.data(), hash.data() + hash.size(), patience.index, 16);
   }
   if (const auto wait = value_of(request, "wait"); !wait.empty()) {
     const auto duration = parse_duration(wait);

@@ -26,8 +26,14 @@ bool has(const http::Request& request, std::string_view parameter);
 std::optional<bool> read_switch(const http::Request& request, std::string_view parameter);
 std::string value_of(const http::Request& request, std::string_view parameter);
 
-// The refusal of a request with parameters that contradict each other, or for another datacenter.
-std::optional<http::Response> refuse_parameters(const http::Request& request, const std::string& datacenter);
+// The refusal of a request with parameters that contradict each other, or that would be ignored. `understood`: as
+// Endpoint::parameters.
+std::optional<http::Response> refuse_parameters(const http::Request& request, std::string_view understood);
+http::Response no_such_datacenter();
+
+// The request without what does not change its answer: tokens, waiting, and the consistency that it asks for. The
+// targets of two such requests are equal if their answers are.
+http::Request essence_of(const http::Request& request);
 
 // Until when a read waits: until its index is another one, or the time is up.
 struct Patience {

@@ -1,41 +1,29 @@
-// Which rows a request wants, and in which order: ?tag, ?node-meta, ?near and ?filter.
+// Which rows a request wants, and in which order: ?dc, ?tag, ?node-meta and ?near.
 #pragma once
 
-#include <algorithm>
-#include <boost/json/array.hpp>
-#include <map>
-#include <memory>
-#include <string>
+#include <cstdint>
 #include <vector>
 
 #include "agent/consul/endpoint.h"
 
 namespace hearsay::agent::consul {
 
-// Whether a node has everything that ?node-meta=KEY:VALUE wants. `node` may be null.
-bool has_wanted_meta(const http::Request& request, const Member* node);
+// Found::basis of an answer that is made from the members and from this version of the catalogue.
+std::uint64_t basis_of(const Call& call, std::uint64_t version);
+// The same for an answer that may be about any service.
+std::uint64_t basis_of(const Context& context, const Call& call);
 
-// The wanted instances of a service. catalog/service and health/service have the same in the same order, because
-// Traefik pairs their rows by position.
+std::vector<const Member*> select_nodes(const Context& context, const Call& call);
+// The node that the path names. Null: there is none, or it is in another data centre.
+const Member* select_node(const Context& context, const Call& call);
+
+// The wanted instances of a service, which may be null. catalog/service and health/service have the same in the
+// same order, because Traefik pairs their rows by position.
 std::vector<const FoundInstance*> select_instances(const Context& context, const Call& call,
-                                                   const ServiceView& view);
+                                                   const ServiceView* view);
 
-// The places of members by their distance from ?near; empty: the order stays.
-std::map<std::string, std::size_t> places_by_distance(const Context& context, const http::Request& request);
-template <class Row, class NameOf>
-void sort_by_distance(const Context& context, const http::Request& request, std::vector<Row>& rows,
-                      NameOf name_of) {
-  const auto places = places_by_distance(context, request);
-  if (places.empty()) return;
-  std::ranges::stable_sort(rows, {}, [&](const Row& row) {
-    const auto place = places.find(name_of(row));
-    return place == places.end() ? places.size() : place->second;
-  });
-}
-
-// Answers with the rows that ?filter accepts.
-http::Response list_answer(const http::Request& request, boost::json::array rows);
-// The same for a map.
-http::Response map_answer(const http::Request& request, boost::json::object rows);
+// A read of the service that the path names. `write` adds the rows of one instance.
+using WriteInstance = void (*)(const Context&, const Call&, const FoundInstance&, Rows&);
+Found read_instances(const Context& context, const Call& call, Shape shape, WriteInstance write);
 
 }  // namespace hearsay::agent::consul

@@ -1,13 +1,11 @@
 #include "agent/consul/server.h"
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <boost/json/value.hpp>
-#include <random>
 
 #include "agent/access.h"
 #include "agent/consul/endpoint.h"
-#include "base/ascii.h"
-#include "dns/name.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
 #include "hearsay/zones.h"
@@ -18,7 +16,7 @@ namespace hearsay::agent::consul {
 namespace {
 
 // Connections beside those of waiting reads.
-constexpr std::size_t kOtherConnections = 256;
+constexpr std::size_t kOtherConnections = 2048;
 
 // The request as Access knows it, with the token where it looks for one.
 http::Request with_bearer(const http::Request& request) {
@@ -39,6 +37,7 @@ http::Request with_bearer(const http::Request& request) {
 // Returns the rest of the path if the endpoint ends in '/', and an empty text for others. None: it is another path.
 std::optional<std::string> rest_of(const Endpoint& endpoint, std::string_view path) {
   if (endpoint.path.back() != '/') return path == endpoint.path ? std::optional<std::string>("") : std::nullopt;
+  if (path == endpoint.path.substr(0, endpoint.path.size() - 1)) return "";  // Consul redirects to the slash
   if (!path.starts_with(endpoint.path)) return std::nullopt;
   path.remove_prefix(endpoint.path.size());
   // Some clients write "/v1/kv//a/b" for the key "a/b".
@@ -88,45 +87,39 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
       : loop(the_loop),
         options(std::move(the_options)),
         indexes(options.member),
-        objects(options.datacenter, indexes),
-        context{cluster, services, indexes, objects, recent, options.member, options.on_left} {
+        objects(cluster, indexes, options.member),
+        context{cluster, services, indexes, objects, options.member, options.on_left} {
     for (const auto& of_resource : {health_endpoints(), catalogue_endpoints(), node_endpoints(), kv_endpoints(),
                                     agent_endpoints(), registration_endpoints(), event_endpoints()})
       endpoints.insert(endpoints.end(), of_resource.begin(), of_resource.end());
     std::ranges::stable_sort(endpoints, std::greater(), [](const Endpoint& one) { return one.path.size(); });
   }
 
-  struct Request {
-    const Endpoint* endpoint = nullptr;
-    http::Request head;
-    std::string name;
-    Patience patience;
-    Reply reply;
-  };
+  ~Impl() {
+    if (end_watch) end_watch();
+  }
 
   Result<void> open();
   Result<void> listen(const Address& address, const http::CertificateSource& certificate, Address& taken);
   void handle(const http::Request& request, const Reply& reply);
   http::Guard guard_of(const http::Request& request);
-  // Calls `then` when `nodes` has all members as they are now.
-  void with_nodes(std::function<void()> then);
-  void run(const std::shared_ptr<Request>& request);
-  // Answers unless the read must go on waiting.
-  bool look(const Request& request, bool last);
-  void wait(const std::shared_ptr<Request>& request);
+  // Calls `then` later, with all members as they are then.
+  void with_nodes(std::function<void(const std::shared_ptr<const Nodes>&)> then);
+  void act(const Endpoint& endpoint, Call call, const Reply& reply);
+  void read(const Endpoint& endpoint, const http::Request& request, const std::string& name, const Reply& reply);
+  void watch_keys();
 
   boost::asio::io_context& loop;
   const Options options;
   Indexes indexes;
   const Objects objects;
-  RecentAnswers recent;
   const Context context;
   std::vector<Endpoint> endpoints;  // the longest paths first
   Access access = options.access;
-  Nodes nodes;
-  std::shared_ptr<Waiting> waiting;
-  ConsulFigures counted;  // only the counters
-  std::minstd_rand random{std::random_device{}()};
+  std::shared_ptr<const Nodes> nodes;
+  std::shared_ptr<Reads> reads;
+  std::function<void()> end_watch;  // of the keys
+  ConsulFigures counted;            // only the counters
   Address bound;
   Address bound_tls;
   std::unique_ptr<http::Server> server;
@@ -134,8 +127,13 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
 
 Result<void> Server::Impl::open() {
   const std::weak_ptr<Impl> weak = weak_from_this();
-  waiting = std::make_shared<Waiting>(loop, [weak](std::function<void()> then) {
+  const Reads::Limits limits{options.waiting_max, options.answer_bytes_max};
+  reads = std::make_shared<Reads>(loop, indexes, limits, [weak](auto then) {
     if (const auto self = weak.lock()) self->with_nodes(std::move(then));
+  });
+  // The node must be asked on the loop's thread, which may not run yet.
+  boost::asio::post(loop, [weak] {
+    if (const auto self = weak.lock()) self->watch_keys();
   });
   http::ServerOptions of_server;
   of_server.connections_max = options.waiting_max + kOtherConnections;
@@ -174,14 +172,12 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
 
 http::Guard Server::Impl::guard_of(const http::Request& request) {
   return [this, head = with_bearer(request)](const auto& find_user) -> std::optional<http::Response> {
-    if (!access.refuses(right_of_method(head), head, find_user)) return std::nullopt;
+    const auto refusal = access.refuses(right_of_method(head), head, find_user);
+    if (!refusal) return std::nullopt;
     ++counted.denied;
-    return text_answer(
-        403,
-        head.method == "GET"
-            ? "Permission denied: send the agent's token as X-Consul-Token"
-            : "Permission denied: ask as the agent's own user or as root on its machine, or send its token for "
-              "changes as X-Consul-Token");
+    return text_answer(403, "Permission denied: " + http::error_of(*refusal).cause + "; send the token of " +
+                                (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") +
+                                " as X-Consul-Token");
   };
 }
 
@@ -202,81 +198,69 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
       allowed += (allowed.empty() ? "" : ", ") + std::string(endpoint.method);
       continue;
     }
-    if (auto refusal = refuse_parameters(request, options.datacenter)) return reply->respond(*std::move(refusal));
-    const auto patience = read_patience(request);
-    if (!patience) return reply->respond(error_answer(patience.error()));
-    const auto taken = std::make_shared<Request>(Request{&endpoint, request, *name, *patience, reply});
-    return with_nodes([weak = weak_from_this(), taken] {
-      if (const auto self = weak.lock()) self->run(taken);
-    });
+    if (auto refusal = refuse_parameters(request, endpoint.parameters)) return reply->respond(*std::move(refusal));
+    if (std::holds_alternative<Endpoint::Act>(endpoint.run)) return act(endpoint, {request, *name}, reply);
+    return read(endpoint, request, *name, reply);
   }
-  if (const auto why = why_not(request.path)) {
+  if (const auto why = allowed.empty() ? why_not(request.path) : std::nullopt) {
     ++counted.unsupported;
     return reply->respond(text_answer(501, std::string(*why)));
   }
-  if (allowed.empty()) return reply->respond(text_answer(404, "hearsay does not know this part of Consul's API"));
+  if (allowed.empty()) return reply->respond(text_answer(404, "Consul's API has no such path"));
   http::Response response = text_answer(405, "method " + request.method + " not allowed: use " + allowed);
   response.fields.emplace_back("Allow", allowed);
   reply->respond(std::move(response));
 }
 
-void Server::Impl::with_nodes(std::function<void()> then) {
+void Server::Impl::with_nodes(std::function<void(const std::shared_ptr<const Nodes>&)> then) {
   context.cluster.members([weak = weak_from_this(), then = std::move(then)](const Nodes::Members& members, Now) {
     const auto self = weak.lock();
     if (!self) return;
-    if (self->nodes.members() != members) self->nodes = Nodes(members);
-    then();
+    if (!self->nodes || self->nodes->members() != members) self->nodes = std::make_shared<const Nodes>(members);
+    then(self->nodes);
   });
 }
 
-void Server::Impl::run(const std::shared_ptr<Request>& request) {
-  if (const auto* act = std::get_if<Endpoint::Act>(&request->endpoint->run))
-    return (*act)(context, {request->head, request->name, nodes}, request->reply);
-  if (request->endpoint->topic != Topic::none && options.is_ready && !options.is_ready()) {
-    return request->reply->respond(
+void Server::Impl::act(const Endpoint& endpoint, Call call, const Reply& reply) {
+  const auto run = std::get<Endpoint::Act>(endpoint.run);
+  if (value_of(call.request, "dc").empty()) return run(context, call, reply);
+  with_nodes([this, run, is_key = endpoint.path == kKeysPath, call = std::move(call), reply](const auto& all) {
+    const auto datacenter = all->pick_datacenter(call.request, context.cluster);
+    if (!datacenter) return reply->respond(no_such_datacenter());
+    // All data centres have the same keys.
+    if (is_key || datacenter->empty() || *datacenter == objects.own_datacenter(*all))
+      return run(context, call, reply);
+    reply->respond(text_answer(501, "this agent cannot do that for another ?dc; ask an agent there"));
+  });
+}
+
+void Server::Impl::read(const Endpoint& endpoint, const http::Request& request, const std::string& name,
+                        const Reply& reply) {
+  const auto patience = read_patience(request);
+  if (!patience) return reply->respond(error_answer(patience.error()));
+  const bool needs_others = endpoint.topic != Topic::none && !endpoint.path.starts_with("/v1/agent/");
+  if (needs_others && options.is_ready && !options.is_ready())
+    return reply->respond(
         text_answer(503, "this agent has just started and is asking the others; try again in a second"));
-  }
-  if (!look(*request, false)) wait(request);
+  const http::Request essence = essence_of(request);
+  const auto subject = [&] {
+    const auto open = [this, &endpoint, call = Call{essence, name}] {
+      if (const auto* own = std::get_if<Endpoint::Open>(&endpoint.run)) return (*own)(context, call);
+      return open_read(context, call, std::get<Endpoint::Read>(endpoint.run), endpoint.topic != Topic::none);
+    };
+    return Reads::Subject{endpoint.topic, endpoint.topic == Topic::service ? service_key(name) : name, open};
+  };
+  reads->add(essence.target, subject, *patience, reply);
 }
 
-bool Server::Impl::look(const Request& request, bool last) {
-  const auto read = std::get<Endpoint::Read>(request.endpoint->run);
-  const Call call{request.head, request.name, nodes};  // the answer is made below, from the same call
-  const Found found = read(context, call);
-  if (!last && found.index == request.patience.index) return false;
-  http::Response response = found.answer();
-  if (found.index) response.fields.emplace_back("X-Consul-Index", std::to_string(*found.index));
-  // Some clients wait until a leader is known, and read that only after a valid LastContact.
-  response.fields.emplace_back("X-Consul-LastContact", "0");
-  response.fields.emplace_back("X-Consul-KnownLeader", "true");
-  response.fields.emplace_back("X-Consul-Effective-Consistency", "stale");
-  request.reply->respond(std::move(response));
-  return true;
-}
-
-void Server::Impl::wait(const std::shared_ptr<Request>& request) {
-  if (waiting->size() >= options.waiting_max) {
-    return request->reply->respond(text_answer(
-        429, std::to_string(options.waiting_max) + " reads wait already; ask another agent, or without ?index"));
-  }
-  request->head.fields.clear();  // not needed any more
-  const Topic topic = request->endpoint->topic;
-  const std::string name = topic == Topic::service ? base::lower_case(request->name) : request->name;
-  const std::uint64_t number = waiting->add(topic, name, [weak = weak_from_this(), request](bool last) {
-    const auto self = weak.lock();
-    return !self || self->look(*request, last);
-  });
-  // Readers that began together do not all come back together.
-  const auto most = static_cast<std::uint64_t>(request->patience.wait / std::chrono::milliseconds(16)) + 1;
-  const auto after = std::chrono::ceil<std::chrono::milliseconds>(request->patience.wait) +
-                     std::chrono::milliseconds(random() % most);
-  const std::weak_ptr<Waiting> weak = waiting;
-  request->reply->on_gone([weak, number] {
-    if (const auto all = weak.lock()) all->remove(number);
-  });
-  request->reply->on_late(after, [weak, number] {
-    if (const auto all = weak.lock()) all->end(number);
-  });
+// KvChanged would come a tenth of a second later, and does not name all keys.
+void Server::Impl::watch_keys() {
+  end_watch =
+      context.cluster.ask(WatchKv{"", false, false}, {}, [weak = std::weak_ptr(reads)](const KvUpdates& news) {
+        const auto all = weak.lock();
+        if (!all) return;
+        for (const KvUpdate& update : news.updates) all->on_change(Topic::kv, update.key);
+      });
 }
 
 Server::Server(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -299,36 +283,29 @@ void Server::set_access(Access access) {
 }
 
 void Server::on_notice(const Notice& notice) {
-  Waiting& waiting = *impl_->waiting;
+  Reads& reads = *impl_->reads;
   if (const auto* service = notice.as<ServiceChanged>()) {
-    waiting.on_change(Topic::service, base::lower_case(service->service));
-    for (const Topic topic : {Topic::services, Topic::node, Topic::checks}) waiting.on_change(topic);
+    reads.on_change(Topic::service, service_key(service->service));
+    reads.on_change(Topic::catalogue);
   } else if (const auto* member = notice.as<MemberChange>()) {
-    waiting.on_change(Topic::node, member->member.name);
-    for (const Topic topic : {Topic::services, Topic::nodes, Topic::checks}) waiting.on_change(topic);
-  } else if (notice.as<ZoneChanged>() != nullptr) {
-    for (const Topic topic : {Topic::node, Topic::checks}) waiting.on_change(topic);
-  } else if (const auto* state = notice.as<StateChanged>()) {
-    if (!state->more && std::ranges::find(state->keys, state_keys::kHealth) == state->keys.end()) return;
-    waiting.on_change(Topic::node, state->member);
-    waiting.on_change(Topic::checks);
-  } else if (const auto* kv = notice.as<KvChanged>()) {
-    if (kv->count > kv->keys.size()) return waiting.on_change(Topic::kv);
-    for (const std::string& key : kv->keys) waiting.on_change(Topic::kv, key);
+    if (member->what == MemberChange::What::updated) reads.on_change(Topic::service);  // its tags are in the rows
+    reads.on_change(Topic::catalogue);
+  } else if (notice.as<ZoneChanged>() != nullptr || notice.as<StateChanged>() != nullptr) {
+    reads.on_change(Topic::catalogue);
   } else if (notice.as<UserEvent>() != nullptr) {
-    waiting.on_change(Topic::events);
+    reads.on_change(Topic::events);
   }
 }
 
 void Server::stop(std::chrono::milliseconds grace, std::function<void()> done) {
   impl_->server->stop(grace, std::move(done));
-  impl_->waiting->end_all();
+  impl_->reads->end_all();
 }
 
 Told Server::figures() const {
   ConsulFigures figures = impl_->counted;
-  figures.waiting = impl_->waiting->size();
-  figures.woken = impl_->waiting->woken();
+  figures.waiting = impl_->reads->waiting();
+  figures.woken = impl_->reads->woken();
   return figures;
 }
 

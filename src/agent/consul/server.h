@@ -32,12 +32,12 @@ struct Options {
   std::optional<Address> listen_tls;
   http::CertificateSource certificate;  // for listen_tls
   std::string member;                   // the name of this member
-  std::string datacenter = "dc1";
-  std::vector<std::string> names;  // host names that clients may use, beside IP literals and localhost
+  std::vector<std::string> names;       // host names that clients may use, beside IP literals and localhost
   // Clients send its tokens as X-Consul-Token, "Authorization: Bearer" or ?token=.
   Access access;
-  std::size_t waiting_max = 1024;  // reads that wait for a change; each has a connection and takes some 12 KiB
-  std::function<void()> on_left;   // after the answer to agent/leave: the agent should end
+  std::size_t waiting_max = 10'000;                       // reads that wait for a change; each has a connection
+  std::size_t answer_bytes_max = std::size_t{256} << 20;  // of all answers that are being written or kept
+  std::function<void()> on_left;                          // after the answer to agent/leave: the agent should end
   // Until this is true, reads get 503, so that clients keep what they know. Null: always.
   std::function<bool()> is_ready{};
 };

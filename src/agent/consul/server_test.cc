@@ -67,7 +67,6 @@ TEST_F(ConsulTest, what_needs_consensus_is_refused_with_what_to_use_instead) {
                                                           {"/v1/kv/a?acquire=x", "use etcd or Consul"},
                                                           {"/v1/kv/a?release=x", "use etcd or Consul"},
                                                           {"/v1/kv/a?cas=0", "if_version"},
-                                                          {"/v1/kv/a?flags=42", "keeps no flags"},
                                                           {"/v1/txn", "one key at a time"},
                                                           {"/v1/catalog/register", "register at the agent"},
                                                           {"/v1/catalog/deregister", "force-leave"},
@@ -80,7 +79,7 @@ TEST_F(ConsulTest, what_needs_consensus_is_refused_with_what_to_use_instead) {
   }
   EXPECT_EQ(get("/v1/session/list").text, "[]");
   EXPECT_EQ(ask("PUT", "/v1/kv/a?cas=0&acquire=x").status, 400u);
-  EXPECT_TRUE(store_.empty());
+  EXPECT_TRUE(stored().empty());
 }
 
 TEST_F(ConsulTest, wrong_requests_get_the_status_that_clients_understand) {
@@ -94,6 +93,19 @@ TEST_F(ConsulTest, wrong_requests_get_the_status_that_clients_understand) {
   EXPECT_EQ(get("/v1/catalog/services?dc=dc1").status, 200u);
   EXPECT_EQ(get("/v1/catalog/services?stale&consistent").status, 400u);
   EXPECT_EQ(ask("GET", "/v1/catalog/services", "", "Origin: http://evil.example\r\n").status, 403u);
+}
+
+TEST_F(ConsulTest, nothing_is_accepted_and_ignored) {
+  for (const char* target : {"/v1/health/service/web?pasing", "/v1/health/service/web?ns=team", "/v1/kv/a?filter=x",
+                             "/v1/catalog/nodes?tag=v1", "/v1/catalog/nodes?max_stale=x", "/v1/event/list?node=n1",
+                             "/v1/health/service/none?filter=Nope==1", "/v1/catalog/node/n1?filter=Nope==1"})
+    EXPECT_EQ(get(target).status, 400u) << target;
+  EXPECT_THAT(get("/v1/health/service/web?sameness-group=a").text, HasSubstr("?sameness-group"));
+  EXPECT_EQ(get("/v1/catalog/nodes?tag=&ns=default&stale=&wait=5ms&token=").status, 200u);
+  EXPECT_EQ(get("/v1/health/service/web?peer=staging").text, "[]");
+  for (const char* target :
+       {"/v1/agent/metrics", "/v1/health/ingress/web", "/v1/peerings", "/v1/internal/ui/nodes"})
+    EXPECT_EQ(get(target).status, 501u) << target;
 }
 
 TEST_F(ConsulTest, the_error_for_a_taken_port_says_who_has_it) {
@@ -125,7 +137,7 @@ TEST_F(ConsulTest, a_service_is_registered_reported_and_deregistered) {
                 .status,
             200u);
   EXPECT_EQ(get("/v1/agent/services").body.at("api/1").at("Port").as_int64(), 8080);
-  EXPECT_EQ(get("/v1/agent/service/api%2F1").body, get("/v1/agent/services").body.at("api/1"));
+  EXPECT_EQ(get("/v1/agent/service/api%2F1").body.at("Tags"), json::array(1, "a"));
   EXPECT_EQ(get("/v1/agent/service/api").status, 404u);
   EXPECT_EQ(get("/v1/agent/service/deregister/api%2F1").status, 405u);
   EXPECT_EQ(get("/v1/agent/checks").body.at("service:api/1").at("Status").as_string(), "critical");
@@ -168,6 +180,7 @@ TEST_F(ConsulTest, the_agent_says_who_it_is_and_commands_reach_the_cluster) {
   const auto self = get("/v1/agent/self").body;
   EXPECT_EQ(self.at("Config").at("Datacenter").as_string(), "dc1");
   EXPECT_EQ(self.at("Config").at("NodeName").as_string(), "n1");
+  EXPECT_THAT(std::string(self.at("Member").at("Tags").at("build").as_string()), testing::StartsWith("1.11.0"));
   EXPECT_EQ(self.at("Member").at("Tags").at("role").as_string(), "node");
   EXPECT_THAT(get("/v1/agent/members").each("", "Name"), ElementsAre("n2", "n1", "n3", "gone"));
   EXPECT_EQ(get("/v1/agent/members").body.at(2).at("Status").as_int64(), 4);
@@ -186,12 +199,12 @@ TEST_F(ConsulTest, the_agent_says_who_it_is_and_commands_reach_the_cluster) {
 TEST_F(ConsulTest, keys_are_decoded_once_and_lose_one_leading_slash) {
   for (const char* path : {"/v1/kv/a/b", "/v1/kv//a/b", "/v1/kv/a%2Fb", "/v1/kv/%2Fa%2Fb"}) {
     EXPECT_EQ(ask("PUT", path, path).text, "true");
-    ASSERT_EQ(store_.size(), 1u) << path;
-    EXPECT_EQ(store_.at("a/b").value, path);
+    ASSERT_EQ(stored().size(), 1u) << path;
+    EXPECT_EQ(stored().at("a/b"), path);
     EXPECT_EQ(get(std::string(path) + "?raw").text, path);
   }
   ask("PUT", "/v1/kv/a%252Fb%20%C3%BC", "1");
-  EXPECT_TRUE(store_.contains("a%2Fb \xc3\xbc"));
+  EXPECT_TRUE(stored().contains("a%2Fb \xc3\xbc"));
 }
 
 TEST_F(ConsulTest, a_key_has_the_fields_of_consul_and_a_missing_one_an_index) {
@@ -217,7 +230,7 @@ TEST_F(ConsulTest, a_key_has_the_fields_of_consul_and_a_missing_one_an_index) {
   EXPECT_EQ(get("/v1/kv/").status, 400u);
   EXPECT_EQ(ask("DELETE", "/v1/kv/b").text, "true");
   EXPECT_EQ(ask("DELETE", "/v1/kv/a/y/?recurse").text, "true");
-  EXPECT_EQ(store_.size(), 1u);
+  EXPECT_EQ(stored().size(), 1u);
   ask("DELETE", "/v1/kv/?recurse");
   EXPECT_EQ(get("/v1/kv/?keys").text, "[]");
 }
@@ -237,10 +250,88 @@ TEST_F(ConsulTest, a_read_waits_for_its_keys_only) {
   EXPECT_EQ(missing->answer().body.at(0).at("Value").as_string(), "Mw==");
 }
 
+TEST_F(ConsulTest, flags_stay_with_their_value) {
+  ask("PUT", "/v1/kv/a?flags=18446744073709551615", "1");
+  EXPECT_EQ(get("/v1/kv/a").body.at(0).at("Flags"), UINT64_MAX);
+  EXPECT_EQ(get("/v1/kv/?recurse").body, get("/v1/kv/a").body);
+  const auto waits = begin_to_wait("/v1/kv/a");
+  ask("PUT", "/v1/kv/a", "1");
+  EXPECT_EQ(waits->answer().body.at(0).at("Flags"), 0);
+  ask("PUT", "/v1/kv/a?flags=7", "1");
+  write_keys({{"a", "2"}});
+  EXPECT_EQ(get("/v1/kv/a").body.at(0).at("Flags"), 0);
+  ask("DELETE", "/v1/kv/a");
+  EXPECT_TRUE(stored().empty());
+  EXPECT_EQ(ask("PUT", "/v1/kv/a?flags=-1").status, 400u);
+  EXPECT_EQ(ask("PUT", "/v1/kv/_consul_flags/a").status, 400u);
+}
+
+TEST_F(ConsulTest, the_index_of_keys_rises_with_deletions_and_late_writes) {
+  const auto index_of = [&](const char* target) { return std::stoull(get(target).index()); };
+  ask("PUT", "/v1/kv/p/a", "1");
+  const auto created = get("/v1/kv/p/a").body.at(0).at("CreateIndex");
+  ask("PUT", "/v1/kv/p/a", "2");
+  EXPECT_EQ(get("/v1/kv/p/a").body.at(0).at("CreateIndex"), created);
+  const auto before = index_of("/v1/kv/p/?recurse");
+  write_keys({{"p/late", "1"}}, 1'700'000'000'000);
+  const auto late = get("/v1/kv/p/?recurse").body.at(1).at("ModifyIndex").to_number<std::uint64_t>();
+  EXPECT_GT(late, before);
+  ask("DELETE", "/v1/kv/p/?recurse");
+  for (const char* target : {"/v1/kv/p/late", "/v1/kv/p/?recurse", "/v1/kv/p/?keys"})
+    EXPECT_GT(index_of(target), late);
+}
+
+struct ConsulManyKeys : ConsulTest {
+  ConsulManyKeys() {
+    for (int i = 10'000; i < 12'000; ++i)
+      write_keys({{"k/" + std::to_string(i / 700) + "/" + std::to_string(i), "0"}});
+  }
+};
+
+TEST_F(ConsulManyKeys, a_change_costs_one_page_for_all_who_wait) {
+  std::vector<std::unique_ptr<Asked>> readers;
+  readers.reserve(5);
+  for (int i = 0; i < 5; ++i) readers.push_back(begin_to_wait("/v1/kv/k/?recurse"));
+  int pages = 0;
+  on_page_ = [&] { ++pages; };
+  write_keys({{"k/15/11000", "1"}});
+  for (const auto& reader : readers) {
+    const auto rows = reader->answer().body.as_array();
+    ASSERT_EQ(rows.size(), 2000u);
+    EXPECT_EQ(rows.at(1000).at("Value").as_string(), "MQ==");
+  }
+  EXPECT_LE(pages, 2);  // the second is for the flags
+  EXPECT_EQ(get("/v1/kv/k/?keys&separator=/").text, R"(["k/14/","k/15/","k/16/","k/17/"])");
+  EXPECT_EQ(get("/v1/kv/k/?recurse&pretty").body, get("/v1/kv/k/?recurse").body);
+  ask("DELETE", "/v1/kv/k/1?recurse");
+  EXPECT_EQ(get("/v1/kv/k/?recurse").status, 404u);
+}
+
+TEST_F(ConsulManyKeys, a_write_during_the_answer_is_seen_whole) {
+  int pages = 0;
+  on_page_ = [&] {
+    if (++pages == 7) write_keys({{"k/14/10000", "1"}, {"k/17/11999", "1"}});
+  };
+  const auto rows = get("/v1/kv/k/?recurse").body.as_array();
+  EXPECT_EQ(rows.front().at("Value").as_string(), "MQ==");
+  EXPECT_EQ(rows.back().at("Value").as_string(), "MQ==");
+}
+
+TEST_F(ConsulManyKeys, memory_for_answers_is_bounded) {
+  Options options;
+  options.answer_bytes_max = 100'000;
+  start(options);
+  EXPECT_EQ(get("/v1/kv/k/?recurse").status, 400u);
+  const auto first = begin_to_wait("/v1/kv/k/15?recurse");
+  EXPECT_EQ(get("/v1/kv/k/16?recurse").status, 200u);  // takes the memory of the first
+  write_keys({{"k/15/11000"}});
+  EXPECT_EQ(first->answer().body.as_array().size(), 699u);
+}
+
 TEST_F(ConsulTest, a_value_may_be_as_large_as_the_store_allows) {
   const std::string value(kKvValueBytesMax, 'x');
   EXPECT_EQ(ask("PUT", "/v1/kv/large", value).status, 200u);
-  EXPECT_EQ(store_.at("large").value.size(), kKvValueBytesMax);
+  EXPECT_EQ(stored().at("large").size(), kKvValueBytesMax);
   EXPECT_EQ(ask("PUT", "/v1/kv/large", value + "x").status, 413u);
 }
 

@@ -1,0 +1,29 @@
+#include "agent/consul/kv_entries.h"
+
+#include <algorithm>
+
+#include "agent/consul/objects.h"
+#include "agent/text.h"
+#include "base/base64.h"
+
+namespace hearsay::agent::consul {
+
+std::uint64_t index_of_key(const KvEntry& entry, const std::optional<KvEntry>& flags) {
+  return std::max(entry.changed, flags ? flags->changed : 0);
+}
+
+boost::json::object kv_view(const KvEntry& entry, const std::optional<KvEntry>& flags) {
+  const bool has_flags = flags && flags->version == entry.version;
+  boost::json::object view;
+  view.reserve(6);
+  view["LockIndex"] = 0;
+  view["Key"] = text_of(entry.key);
+  view["Flags"] = has_flags ? to_number<std::uint64_t>(flags->value).value_or(0) : 0;
+  view["Value"] = nullptr;
+  if (!entry.value.empty()) view["Value"] = base::to_base64(as_bytes(entry.value));
+  view["CreateIndex"] = entry.created;
+  view["ModifyIndex"] = index_of_key(entry, flags);
+  return view;
+}
+
+}  // namespace hearsay::agent::consul
