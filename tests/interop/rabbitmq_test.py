@@ -8,7 +8,7 @@ from support import foreign
 from support.cluster import ROOT, wait_until
 from support.services import Program, discovering
 
-CONFIG, = re.findall(r"```erlang\n(.*?)```", (ROOT / "docs/services.md").read_text(encoding="utf-8"), re.S)
+CONFIG, = re.findall(r"```erlang\n(.*?)```", (ROOT / "docs/consul.md").read_text(encoding="utf-8"), re.S)
 
 
 class Rabbit(Program):
