@@ -2,6 +2,9 @@
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(fmt REQUIRED)
+# Static, so that the program does not depend on one release of Boost (docs/decisions/0061).
+set(Boost_USE_STATIC_LIBS ON)
+find_package(Boost 1.81 REQUIRED COMPONENTS url)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)  # health checks of gRPC servers
 pkg_check_modules(NCURSES REQUIRED ncursesw)  # hearsay top
@@ -11,7 +14,7 @@ include(HearsayPage)
 hearsay_library(agent FOLDERS http dns rpc agent
   APART agent/version.cc
   PUBLIC hearsay_host
-  PRIVATE Boost::headers OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt
+  PRIVATE Boost::headers Boost::url OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt
     PkgConfig::NGHTTP2 hearsay_page)
 set_source_files_properties(src/agent/version.cc PROPERTIES COMPILE_DEFINITIONS HEARSAY_VERSION_TEXT="${PROJECT_VERSION}")
 hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)

@@ -91,8 +91,18 @@ void Secrets::take_from(CheckDefinition& check) {
   }
   if (check.kind != CheckDefinition::Kind::http) return;
   if (const auto url = parse_url(check.target)) {
-    remember(url->user);
-    remember(base::to_base64(as_bytes(url->user)));
+    if (!url->user.empty()) {
+      const std::string credentials = url->credentials();
+      remember(url->user);
+      remember(credentials);
+      remember(base::to_base64(as_bytes(credentials)));
+      // A password is hidden as a whole, whatever it looks like. Without one, the name is the secret.
+      for (std::string secret : {url->user, credentials}) {
+        if (secret.ends_with(':')) secret.pop_back();
+        secret.erase(0, secret.find(':') + 1);
+        if (secret.size() >= kSecretBytesMin) known_.insert(secret);
+      }
+    }
     const std::size_t mark = url->target.find('?');
     if (mark != std::string::npos) remember(std::string_view(url->target).substr(mark + 1));
     std::string path;

@@ -1,5 +1,5 @@
-// A blocking HTTP/1.1 client with deadlines, for the command line and for threads that may wait. Each call opens a
-// connection: over TCP, with or without TLS, or over a Unix socket.
+// A blocking HTTP/1.1 client with deadlines, for the command line and for threads that may wait. Each call runs a
+// RoundTrip on a private loop: over TCP, with or without TLS, or over a Unix socket.
 #pragma once
 
 #include <chrono>

@@ -6,6 +6,8 @@
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <charconv>
+#include <utility>
 
 namespace hearsay::http {
 namespace {
@@ -178,57 +180,170 @@ Request RequestParser::take() {
   return request;
 }
 
+// Beast refuses heads that curl and Go accept, so it reads only chunked bodies here.
 struct ResponseParser::Impl {
-  beast::response_parser<beast::string_body> parser;
+  static constexpr std::size_t kHeadBytesMax = 10u << 20;  // as in Go; interim responses count
+  static constexpr std::size_t kKeptBytesMax = 64u << 10;  // of one line, and of all ordinary fields
+
+  static Failure<Error> invalid(const std::string& why) {
+    return fail(Errc::refused, "the answer is not valid HTTP: " + why);
+  }
+  static std::string_view trimmed(std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r"), text.size()));
+    return text.substr(0, text.find_last_not_of(" \t\r") + 1);
+  }
+  Result<void> put_head(std::string& input);
+  Result<void> on_status_line();
+  void on_field_line();
+  Result<void> on_head_end();
+  Result<void> put_body(std::string& input);
+
+  std::size_t body_bytes_max = 0;
+  bool answers_head = false;
+  std::string line;
+  std::size_t head_bytes = 0;
+  std::size_t kept_bytes = 0;
+  bool keeps_field = false;  // the one that a folded line continues
+  unsigned status = 0;       // 0: the status line comes next
+  Fields fields;
+  bool head_done = false;
+  bool done = false;
+  std::optional<std::uint64_t> length;  // none: the body is chunked, or ends with the connection
+  std::unique_ptr<beast::response_parser<beast::string_body>> chunks;
+  std::uint64_t body_bytes = 0;
+  std::string body;
 };
 
-ResponseParser::ResponseParser(std::size_t body_bytes_max, bool answers_head) : impl_(std::make_unique<Impl>()) {
-  impl_->parser.eager(true);
-  impl_->parser.skip(answers_head);
-  impl_->parser.header_limit(64u << 10);
-  if (body_bytes_max == 0) {
-    impl_->parser.body_limit(boost::none);
-  } else {
-    impl_->parser.body_limit(body_bytes_max);
+Result<void> ResponseParser::Impl::put_head(std::string& input) {
+  std::string_view rest = input;
+  while (!head_done && !rest.empty()) {
+    const std::size_t end = rest.find('\n');
+    const std::size_t used = end == std::string_view::npos ? rest.size() : end + 1;
+    line += rest.substr(0, std::min(end, kKeptBytesMax - line.size()));
+    rest.remove_prefix(used);
+    head_bytes += used;
+    if (head_bytes > kHeadBytesMax) return invalid("its head is over 10 MiB");
+    if (status == 0 && !std::string_view("http/").starts_with(base::lower_case(line.substr(0, 5))))
+      return invalid("it does not begin with a status line");
+    if (end == std::string_view::npos) break;
+    if (status == 0 || line.empty() || line == "\r") {
+      if (auto read = status == 0 ? on_status_line() : on_head_end(); !read) return read;
+    } else {
+      on_field_line();
+    }
+    std::string().swap(line);
   }
+  input.erase(0, input.size() - rest.size());
+  return {};
+}
+
+Result<void> ResponseParser::Impl::on_status_line() {
+  const std::string_view rest = trimmed(std::string_view(line).substr(std::min(line.find(' '), line.size())));
+  std::from_chars(rest.data(), rest.data() + rest.size(), status);
+  if (status >= 100 && status <= 999) return {};
+  status = 0;
+  return invalid("its first line has no status");
+}
+
+void ResponseParser::Impl::on_field_line() {
+  const std::size_t colon = line.find(':');
+  const bool is_folded = line.front() == ' ' || line.front() == '\t';
+  const std::string name = base::lower_case(trimmed(std::string_view(line).substr(0, colon)));
+  const bool is_needed = name == "location" || name == "content-length" || name == "transfer-encoding";
+  const bool fits = kept_bytes + line.size() < (is_needed ? 2 : 1) * kKeptBytesMax;
+  keeps_field = fits && (is_folded ? keeps_field : colon != std::string::npos);
+  if (!keeps_field) return;
+  kept_bytes += line.size() + sizeof(Fields::value_type);
+  if (!is_folded) fields.emplace_back(name, "");
+  std::string& value = fields.back().second;
+  if (!value.empty()) value += ' ';
+  value += trimmed(std::string_view(line).substr(is_folded ? 0 : colon + 1));
+}
+
+Result<void> ResponseParser::Impl::on_head_end() {
+  if (status < 200 && status != 101) {  // an interim response, such as 103 Early Hints
+    status = 0;
+    fields.clear();
+    kept_bytes = 0;
+    keeps_field = false;
+    return {};
+  }
+  bool is_chunked = false;
+  std::string_view digits;
+  for (const auto& [name, value] : fields) {
+    if (name == "transfer-encoding") is_chunked = base::lower_case(value).ends_with("chunked");
+    if (name == "content-length") digits = std::string_view(value).substr(value.starts_with('+') ? 1 : 0);
+  }
+  if (!is_chunked && !digits.empty() &&
+      std::from_chars(digits.data(), digits.data() + digits.size(), length.emplace(UINT64_MAX)).ptr ==
+          digits.data())
+    return invalid("its Content-Length is not a number");
+  head_done = true;
+  if (answers_head || status == 101 || status == 204 || status == 304) {
+    length = 0;
+  } else if (is_chunked) {
+    chunks = std::make_unique<beast::response_parser<beast::string_body>>();
+    chunks->eager(true);
+    chunks->body_limit(boost::none);
+    std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+    feed(*chunks, head);
+  }
+  return {};
+}
+
+Result<void> ResponseParser::Impl::put_body(std::string& input) {
+  const std::size_t before = body.size();
+  boost::system::error_code error;
+  if (chunks) {
+    error = feed(*chunks, input);
+    body += std::exchange(chunks->get().body(), {});
+  } else {
+    const auto used =
+        static_cast<std::size_t>(std::min<std::uint64_t>(input.size(), length.value_or(UINT64_MAX) - body_bytes));
+    body.append(input, 0, used);
+    input.erase(0, used);
+  }
+  body_bytes += body.size() - before;
+  if (error) return invalid(error.message());
+  if (body_bytes_max != 0 && length.value_or(body_bytes) > body_bytes_max)
+    return fail(Errc::refused, "the answer is over " + std::to_string(body_bytes_max) + " bytes");
+  done = chunks ? chunks->is_done() : length == body_bytes;
+  if (!done && input.size() > kKeptBytesMax) return invalid("the head of a chunk never ends");
+  return {};
+}
+
+ResponseParser::ResponseParser(std::size_t body_bytes_max, bool answers_head) : impl_(std::make_unique<Impl>()) {
+  impl_->body_bytes_max = body_bytes_max;
+  impl_->answers_head = answers_head;
 }
 
 ResponseParser::~ResponseParser() = default;
 
 Result<void> ResponseParser::put(std::string& input) {
-  const auto error = feed(impl_->parser, input);
-  if (error) return fail(Errc::refused, "the answer is not valid HTTP: " + error.message());
-  if (input.size() > (64u << 10)) return fail(Errc::refused, "the answer is not valid HTTP: its head never ends");
-  return {};
+  if (auto put = impl_->put_head(input); !put || !impl_->head_done || impl_->done) return put;
+  return impl_->put_body(input);
 }
 
 Result<void> ResponseParser::put_end() {
-  boost::system::error_code error;
-  const bool began = impl_->parser.got_some();
-  if (began) impl_->parser.put_eof(error);
-  if (began && !error) return {};
-  return fail(Errc::refused, "the connection was closed before the answer was complete",
+  if (impl_->head_done && !impl_->chunks && !impl_->length) impl_->done = true;
+  if (impl_->done) return {};
+  if (impl_->status >= 200) impl_->head_done = true;
+  return fail(Errc::refused,
+              impl_->head_bytes == 0 ? "the connection was closed without an answer"
+                                     : "the connection was closed before the answer was complete",
               "the agent may have ended: look at its log");
 }
 
-bool ResponseParser::head_done() const { return impl_->parser.is_header_done(); }
-bool ResponseParser::done() const { return impl_->parser.is_done(); }
+bool ResponseParser::head_done() const { return impl_->head_done; }
+bool ResponseParser::done() const { return impl_->done; }
 
 Response ResponseParser::head() const {
-  Response response;
-  const auto& message = impl_->parser.get();
-  response.status = message.result_int();
-  response.type = as_string(message[beast::field::content_type]);
-  for (const auto& field : message) {
-    response.fields.emplace_back(base::lower_case(as_string(field.name_string())), as_string(field.value()));
-  }
+  Response response{impl_->status, "", "", impl_->fields};
+  const auto type = std::ranges::find(response.fields, "content-type", &Fields::value_type::first);
+  if (type != response.fields.end()) response.type = type->second;
   return response;
 }
 
-std::string ResponseParser::take_body() {
-  std::string out;
-  out.swap(impl_->parser.get().body());
-  return out;
-}
+std::string ResponseParser::take_body() { return std::exchange(impl_->body, {}); }
 
 }  // namespace hearsay::http

@@ -1,9 +1,9 @@
 // Parses HTTP/1.1, and limits the sizes. Only parser.cc includes Beast's parsers, because their templates cost
 // seconds of compile time in every file that includes them.
 //
-// Refuses what makes request smuggling possible. Beast refuses Content-Length beside Transfer-Encoding, several
-// different lengths, and a bare CR or LF. We refuse transfer codings other than chunked, and folded lines. Fields
-// that follow a chunked body are ignored.
+// In requests, it refuses what makes request smuggling possible. Beast refuses Content-Length beside
+// Transfer-Encoding, several different lengths, and a bare CR or LF. We refuse transfer codings other than chunked,
+// and folded lines. Fields that follow a chunked body are ignored.
 //
 // A target may contain the host: "GET http://HOST/v1/members". Handlers then get only the path as the target, and
 // this host replaces the value of the Host field (RFC 9112 section 3.2.2).
@@ -61,9 +61,12 @@ class RequestParser {
   std::unique_ptr<Impl> impl_;
 };
 
-// For the client. The body can be read while it arrives.
+// For the client. The body can be read while it arrives. It accepts the heads that curl or Go accept, and skips
+// interim responses. A head may have 10 MiB, but fields after its first 64 KiB are dropped, except for Location and
+// those that delimit the body.
 class ResponseParser {
  public:
+  // `body_bytes_max` 0: no limit.
   explicit ResponseParser(std::size_t body_bytes_max, bool answers_head = false);
   ~ResponseParser();
   ResponseParser(const ResponseParser&) = delete;
@@ -71,7 +74,8 @@ class ResponseParser {
 
   // Errors: refused, if the response is not valid HTTP, or too large.
   Result<void> put(std::string& input);
-  // Call when the peer has closed the connection. Errors: refused, if the response is incomplete.
+  // Call when the peer has closed the connection. Errors: refused, if the response is incomplete. If its
+  // status has arrived, the head then counts as done.
   Result<void> put_end();
   bool head_done() const;
   bool done() const;

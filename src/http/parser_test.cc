@@ -184,6 +184,28 @@ TEST(ResponseParser, an_answer_cut_short_is_an_error) {
   EXPECT_FALSE(parser.put_end());
 }
 
+TEST(ResponseParser, a_loose_head_and_a_chunked_body_are_read_byte_by_byte) {
+  ResponseParser parser(1000);
+  std::string input;
+  for (const char byte : std::string_view("HTTP/1.1 100\n\nHTTP/1.1 200\nA : b\r\n\tc\nodd\n"
+                                          "Transfer-Encoding: chunked\n\n2\r\nok\r\n0\r\n\r\n")) {
+    EXPECT_FALSE(parser.done());
+    ASSERT_TRUE(parser.put(input += byte));
+  }
+  EXPECT_TRUE(parser.done());
+  EXPECT_EQ(parser.head().fields, (Fields{{"a", "b c"}, {"transfer-encoding", "chunked"}}));
+  EXPECT_EQ(parser.take_body(), "ok");
+}
+
+TEST(ResponseParser, a_long_head_is_not_kept_and_has_a_limit) {
+  ResponseParser parser(1000);
+  std::string input = "HTTP/1.1 302\nA: " + std::string(1u << 20, 'x') + "\nLocation: /b\n\n";
+  ASSERT_TRUE(parser.put(input));
+  EXPECT_EQ(parser.head().fields, (Fields{{"location", "/b"}}));
+  input = "HTTP/1.1 200\nA: " + std::string(10u << 20, 'x');
+  EXPECT_FALSE(ResponseParser(1000).put(input));
+}
+
 TEST(ResponseParser, no_answer_at_all_is_an_error) { EXPECT_FALSE(ResponseParser(100).put_end()); }
 
 TEST(ResponseParser, an_answer_over_the_limit_is_an_error) {

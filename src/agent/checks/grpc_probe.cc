@@ -8,9 +8,9 @@
 #include <optional>
 #include <utility>
 
-#include "agent/checks/line.h"
 #include "agent/text.h"
 #include "hearsay/address.h"
+#include "http/client_stream.h"
 
 namespace hearsay::agent {
 namespace {
@@ -67,18 +67,20 @@ class GrpcAttempt final : public Attempt {
     const auto to = split_host_port(server_, 0);
     if (!to || to->host.empty() || to->port == 0)
       return finish(because("this is no host with a port, such as 10.0.0.1:50051"));
-    LineTarget target{to->host, to->port};
-    if (check_.tls) target.tls = LineTarget::Tls{check_.tls_verify, check_.tls_server_name, "h2"};
-    line_.emplace(loop_, std::move(target), check_.timeout);
-    line_->open([this](const std::string& fault) {
-      if (!fault.empty()) return finish(because(fault));
-      ask();
-      receive();
-    });
+    http::Destination target{to->host, to->port};
+    if (check_.tls) {
+      target.tls = http::TlsOptions{.verify = check_.tls_verify,
+                                    .server_name = check_.tls_server_name,
+                                    .accepts_common_name = true,
+                                    .protocol = "h2"};
+    }
+    stream_.emplace(loop_, std::move(target), check_.timeout);
+    stream_->open({[this] { ask(); }, [this](std::string_view bytes) { on_received(bytes); },
+                   [this](const Result<void>& how) { finish(how ? result() : because(how.error().cause)); }});
   }
 
   Probed out_of_time() const override {
-    return because((line_ ? line_->silence() : "no answer") + " within " + duration_text(check_.timeout));
+    return because((stream_ ? stream_->silence() : "no answer") + " within " + duration_text(check_.timeout));
   }
 
  private:
@@ -88,7 +90,10 @@ class GrpcAttempt final : public Attempt {
 
   std::string text(const std::string& result) const { return "gRPC " + check_.target + ": " + result; }
   Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
-  void finish(Probed found) { std::exchange(done_, nullptr)(std::move(found)); }
+  void finish(Probed found) {
+    if (stream_) stream_->close();
+    std::exchange(done_, nullptr)(std::move(found));
+  }
 
   void ask() {
     nghttp2_session_callbacks* callbacks = nullptr;
@@ -143,19 +148,14 @@ class GrpcAttempt final : public Attempt {
   void push() {
     const std::uint8_t* bytes = nullptr;
     for (ssize_t count = 0; (count = nghttp2_session_mem_send(session_.get(), &bytes)) > 0;)
-      line_->send(as_text({bytes, static_cast<std::size_t>(count)}));
+      stream_->send(as_text({bytes, static_cast<std::size_t>(count)}));
   }
 
-  void receive() {
-    line_->receive([this](std::string_view bytes, const std::string& fault) {
-      if (!fault.empty()) return finish(because(fault));
-      const auto view = as_bytes(bytes);
-      const bool broken = nghttp2_session_mem_recv(session_.get(), view.data(), view.size()) < 0;
-      push();
-      if (broken || bytes.empty() || ended_ || nghttp2_session_want_read(session_.get()) == 0)
-        return finish(result());
-      receive();
-    });
+  void on_received(std::string_view bytes) {
+    const auto view = as_bytes(bytes);
+    const bool broken = nghttp2_session_mem_recv(session_.get(), view.data(), view.size()) < 0;
+    push();
+    if (broken || ended_ || nghttp2_session_want_read(session_.get()) == 0) finish(result());
   }
 
   void on_field(std::string_view name, std::string_view value) {
@@ -181,7 +181,7 @@ class GrpcAttempt final : public Attempt {
   std::string server_;
   std::string service_;  // empty: the whole server
   Done done_;
-  std::optional<Line> line_;
+  std::optional<http::ClientStream> stream_;
   std::unique_ptr<nghttp2_session, EndSession> session_;
   std::string request_;  // what is left to send
   std::string answer_;

@@ -6,26 +6,18 @@
 #include <optional>
 #include <utility>
 
-#include "agent/checks/line.h"
 #include "agent/checks/url.h"
 #include "agent/secrets.h"
 #include "agent/text.h"
+#include "base/ascii.h"
 #include "base/base64.h"
-#include "http/parser.h"
+#include "http/round_trip.h"
 
 namespace hearsay::agent {
 namespace {
 
 constexpr std::size_t kBodyShownMax = 4096;
-// The parser reserves memory for what the server announces, up to this.
-constexpr std::size_t kBodyReadMax = std::size_t{1} << 20;
-constexpr unsigned kRedirectsMax = 5;
-
-std::string small(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
+constexpr unsigned kRedirectsMax = 50;  // as in curl
 
 bool is_word(std::string_view text) {
   static constexpr std::string_view kMarks = "!#$%&'*+-.^_`|~";  // RFC 9110, section 5.6.2
@@ -43,10 +35,6 @@ bool is_one_line(std::string_view text) {
 Health health_of_status(unsigned status) {
   if (status >= 200 && status < 300) return Health::passing;
   return status == 429 ? Health::warning : Health::critical;
-}
-
-bool is_redirect(unsigned status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
 
 class HttpAttempt final : public Attempt {
@@ -71,8 +59,8 @@ class HttpAttempt final : public Attempt {
   }
 
   Probed out_of_time() const override {
-    if (parser_ && parser_->head_done() && !redirected()) return result();
-    return because((line_ ? line_->silence() : "no answer") + " within " + duration_text(check_.timeout));
+    if (trip_ && trip_->response().head_done()) return result();
+    return because((trip_ ? trip_->stream().silence() : "no answer") + " within " + duration_text(check_.timeout));
   }
 
  private:
@@ -82,98 +70,69 @@ class HttpAttempt final : public Attempt {
   Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
 
   Probed result() const {
-    const unsigned status = parser_->head().status;
+    const unsigned status = trip_->response().head().status;
     const auto known = boost::beast::http::int_to_status(status);
     std::string line = std::to_string(status);
     if (known != boost::beast::http::status::unknown)
       line += " " + std::string(boost::beast::http::obsolete_reason(known));
-    if (redirected()) line += ", the last of too many redirects";
+    if (!location().empty()) line += ", the last of too many redirects";
     return {health_of_status(status), text(line) + (body_.empty() ? "" : "\n" + body_)};
   }
 
-  void finish(Probed found) { std::exchange(done_, nullptr)(std::move(found)); }
+  void finish(Probed found) {
+    if (trip_) trip_->stream().close();
+    std::exchange(done_, nullptr)(std::move(found));
+  }
 
   void ask() {
-    parser_.emplace(kBodyReadMax, check_.method == "HEAD");
-    input_.clear();
-    body_.clear();
-    LineTarget to{url_.host, url_.port};
-    if (url_.tls) to.tls = LineTarget::Tls{check_.tls_verify, check_.tls_server_name, {}};
-    line_.emplace(loop_, std::move(to), until_ - std::chrono::steady_clock::now());
-    line_->open([this](const std::string& fault) {
-      if (!fault.empty()) return finish(because(fault));
-      line_->send(request());
-      receive();
-    });
+    http::Destination to{url_.host, url_.port};
+    if (url_.tls)
+      to.tls = http::TlsOptions{
+          .verify = check_.tls_verify, .server_name = check_.tls_server_name, .accepts_common_name = true};
+    trip_.emplace(loop_, std::move(to), until_ - std::chrono::steady_clock::now(),
+                  http::encode_request(check_.method, url_.target, fields(), check_.body), 0);
+    trip_->start([this] { on_progress(); });
   }
 
-  std::string request() const {
-    std::vector<std::pair<std::string, std::string>> fields = {{"Host", url_.authority()},
-                                                               {"User-Agent", "hearsay"},
-                                                               {"Accept", "text/plain, text/*, */*"},
-                                                               {"Connection", "close"}};
-    if (!url_.user.empty()) fields.emplace_back("Authorization", "Basic " + base::to_base64(as_bytes(url_.user)));
-    if (!check_.body.empty() || check_.method == "POST" || check_.method == "PUT")
-      fields.emplace_back("Content-Length", std::to_string(check_.body.size()));
-    std::vector<std::pair<std::string, std::string>> own = check_.header;
-    std::erase_if(own, [](const auto& field) {
-      const std::string name = small(field.first);
-      return name == "connection" || name == "content-length" || name == "transfer-encoding";
-    });
-    std::erase_if(fields, [&](const auto& ours) {
-      return std::ranges::any_of(own, [&](const auto& field) { return small(field.first) == small(ours.first); });
-    });
-    fields.insert(fields.end(), own.begin(), own.end());
-    std::string out = check_.method + " " + url_.target + " HTTP/1.1\r\n" + http::kOnBehalfField + ": check\r\n";
+  http::Fields fields() const {
+    http::Fields all = {{http::kOnBehalfField, "check"}};
     // Agents up to 0.3.0 do not know that field, but refuse requests with this one.
-    if (left_server_) out += "Sec-Fetch-Site: cross-site\r\n";
-    for (const auto& [name, value] : fields) out += name + ": " + value + "\r\n";
-    return out + "\r\n" + check_.body;
+    if (left_server_) all.emplace_back("Sec-Fetch-Site", "cross-site");
+    const auto add_default = [&](std::string_view name, std::string value) {
+      const auto is_it = [&](const auto& field) { return base::lower_case(field.first) == base::lower_case(name); };
+      if (std::ranges::none_of(check_.header, is_it)) all.emplace_back(name, std::move(value));
+    };
+    add_default("Host", url_.authority());
+    add_default("Accept", "text/plain, text/*, */*");
+    if (!url_.user.empty()) add_default("Authorization", "Basic " + base::to_base64(as_bytes(url_.credentials())));
+    all.insert(all.end(), check_.header.begin(), check_.header.end());
+    return all;
   }
 
-  void receive() {
-    line_->receive([this](std::string_view bytes, const std::string& fault) { on_received(bytes, fault); });
-  }
-
-  void on_received(std::string_view bytes, const std::string& fault) {
-    input_ += bytes;
-    Result<void> put = parser_->put(input_);
-    // Interim answers, such as 103 Early Hints, come before the real one.
-    while (put && parser_->done() && parser_->head().status < 200 && parser_->head().status != 101) {
-      parser_.emplace(kBodyReadMax, check_.method == "HEAD");
-      put = parser_->put(input_);
+  void on_progress() {
+    const auto& outcome = trip_->outcome();
+    if (!trip_->response().head_done()) {
+      if (outcome) finish(because(outcome->error().cause));
+      return;
     }
-    // Of an announced body that is too large, the parser takes nothing.
-    const std::string more = put || !parser_->head_done() ? parser_->take_body() : input_;
-    body_ += more.substr(0, kBodyShownMax - body_.size());
-    const bool ended = bytes.empty() || !put || parser_->done() || body_.size() == kBodyShownMax;
-    if (!parser_->head_done()) {
-      if (!put) return finish(because(put.error().cause));
-      if (!ended) return receive();
-      return finish(because(fault.empty() ? "the connection was closed without an answer" : fault));
-    }
-    if (redirected() && redirects_ < kRedirectsMax) return redirect();
-    if (!ended) return receive();
-    finish(result());
+    if (const std::string there = location(); !there.empty() && redirects_ < kRedirectsMax) return redirect(there);
+    body_ += trip_->response().take_body().substr(0, kBodyShownMax - body_.size());
+    if (outcome || body_.size() == kBodyShownMax) finish(result());
   }
 
-  // The answer leads elsewhere, and we go there.
-  bool redirected() const {
-    return check_.follow_redirects && is_redirect(parser_->head().status) && !location().empty();
-  }
+  // Where the answer redirects to; empty: it does not, or the check does not follow redirects.
   std::string location() const {
-    const http::Response head = parser_->head();
-    const auto found = std::ranges::find(head.fields, "location", [](const auto& field) { return field.first; });
+    const http::Response head = trip_->response().head();
+    if (!check_.follow_redirects || head.status / 100 != 3) return {};
+    const auto found = std::ranges::find(head.fields, "location", &http::Fields::value_type::first);
     return found == head.fields.end() ? "" : found->second;
   }
 
-  void redirect() {
-    const std::string there = location();
+  void redirect(const std::string& there) {
     const auto url = follow(url_, there);
     if (!url) return finish(because("redirects to \"" + public_url(there) + "\", which is no URL of HTTP"));
-    const unsigned status = parser_->head().status;
-    if (status != 307 && status != 308 && check_.method != "HEAD") {
-      check_.method = "GET";
+    if (const unsigned status = trip_->response().head().status; status >= 301 && status <= 303) {
+      if (check_.method != "HEAD") check_.method = "GET";
       check_.body.clear();
     }
     // What the check says to one server, such as a password, is not for another.
@@ -182,7 +141,7 @@ class HttpAttempt final : public Attempt {
       check_.header.clear();
       check_.body.clear();
     }
-    if (url->host != url_.host) check_.tls_server_name.clear();
+    if (base::lower_case(url->host) != base::lower_case(url_.host)) check_.tls_server_name.clear();
     url_ = *url;
     ++redirects_;
     ask();
@@ -195,10 +154,8 @@ class HttpAttempt final : public Attempt {
   Url url_;
   unsigned redirects_ = 0;
   bool left_server_ = false;  // a redirect has led to another server
-  std::optional<http::ResponseParser> parser_;
-  std::string input_;
-  std::string body_;  // its beginning
-  std::optional<Line> line_;
+  std::string body_;          // its beginning
+  std::optional<http::RoundTrip> trip_;
 };
 
 }  // namespace

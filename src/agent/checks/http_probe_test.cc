@@ -147,7 +147,7 @@ TEST_F(HttpProbeTest, redirects_are_followed_if_that_is_wanted) {
   EXPECT_THAT(probe_once(loop_, check).output, EndsWith("302 Found"));
   check.follow_redirects = true;
   EXPECT_THAT(probe_once(loop_, check).output, EndsWith("302 Found, the last of too many redirects"));
-  EXPECT_EQ(other.requests.size(), 7u);
+  EXPECT_EQ(other.requests.size(), 52u);
 }
 
 TEST_F(HttpProbeTest, another_host_does_not_get_the_header_fields) {
@@ -172,6 +172,36 @@ TEST_F(HttpProbeTest, another_port_gets_no_credentials_and_no_request_has_the_ag
   EXPECT_THAT(server.requests.at(0), AllOf(is_marked, Not(HasSubstr("Sec-Fetch-Site"))));
   EXPECT_THAT(target.requests.at(0), AllOf(is_marked, HasSubstr("Sec-Fetch-Site: cross-site"),
                                            Not(HasSubstr("secret")), Not(HasSubstr("Authorization"))));
+}
+
+TEST_F(HttpProbeTest, credentials_are_decoded_and_hidden_in_every_form) {
+  const CannedServer server(loop_, {answer_of("200 OK", "p%40ss%20w p@ss w bWU6cEBzcyB3")});
+  EXPECT_THAT(probe_once(loop_, web_check(server.at("me:p%40ss%20w@127.0.0.1"))).output,
+              EndsWith("200 OK\n<hidden> <hidden> <hidden>"));
+  EXPECT_THAT(server.requests.at(0), HasSubstr("\r\nAuthorization: Basic bWU6cEBzcyB3\r\n"));
+}
+
+TEST_F(HttpProbeTest, only_307_and_308_keep_the_method_and_the_body) {
+  for (const std::string status : {"301", "302", "303", "307", "308"}) {
+    const CannedServer server(loop_, {answer_of(status, {}, "Location: ../b\r\n"), answer_of("200 OK")});
+    CheckDefinition check = web_check(server.at() + "/a/a");
+    check.method = "PUT";
+    check.body = "ping";
+    EXPECT_EQ(probe_once(loop_, check).health, Health::passing);
+    EXPECT_THAT(server.requests.at(1), AllOf(StartsWith(status < "307" ? "GET /b " : "PUT /b "),
+                                             EndsWith(status < "307" ? "\r\n" : "ping")));
+  }
+}
+
+TEST_F(HttpProbeTest, answers_that_curl_or_go_accept_pass) {
+  for (const std::string& answer : std::vector<std::string>{
+           "HTTP/1.1 200 OK\n\nok", "HTTP/1.1 200\r\n\r\n", "HTTP/1.0 200 OK\r\n\r\nok", "HTTP/1.1 200 OK\r\n",
+           "HTTP/1.1 200 OK\r\nContent-Length: +2\r\n\r\nok", answer_of("200 OK", "ok", "A b : c\r\n d\r\n"),
+           "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\nok",
+           answer_of("200 OK", "ok", "A: " + std::string(300'000, 'x') + "\r\n")}) {
+    const CannedServer server(loop_, {answer});
+    EXPECT_EQ(probe_once(loop_, web_check(server.at())).health, Health::passing) << answer.substr(0, 60);
+  }
 }
 
 TEST_F(HttpProbeTest, interim_answers_are_skipped) {
@@ -244,7 +274,8 @@ class HttpsProbeTest : public HttpProbeTest {
 TEST_F(HttpsProbeTest, the_certificate_must_be_trusted_unless_that_is_switched_off) {
   const CannedServer server(loop_, {answer_of("200 OK")}, &tls_);
   CheckDefinition check = web_check(server.at());
-  EXPECT_THAT(probe_once(loop_, check).output, HasSubstr("certificate is not accepted: self"));
+  EXPECT_THAT(probe_once(loop_, check).output,
+              HasSubstr("its certificate is signed by nobody whom this system trusts"));
   check.tls_verify = false;
   EXPECT_THAT(probe_once(loop_, check).output, EndsWith("200 OK"));
 }
@@ -253,7 +284,7 @@ TEST_F(HttpsProbeTest, the_certificate_must_be_for_the_server) {
   ::setenv("SSL_CERT_FILE", trusted_.c_str(), 1);
   const CannedServer server(loop_, {answer_of("200 OK")}, &tls_);
   CheckDefinition check = web_check(server.at());
-  EXPECT_THAT(probe_once(loop_, check).output, HasSubstr("certificate is not accepted: IP address mismatch"));
+  EXPECT_THAT(probe_once(loop_, check).output, HasSubstr("is for web.example, and not for 127.0.0.1"));
   check.tls_server_name = "web.example";
   EXPECT_THAT(probe_once(loop_, check).output, EndsWith("200 OK"));
   ::unsetenv("SSL_CERT_FILE");

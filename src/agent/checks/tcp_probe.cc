@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "agent/checks/line.h"
 #include "agent/text.h"
 #include "hearsay/address.h"
+#include "http/client_stream.h"
 
 namespace hearsay::agent {
 namespace {
@@ -19,14 +19,16 @@ class TcpAttempt final : public Attempt {
     const auto to = split_host_port(target_, 0);
     if (!to || to->host.empty() || to->port == 0)
       return done(because("this is no host with a port, such as 10.0.0.1:80"));
-    line_.emplace(loop_, LineTarget{to->host, to->port}, timeout_);
-    line_->open([this, done = std::move(done)](const std::string& fault) {
-      done(fault.empty() ? Probed{Health::passing, text("success")} : because(fault));
-    });
+    const auto opened = [this, done] {
+      stream_->close();
+      done({Health::passing, text("success")});
+    };
+    stream_.emplace(loop_, http::Destination{to->host, to->port}, timeout_);
+    stream_->open({opened, nullptr, [this, done](const Result<void>& how) { done(because(how.error().cause)); }});
   }
 
   Probed out_of_time() const override {
-    return because((line_ ? line_->silence() : "no answer") + " within " + duration_text(timeout_));
+    return because((stream_ ? stream_->silence() : "no answer") + " within " + duration_text(timeout_));
   }
 
  private:
@@ -36,7 +38,7 @@ class TcpAttempt final : public Attempt {
   boost::asio::io_context& loop_;
   const std::string target_;
   const Duration timeout_;
-  std::optional<Line> line_;
+  std::optional<http::ClientStream> stream_;
 };
 
 }  // namespace

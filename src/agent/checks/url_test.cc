@@ -24,9 +24,54 @@ TEST(Url, its_text_has_no_password) {
   EXPECT_EQ(url->text(), "http://10.0.0.1/");
 }
 
+TEST(Url, credentials_are_decoded) {
+  EXPECT_EQ(parse_url("http://a%20n:p%40ss%@h/")->credentials(), "a n:p@ss%");
+  EXPECT_EQ(parse_url("http://ann:p@s:s@h/")->credentials(), "ann:p@s:s");
+  EXPECT_EQ(parse_url("http://token@h/")->credentials(), "token:");
+}
+
+TEST(Url, it_accepts_what_curl_or_go_accept) {
+  EXPECT_EQ(read_back("http://a:/b/./c/../d"), "http://a/b/d");
+  EXPECT_EQ(read_back("http://a/b c/\u00e4|{[%2F%zz?d e+|[%26\u00e4"),
+            "http://a/b%20c/%C3%A4|{[%2F%zz?d+e+|[%26\u00e4");
+  EXPECT_EQ(parse_url("http://10.0.0.1.example/")->host, "10.0.0.1.example");
+  EXPECT_EQ(read_back("http://a//b//?"), "http://a//b//?");
+  EXPECT_EQ(parse_url("http://[fe80::1%25eth0]:/")->host, "fe80::1%eth0");
+  EXPECT_EQ(parse_url("http://[fe80::1%3]/")->host, "fe80::1%3");
+}
+
+TEST(Url, redirects_are_resolved_as_in_rfc_3986) {
+  const std::pair<const char*, const char*> cases[] = {{"./g", "/b/c/g"},
+                                                       {"g/", "/b/c/g/"},
+                                                       {"#s", "/b/c/d;p?q"},
+                                                       {"?y#s", "/b/c/d;p?y"},
+                                                       {".", "/b/c/"},
+                                                       {"..", "/b/"},
+                                                       {"../..", "/"},
+                                                       {"../../../../g", "/g"},
+                                                       {"/./g", "/g"},
+                                                       {"/../g", "/g"},
+                                                       {"..g", "/b/c/..g"},
+                                                       {"./g/.", "/b/c/g/"},
+                                                       {"g;x=1/../y", "/b/c/y"},
+                                                       {"g?y/../x", "/b/c/g?y/../x"},
+                                                       {"/a%2Fb", "/a%2Fb"},
+                                                       {"g?u=http://h/", "/b/c/g?u=http://h/"},
+                                                       {"/\u00e4 ?\u00e4", "/%C3%A4%20?%C3%A4"}};
+  for (const auto& [location, target] : cases)
+    EXPECT_EQ(follow(*parse_url("http://a/b/c/d;p?q"), location).value_or(Url{}).target, target) << location;
+}
+
+TEST(Url, only_the_same_server_keeps_the_user) {
+  const Url from = *parse_url("http://ann:secret@a/");
+  EXPECT_EQ(follow(from, "HTTP://A:80/b")->user, "ann:secret");
+  EXPECT_EQ(follow(from, "//a:81/b")->user, "");
+  EXPECT_EQ(follow(from, "//b/")->user, "");
+}
+
 TEST(Url, other_texts_are_refused) {
   for (const char* text : {"", "10.0.0.1", "ftp://10.0.0.1/", "http://", "http:///x", "http://a:0/", "http://a:b/",
-                           "http://a/b c", "http://a/\r\nHost: b"})
+                           "http://a b/", "http://a%0d/", "http:a", "http://a/\r\nHost: b"})
     EXPECT_EQ(read_back(text), "none") << text;
 }
 

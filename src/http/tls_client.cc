@@ -1,4 +1,4 @@
-#include "http/tls.h"
+#include "http/tls_client.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
@@ -6,6 +6,10 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <mutex>
+#include <utility>
 #include <vector>
 
 #include "base/listed.h"
@@ -23,21 +27,41 @@ Failure<Error> wrong(std::string cause, std::string cure) {
   return fail(Errc::invalid_config, std::move(cause), std::move(cure));
 }
 
-// Read once, because that takes a tenth of a second. Never freed: other threads may still use it at the exit.
-X509_STORE* system_authorities() {
-  static X509_STORE* const kStore = [] {
-    X509_STORE* store = X509_STORE_new();
-    X509_STORE_set_default_paths(store);
-    return store;
-  }();
-  return kStore;
+// A context with the authorities that this system trusts.
+struct SystemTrust {
+  static constexpr std::chrono::hours kLifetime{1};
+  // Never freed: other threads may still use it at the exit.
+  static SystemTrust& instance() {
+    static auto* const kTrust = new SystemTrust;
+    return *kTrust;
+  }
+  static std::string chosen_file() {
+    const char* const chosen = std::getenv(X509_get_default_cert_file_env());
+    return chosen == nullptr ? "" : chosen;
+  }
+
+  std::mutex mutex;
+  TlsContext context;
+  std::string file;  // chosen_file() when it was read
+  std::chrono::steady_clock::time_point until;
+};
+
+// Null: OpenSSL does not work here.
+TlsContext system_context() {
+  read_system_authorities();
+  SystemTrust& trust = SystemTrust::instance();
+  const std::lock_guard lock(trust.mutex);
+  if (trust.context) SSL_CTX_up_ref(trust.context.get());
+  return TlsContext(trust.context.get());
 }
 
 Result<TlsContext> context_of(const TlsFiles& files) {
+  TlsContext shared = files.ca_file.empty() ? system_context() : nullptr;
+  if (shared && files.cert_file.empty()) return shared;
   auto context = make_tls_context(TLS_client_method());
   if (!context) return context;
-  if (files.ca_file.empty()) {
-    SSL_CTX_set1_cert_store(context->get(), system_authorities());
+  if (shared) {
+    SSL_CTX_set1_cert_store(context->get(), SSL_CTX_get_cert_store(shared.get()));
   } else if (SSL_CTX_load_verify_locations(context->get(), files.ca_file.c_str(), nullptr) != 1) {
     return wrong_file(files.ca_setting, files.ca_file, false);
   }
@@ -71,6 +95,25 @@ std::string subjects_of(X509* certificate) {
 }
 
 }  // namespace
+
+bool has_system_authorities() {
+  SystemTrust& trust = SystemTrust::instance();
+  const std::lock_guard lock(trust.mutex);
+  return trust.context && std::chrono::steady_clock::now() < trust.until &&
+         trust.file == SystemTrust::chosen_file();
+}
+
+void read_system_authorities() {
+  if (has_system_authorities()) return;
+  auto context = make_tls_context(TLS_client_method());
+  if (!context) return;
+  SSL_CTX_set_default_verify_paths(context->get());
+  SystemTrust& trust = SystemTrust::instance();
+  const std::lock_guard lock(trust.mutex);
+  trust.context.swap(*context);
+  trust.file = SystemTrust::chosen_file();
+  trust.until = std::chrono::steady_clock::now() + SystemTrust::kLifetime;
+}
 
 struct TlsClient::Impl {
   // OpenSSL calls it for each certificate of the chain, and for each fault. It keeps the names of a wrong one.
@@ -141,7 +184,8 @@ Error TlsClient::Impl::refusal() const {
 }
 
 Error TlsClient::Impl::fault() const {
-  if (SSL_get_verify_result(session.get()) != X509_V_OK) return fault_of_certificate();
+  const bool verifies = SSL_get_verify_mode(session.get()) != SSL_VERIFY_NONE;
+  if (verifies && SSL_get_verify_result(session.get()) != X509_V_OK) return fault_of_certificate();
   const int reason = ERR_GET_REASON(ERR_peek_last_error());
   // From this number on, the reason is an alert that the server sent.
   switch (reason - SSL_AD_REASON_OFFSET) {
@@ -183,12 +227,14 @@ TlsClient::TlsClient(TlsClient&&) noexcept = default;
 TlsClient& TlsClient::operator=(TlsClient&&) noexcept = default;
 TlsClient::~TlsClient() = default;
 
-Result<TlsClient> TlsClient::begin(const TlsFiles& files, const std::string& host) {
-  auto context = context_of(files);
+Result<TlsClient> TlsClient::begin(const TlsOptions& options, const std::string& host) {
+  auto context = context_of(options.files);
   if (!context) return Failure(context.error());
   auto impl = std::make_unique<Impl>();
-  impl->files = files;
-  impl->host = host.substr(0, host.find('%'));  // a zone means something on this machine only
+  impl->files = options.files;
+  const std::string& name = options.server_name.empty() ? host : options.server_name;
+  impl->host = name.substr(0, name.find('%'));  // a zone means something on this machine only
+  if (impl->host.ends_with('.')) impl->host.pop_back();
   impl->context = std::move(*context);
   impl->session.reset(SSL_new(impl->context.get()));
   impl->received = BIO_new(BIO_s_mem());
@@ -196,21 +242,26 @@ Result<TlsClient> TlsClient::begin(const TlsFiles& files, const std::string& hos
   SSL* session = impl->session.get();
   SSL_set_bio(session, impl->received, impl->output);
   SSL_set_app_data(session, impl.get());
-  SSL_set_verify(session, SSL_VERIFY_PEER, &Impl::on_certificate);
-  SSL_set_hostflags(session, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+  SSL_set_mode(session, SSL_MODE_RELEASE_BUFFERS);
+  SSL_set_verify(session, options.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, &Impl::on_certificate);
+  if (!options.accepts_common_name)
+    SSL_set_hostflags(session, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), impl->host.c_str()) != 1) {
     if (SSL_set1_host(session, impl->host.c_str()) != 1)
-      return wrong("\"" + host + "\" is no name that a certificate can be for", "give a name or an IP address");
+      return wrong("\"" + name + "\" is no name that a certificate can be for", "give a name or an IP address");
     SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, impl->host.data());
   }
+  if (!options.protocol.empty()) {
+    const std::string offer = static_cast<char>(options.protocol.size()) + options.protocol;
+    SSL_set_alpn_protos(session, as_bytes(offer).data(), static_cast<unsigned>(offer.size()));
+  }
   SSL_set_connect_state(session);
-  if (auto begun = impl->advance(); !begun) return Failure(begun.error());
   return TlsClient(std::move(impl));
 }
 
 Result<void> TlsClient::put(std::string_view received) {
   impl_->began = impl_->began || !received.empty();
-  BIO_write(impl_->received, received.data(), static_cast<int>(received.size()));
+  if (!received.empty()) BIO_write(impl_->received, received.data(), static_cast<int>(received.size()));
   return impl_->advance();
 }
 
@@ -224,6 +275,8 @@ std::string TlsClient::take_output() {
 }
 
 bool TlsClient::is_open() const { return SSL_is_init_finished(impl_->session.get()) != 0; }
+
+bool TlsClient::has_ended() const { return (SSL_get_shutdown(impl_->session.get()) & SSL_RECEIVED_SHUTDOWN) != 0; }
 
 void TlsClient::write(std::string_view text) {
   // The output is in memory, so this takes all of the text.
