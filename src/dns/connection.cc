@@ -47,7 +47,7 @@ void Connection::read() {
   });
 }
 
-void Connection::answer() {
+void Connection::answer(bool has_waited) {
   std::size_t used = 0;
   Bytes message;
   for (std::size_t i = 0; i < kQuestionsPerTurn && output_.size() < kAnswerBytesPerTurn; ++i) {
@@ -56,7 +56,14 @@ void Connection::answer() {
     if (bytes && *bytes > kQuestionBytesMax) return close();
     const auto question = bytes ? in.raw(*bytes) : std::nullopt;
     if (!question) break;
-    if (!owner_.on_message(*question, message)) return close();
+    const auto outcome = owner_.on_message(*question, i > 0 || !has_waited, message);
+    if (!outcome) return close();
+    if (outcome->wait && i > 0) break;  // the earlier answers are sent first
+    if (outcome->wait) {
+      return outcome->wait([self = shared_from_this()] {
+        if (!self->closed_) self->answer(true);
+      });
+    }
     used += 2U + *bytes;
     base::ByteWriter out(output_);
     out.u16(static_cast<std::uint16_t>(message.size()));

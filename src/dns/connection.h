@@ -9,7 +9,9 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
+#include <optional>
 
+#include "dns/message.h"
 #include "hearsay/bytes.h"
 
 namespace hearsay::dns {
@@ -21,8 +23,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   class Owner {
    public:
-    // False: this is no question.
-    virtual bool on_message(ByteView message, Bytes& answer) = 0;
+    // None: this is no question.
+    virtual std::optional<Outcome> on_message(ByteView message, bool may_wait, Bytes& answer) = 0;
     virtual void on_closed(const std::shared_ptr<Connection>& connection, bool timed_out) = 0;
 
    protected:
@@ -39,7 +41,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   void read();
-  void answer();
+  // `has_waited`: the answer to the first question was postponed before.
+  void answer(bool has_waited = false);
   void write();
   void watch();
 

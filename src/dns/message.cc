@@ -200,6 +200,7 @@ std::optional<Outcome> respond(ByteView message, const Client& client, const Han
   auto question = message.size() > kQuestionBytesMax ? std::nullopt : read_question(message);
   if (!question) return std::nullopt;
   question->client = client.address;
+  question->may_wait = client.may_wait;
   std::size_t bytes_max = kStreamBytesMax;
   if (client.transport == Transport::datagram) {
     bytes_max =
@@ -212,7 +213,7 @@ std::optional<Outcome> respond(ByteView message, const Client& client, const Han
     handler(*question, answer);
   }
   answer.finish();
-  return Outcome{answer.code(), answer.truncated()};
+  return Outcome{answer.code(), answer.truncated(), answer.wait()};
 }
 
 }  // namespace hearsay::dns

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "hearsay/address.h"
 #include "hearsay/bytes.h"
@@ -64,7 +65,11 @@ struct Question {
   std::optional<Edns> edns{};
   Address client{};             // who asks, over UDP
   Code fault = Code::no_error;  // the answer, if something is wrong with the question itself
+  bool may_wait = false;        // see Answer::postpone
 };
+
+// Calls `resume` once, later, when the handler can answer, and not after the server was destroyed.
+using Wait = std::function<void(std::function<void()> resume)>;
 
 // None: it has no header, or is an answer. It must not be answered, or two servers could go on for ever.
 std::optional<Question> read_question(ByteView message);
@@ -87,6 +92,10 @@ class Answer {
   // The client should ask again over TCP.
   void set_truncated() { truncated_ = true; }
   bool truncated() const { return truncated_; }
+  // This answer is not sent. After the wait the handler gets the question again, and then must answer it. REQUIRES:
+  // Question::may_wait.
+  void postpone(Wait wait) { wait_ = std::move(wait); }
+  const Wait& wait() const { return wait_; }
 
   // Appends a record, whose data are these parts. False: it does not fit, and nothing has changed. REQUIRES: no
   // record of a later section.
@@ -116,6 +125,7 @@ class Answer {
   std::array<std::uint16_t, 3> counts_{};
   Code code_ = Code::no_error;
   bool truncated_ = false;
+  Wait wait_;
 };
 
 // Writes records and the code. Is called only with a question that can be answered, in the class IN.
@@ -125,10 +135,12 @@ enum class Transport : std::uint8_t { datagram, stream };
 struct Client {
   Transport transport = Transport::datagram;
   Address address{};
+  bool may_wait = false;
 };
 struct Outcome {
   Code code = Code::no_error;
   bool truncated = false;
+  Wait wait{};  // not null: the answer is postponed
 };
 // Answers a message, also if it has faults. None: there is no answer to it.
 std::optional<Outcome> respond(ByteView message, const Client& client, const Handler& handler, Bytes& out);

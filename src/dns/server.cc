@@ -25,7 +25,15 @@ struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connectio
         listener(std::make_shared<net::Listener>(loop, std::move(bound.listener), *this, sockets)) {}
 
   void on_datagram(const Address& to, const Address& from, ByteView bytes) override {
-    if (from.port == 0 || !answer(bytes, {Transport::datagram, from}, datagram)) return;
+    if (from.port != 0) answer_datagram(to, from, bytes, true);
+  }
+  void answer_datagram(const Address& to, const Address& from, ByteView bytes, bool may_wait) {
+    const auto outcome = answer(bytes, {Transport::datagram, from, may_wait}, datagram);
+    if (!outcome) return;
+    if (outcome->wait) {
+      return outcome->wait(
+          [this, to, from, kept = Bytes(bytes.begin(), bytes.end())] { answer_datagram(to, from, kept, false); });
+    }
     ++counters.datagrams;
     udp->send(to, from, datagram);
   }
@@ -51,18 +59,18 @@ struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connectio
   }
   void on_accept_error(const std::string& /*why*/) override {}
 
-  bool on_message(ByteView message, Bytes& out) override {
-    if (!answer(message, {Transport::stream}, out)) return false;
-    ++counters.streamed;
-    return true;
+  std::optional<Outcome> on_message(ByteView message, bool may_wait, Bytes& out) override {
+    auto outcome = answer(message, {Transport::stream, {}, may_wait}, out);
+    if (outcome && !outcome->wait) ++counters.streamed;
+    return outcome;
   }
   void on_closed(const std::shared_ptr<Connection>& connection, bool timed_out) override {
     std::erase(connections, connection);
     if (timed_out) ++counters.timeouts;
   }
 
-  bool answer(ByteView message, const Client& client, Bytes& out) {
-    const auto outcome = respond(message, client, handler, out);
+  std::optional<Outcome> answer(ByteView message, const Client& client, Bytes& out) {
+    auto outcome = respond(message, client, handler, out);
     if (!outcome || outcome->code == Code::format_error) {
       ++counters.malformed;
     } else if (outcome->code == Code::name_error) {
@@ -71,7 +79,7 @@ struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connectio
       ++counters.refused;
     }
     if (outcome && outcome->truncated) ++counters.truncated;
-    return outcome.has_value();
+    return outcome;
   }
 
   asio::io_context& loop;

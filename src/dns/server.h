@@ -1,7 +1,8 @@
 // A DNS server on an Asio event loop, for UDP and TCP on the same port.
 //
-// It answers from memory, at once. TCP connections are limited in number and time: when all are open, a new client
-// replaces the one that has been inactive for longest, as RFC 7766 allows. Clients connect again when they need to.
+// It answers at once, unless the handler postpones an answer. TCP connections are limited in number and time: when
+// all are open, a new client replaces the one that has been inactive for longest, as RFC 7766 allows. Clients
+// connect again when they need to.
 //
 // All functions and callbacks belong to the loop's thread.
 #pragma once

@@ -22,7 +22,10 @@ using testing::IsEmpty;
 class DnsServerTest : public testing::Test {
  protected:
   void start(ServerOptions options = {}) {
-    const auto handler = [](const Question& question, Answer& answer) {
+    const auto handler = [this](const Question& question, Answer& answer) {
+      if (question.may_wait && question.name == make_name("later"))
+        return answer.postpone(
+            [this](std::function<void()> resume) { boost::asio::post(loop_, std::move(resume)); });
       const bool large = question.name == make_name("large");
       while (answer.add(Section::answer, Answer::kQuestion, Type::a, 0, {{"\12\0\0\1", 4}}) && large) {
       }
@@ -50,6 +53,17 @@ class DnsServerTest : public testing::Test {
   std::unique_ptr<Server> server_;
   std::thread thread_;
 };
+
+TEST_F(DnsServerTest, a_postponed_question_is_answered_once) {
+  start();
+  for (const Transport transport : {Transport::datagram, Transport::stream}) {
+    const TestClient asker = client(transport);
+    for (const std::string name : {"later", "later", "now"})
+      EXPECT_THAT(asker.ask(make_question(name, Type::a)).answers(), ElementsAre(name + ". 0 A 10.0.0.1"));
+  }
+  EXPECT_EQ(counters().datagrams, 3u);
+  EXPECT_EQ(counters().streamed, 3u);
+}
 
 TEST_F(DnsServerTest, both_transports_are_answered) {
   start();
