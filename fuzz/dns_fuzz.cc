@@ -22,26 +22,35 @@ class FixedDirectory final : public agent::DnsDirectory {
       instance.member_address = member_.address;
       if (port % 3 == 0) instance.address = "10.1.1." + std::to_string(port);
       if (port == 40) instance.address = "www.example.org";
+      if (port == 38) instance.address = "web.service.consul";
       instance.port = port;
       instance.tags = {"v1"};
       web.instances.push_back(instance);
     }
-    web_ = std::make_shared<const agent::ServiceRecords>(make_service_records(web, zone, false));
+    web_ = std::make_shared<const agent::ServiceRecords>(make_service_records(web, zone, false, *this));
   }
+  std::optional<std::string> pick_datacenter(const std::string& name) override {
+    return name.empty() || name == "dc1" ? std::optional(name) : std::nullopt;
+  }
+  bool has_datacenter_below(const std::string& /*name*/) override { return false; }
+  bool has_member_below(const std::string& /*name*/, const std::string& /*datacenter*/) override { return false; }
   std::shared_ptr<const agent::ServiceRecords> service(const std::string& name) override {
     return name == "web" ? web_ : nullptr;
   }
-  const Member* member(const std::string& name) override { return name == member_.name ? &member_ : nullptr; }
-  const Member* member_at(const Address& machine) override {
+  const agent::DnsMember* member(const std::string& name, const std::string& /*datacenter*/) override {
+    return name == member_.name ? &member_ : nullptr;
+  }
+  const agent::DnsMember* member_at(const Address& machine) override {
     return same_ip(machine, member_.address) ? &member_ : nullptr;
   }
-  std::string service_at(const Address& /*machine*/) override { return "web"; }
-  std::vector<const Member*> some_members(std::size_t /*others*/) override { return {&member_}; }
+  std::vector<ServiceAt> services_at(const Address& /*machine*/) override { return {{"web", "dc1"}}; }
+  std::vector<const agent::DnsMember*> some_members(std::size_t /*others*/) override { return {&member_}; }
+  agent::OutsideAddresses outside(const std::string& /*name*/, bool /*may_wait*/) override { return {}; }
 
-  const agent::DnsZone zone{{dns::make_name("consul")}, "dc1", 0, 0};
+  const agent::DnsZone zone{{dns::make_name("consul")}, 0, 0};
 
  private:
-  Member member_;
+  agent::DnsMember member_;
   std::shared_ptr<const agent::ServiceRecords> web_;
 };
 

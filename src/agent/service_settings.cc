@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/checks/definition.h"
+#include "agent/datacenters.h"
 #include "hearsay/state.h"
 #include "http/json.h"
 
@@ -55,13 +56,16 @@ Read read_services(AgentConfig& config, const Given& given) {
 
 std::string datacenter_of(const AgentConfig& config) {
   const auto dc = config.state_keys.find(state_keys::kDc);
-  return dc == config.state_keys.end() ? "dc1" : dc->second;
+  if (dc != config.state_keys.end() && !dc->second.empty()) return dc->second;
+  return config.node.zone.empty() ? std::string(kDefaultDatacenter) : config.node.zone;
 }
 
 DnsOptions dns_options(const AgentConfig& config) {
+  // A zone may have a name that is no DNS label.
+  const auto dc = config.state_keys.find(state_keys::kDc);
   return {*config.dns,
           config.dns_domain,
-          datacenter_of(config),
+          dc == config.state_keys.end() ? std::string(kDefaultDatacenter) : dc->second,
           config.dns_ttl,
           config.dns_negative_ttl,
           config.dns_only_passing,

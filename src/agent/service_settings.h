@@ -12,7 +12,7 @@ namespace hearsay::agent {
 Read read_services(AgentConfig& config, const Given& given);
 std::string show_services(const AgentConfig& config);
 
-// The name of Consul's datacenter: the published value "dc", or "dc1".
+// The name of Consul's datacenter: the published value "dc", or else the zone, or else "dc1".
 std::string datacenter_of(const AgentConfig& config);
 // REQUIRES: config.dns
 DnsOptions dns_options(const AgentConfig& config);

@@ -1,6 +1,7 @@
 """Load balancers, resolvers and a strict parser that find services over DNS, while instances and agents die."""
 import http.client
 import shutil
+import subprocess
 import threading
 import time
 
@@ -13,9 +14,11 @@ import pytest
 
 from support import foreign
 from support.cluster import free_port, wait_until
-from support.services import DNS_PORT, Program, WebServer, all_find, discovering, fetch
+from support.services import DNS_PORT, Program, WebServer, all_find, configure, discovering, fetch
 
 DNSMASQ = shutil.which("dnsmasq") or "/usr/sbin/dnsmasq"
+DNSMASQ_ALONE = [DNSMASQ, "--keep-in-foreground", "--conf-file=/dev/null", "--log-facility=-", "--pid-file=", "--user=root",
+                 "--no-resolv", "--no-hosts", "--bind-interfaces"]
 HAPROXY = shutil.which("haproxy") or "/usr/sbin/haproxy"
 
 
@@ -35,8 +38,7 @@ def resolver(cluster, *agents):
     """The address of a dnsmasq that asks these agents for names below .consul, and knows nothing else."""
     ip = f"{cluster.network}.253"
     servers = [f"--server=/consul/{agent.api_ip}#{DNS_PORT}" for agent in agents]
-    Program(cluster, "dnsmasq", DNSMASQ, "--keep-in-foreground", "--conf-file=/dev/null", "--log-facility=-", "--pid-file=",
-            "--user=root", "--no-resolv", "--no-hosts", "--all-servers", f"--listen-address={ip}", "--bind-interfaces",
+    Program(cluster, "dnsmasq", *DNSMASQ_ALONE, "--all-servers", f"--listen-address={ip}",
             *servers, is_ready=lambda: ask(ip, "n1.node.consul", port=53).rcode() == dns.rcode.NOERROR).start()
     return ip
 
@@ -164,6 +166,25 @@ def test_a_resolver_forwards_to_agents_and_survives_the_death_of_one(cluster):
     assert ask(ip, "nobody.service.consul", port=53).rcode() == dns.rcode.NXDOMAIN
     agents[0].kill()
     wait_until("its instance is out", lambda: records(ask(ip, "web.service.consul", port=53)) == [a.ip for a in agents[1:]])
+
+
+def test_the_c_library_resolves_aliases_behind_dnsmasq(cluster):
+    outside, local = f"{cluster.network}.252", f"{cluster.network}.253"
+    names = cluster.directory / "resolv.conf"
+    names.write_text(f"nameserver {local}\n")
+    machine = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/resolv.conf && exec "$@"', str(names)]
+    agent = configure(cluster.hearsay("n1", "--set", "zone=eu.west"))
+    agent.prefix += machine
+    agent.start()
+    for ip, *flags in ((outside, "--host-record=db.example.test,192.0.2.7", "--local=/test/"),
+                       (local, f"--server=/hearsay/{agent.api_ip}#{DNS_PORT}", f"--server={outside}")):
+        Program(cluster, f"dnsmasq-{ip}", *DNSMASQ_ALONE, f"--listen-address={ip}", *flags,
+                is_ready=lambda ip=ip: records(ask(ip, "db.example.test", port=53))).start()
+    agent.api("PUT", "/v1/instances/db", {"name": "db", "port": 5432, "address": "db.example.test"})
+    agent.api("PUT", "/v1/instances/orders", {"name": "orders", "port": 5432, "address": "db.service.hearsay"})
+    for name in "db.service.hearsay", "orders.service.eu.west.hearsay":
+        wait_until(f"{name} is resolved", lambda name=name: "192.0.2.7" in subprocess.run(
+            [*machine, "getent", "hosts", name], capture_output=True, text=True, check=False).stdout)
 
 
 def test_a_strict_parser_reads_each_kind_of_record(cluster):

@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <optional>
+#include <set>
 #include <utility>
 
+#include "agent/dns/resolution.h"
 #include "base/ascii.h"
 #include "base/hash.h"
 #include "dns/name.h"
@@ -18,6 +22,7 @@ constexpr std::string_view kNameServer("\2ns", 3);
 constexpr std::string_view kHostmaster("\12hostmaster", 11);
 constexpr std::size_t kOtherNameServers = 2;
 constexpr std::size_t kTextBytesMax = 255;
+constexpr std::size_t kOwnerBytes = 12;  // a pointer, type, class, time to live, and length
 
 template <std::size_t count>
 std::array<char, 2 * count> big_endian(const std::array<std::uint16_t, count>& numbers) {
@@ -67,43 +72,23 @@ class DnsAnswering {
         rng_(rng),
         unix_seconds_(unix_seconds),
         answer_(answer),
-        lookup_(read_dns_name(question.name, zone)) {}
+        lookup_(read_dns_name(question.name, zone)),
+        resolution_(directory, rng, outside()) {}
 
   void run() {
-    switch (lookup_.kind) {
-      case DnsLookup::Kind::foreign:
-        return answer_.set_code(dns::Code::refused);
-      case DnsLookup::Kind::domain:
-        tell_domain();
-        break;
-      case DnsLookup::Kind::name_server:
-        for (const Member* self : directory_.some_members(0)) tell_address(self->address);
-        break;
-      case DnsLookup::Kind::member:
-        tell_member();
-        break;
-      case DnsLookup::Kind::service:
-        tell_service();
-        break;
-      case DnsLookup::Kind::address:
-        tell_address(lookup_.address);
-        break;
-      case DnsLookup::Kind::owner:
-        tell_owner();
-        break;
-      case DnsLookup::Kind::branch:
-        break;
-      case DnsLookup::Kind::missing:
-        answer_.set_code(dns::Code::name_error);
-        break;
-    }
-    if (answer_.count(Section::answer) == 0 && !answer_.truncated())
+    if (lookup_.kind == DnsLookup::Kind::foreign) return answer_.set_code(dns::Code::refused);
+    if (!tell()) answer_.set_code(dns::Code::name_error);
+    if (answer_.count(Section::answer) == aliases_without_address_ && !answer_.truncated())
       tell_authority(Section::authority, zone_.negative_ttl);
   }
 
  private:
-  using Picked = std::vector<const InstanceRecord*>;
+  using Picked = DnsResolution::Instances;
 
+  DnsResolution::Outside outside() const {
+    if (!question_.recursion_desired || !(wants(Type::a) || wants(Type::aaaa))) return DnsResolution::Outside::stop;
+    return question_.may_wait ? DnsResolution::Outside::look_up : DnsResolution::Outside::use_known;
+  }
   bool wants(Type type) const { return question_.type == type || question_.type == Type::any; }
   // One that does not fit makes the answer incomplete.
   bool add(Type type, dns::Answer::Parts data) {
@@ -111,23 +96,22 @@ class DnsAnswering {
     if (!fits) answer_.set_truncated();
     return fits;
   }
-  bool tell_address(const Address& address) {
-    const Type type = type_of(address);
-    return !address.valid() || !wants(type) || add(type, {as_text(address.ip_view())});
-  }
   void tell_authority(Section section, std::uint32_t ttl);
   void tell_domain();
-  void tell_member();
-  void tell_owner();
-  void tell_service();
-  void tell_addresses(const Picked& picked, std::size_t instances);
-  void tell_alias(const std::string& target);
-  void tell_places(Picked picked, std::size_t instances);
+  // These return whether the name exists.
+  bool tell();
+  bool tell_member(const std::string& datacenter);
+  bool tell_owner();
+  bool tell_service();
+  bool tell_addresses();
+  bool tell_places();
+  std::string name_of_service_at(const Address& machine);
   void sort_for_client(Picked& picked);
   // Replaces what was told. False: not all fit. `with_addresses`: leaves room for the address of each.
   using Told = std::vector<std::pair<const InstanceRecord*, dns::Answer::Place>>;
-  bool tell_targets(const Picked& picked, bool with_addresses, Told& told);
-  Picked pick_instances(const ServiceRecords& service);
+  bool tell_targets(const Picked& picked, const DnsWeights& weights, bool with_addresses, Told& told);
+  // `owners`: the names that are in the additional section already.
+  void add_addresses_of_alias(const DnsAddresses& alias, dns::Answer::Place owner, std::set<std::string>& owners);
 
   const dns::Question& question_;
   const DnsZone& zone_;
@@ -136,7 +120,37 @@ class DnsAnswering {
   std::uint32_t unix_seconds_;
   dns::Answer& answer_;
   DnsLookup lookup_;
+  DnsResolution resolution_;
+  std::size_t aliases_without_address_ = 0;  // in the answer section; their addresses have another type
 };
+
+bool DnsAnswering::tell() {
+  const auto datacenter = directory_.pick_datacenter(lookup_.datacenter);
+  if (!datacenter) return false;
+  switch (lookup_.kind) {
+    case DnsLookup::Kind::domain:
+      tell_domain();
+      return true;
+    case DnsLookup::Kind::name_server:
+    case DnsLookup::Kind::address:
+      tell_addresses();
+      return true;
+    case DnsLookup::Kind::member:
+      return tell_member(*datacenter) || directory_.has_member_below(lookup_.name, *datacenter);
+    case DnsLookup::Kind::service:
+      return tell_service();
+    case DnsLookup::Kind::owner:
+      return tell_owner();
+    case DnsLookup::Kind::datacenter:
+      return directory_.pick_datacenter(lookup_.name).has_value() || directory_.has_datacenter_below(lookup_.name);
+    case DnsLookup::Kind::branch:
+      return true;
+    case DnsLookup::Kind::missing:
+    case DnsLookup::Kind::foreign:
+      break;
+  }
+  return false;
+}
 
 void DnsAnswering::tell_authority(Section section, std::uint32_t ttl) {
   const std::string numbers = big_endian_text({unix_seconds_, 3600, 600, 86400, zone_.negative_ttl});
@@ -148,9 +162,8 @@ void DnsAnswering::tell_domain() {
   if (wants(Type::soa)) tell_authority(Section::answer, zone_.ttl);
   if (!wants(Type::ns)) return;
   std::vector<std::pair<std::string, Address>> servers;
-  for (const Member* member : directory_.some_members(kOtherNameServers)) {
-    std::string name = dns::make_name(dns_name_of(member->name, member->address, zone_));
-    name.pop_back();
+  for (const DnsMember* member : directory_.some_members(kOtherNameServers)) {
+    std::string name = directory_.name_of(member->name, member->address, member->datacenter);
     name += lookup_.domain;
     if (add(Type::ns, {name})) servers.emplace_back(std::move(name), member->address);
   }
@@ -159,91 +172,74 @@ void DnsAnswering::tell_domain() {
   }
 }
 
-void DnsAnswering::tell_member() {
-  const Member* member = directory_.member(lookup_.name);
-  if (member == nullptr || member->status == Status::left) return answer_.set_code(dns::Code::name_error);
-  tell_address(member->address);
-  if (!wants(Type::txt)) return;
+bool DnsAnswering::tell_member(const std::string& datacenter) {
+  const DnsMember* member = directory_.member(lookup_.name, datacenter);
+  if (member == nullptr) return false;
+  tell_addresses();
+  if (!wants(Type::txt)) return true;
   for (const auto& [key, value] : member->tags) {
-    if (!add(Type::txt, {text_data(key, value)})) return;
+    if (!add(Type::txt, {text_data(key, value)})) break;
   }
+  return true;
 }
 
-void DnsAnswering::tell_owner() {
-  const std::string_view domain = zone_.domains.back();
-  const Member* member = directory_.member_at(lookup_.address);
-  std::string name;
-  if (member != nullptr) {
-    name = dns_name_of(member->name, member->address, zone_);
-  } else if (const std::string service = directory_.service_at(lookup_.address); !service.empty()) {
-    name = service + ".service." + zone_.datacenter;
-  }
-  name = dns::make_name(name);
-  if (name.empty()) return answer_.set_code(dns::Code::name_error);
-  name.pop_back();
-  if (wants(Type::ptr)) add(Type::ptr, {name, domain});
+bool DnsAnswering::tell_owner() {
+  const DnsMember* member = directory_.member_at(lookup_.address);
+  const std::string name = member != nullptr ? directory_.name_of(member->name, member->address, member->datacenter)
+                                             : name_of_service_at(lookup_.address);
+  if (!name.empty() && wants(Type::ptr)) add(Type::ptr, {name, zone_.domains.back()});
+  return !name.empty();
 }
 
-void DnsAnswering::tell_service() {
-  const auto service = directory_.service(lookup_.name);
-  const Picked picked = service ? pick_instances(*service) : Picked();
-  if (picked.empty()) {
-    // Below "_tcp.DOMAIN" are names such as "_web._tcp.DOMAIN".
-    const bool is_branch = !service && lookup_.tag.empty() && lookup_.name.starts_with('_');
-    if (!is_branch) answer_.set_code(dns::Code::name_error);
-  } else if (question_.type == Type::srv) {
-    tell_places(picked, service->instances.size());
-  } else {
-    tell_addresses(picked, service->instances.size());
+// The name of a service leads to this address only while the instance is healthy. That of the address always does.
+std::string DnsAnswering::name_of_service_at(const Address& machine) {
+  const auto services = directory_.services_at(machine);
+  for (const auto& one : services) {
+    const auto records = directory_.service(service_key(one.service));
+    if (!records) continue;
+    const auto healthy = std::ranges::find(records->instances, machine, &InstanceRecord::address);
+    if (healthy != records->instances.end()) return dns_name_of(one.service, "service", healthy->datacenter);
   }
+  return services.empty() ? "" : dns_name_of(machine, services.front().datacenter);
 }
 
-DnsAnswering::Picked DnsAnswering::pick_instances(const ServiceRecords& service) {
-  Picked picked;
-  picked.reserve(service.instances.size());
-  for (const InstanceRecord& instance : service.instances) {
-    if (lookup_.tag.empty() || std::ranges::find(instance.tags, lookup_.tag) != instance.tags.end()) {
-      picked.push_back(&instance);
-    }
-  }
-  rng_.shuffle(std::span(picked));
-  return picked;
+bool DnsAnswering::tell_service() {
+  if (question_.type == Type::srv ? tell_places() : tell_addresses()) return true;
+  // Below "_tcp.DOMAIN" are names such as "_web._tcp.DOMAIN".
+  return (lookup_.tag.empty() && lookup_.name.starts_with('_')) || resolution_.has_tag_below(lookup_);
 }
 
-void DnsAnswering::tell_addresses(const Picked& picked, std::size_t instances) {
-  std::vector<bool> told(instances);
-  const InstanceRecord* elsewhere = nullptr;
-  for (const InstanceRecord* instance : picked) {
-    if (!instance->address.valid()) {
-      elsewhere = instance;
-    } else if (!told[instance->same_address]) {
-      told[instance->same_address] = true;
-      if (!tell_address(instance->address)) return;
-    }
+bool DnsAnswering::tell_addresses() {
+  const auto found = resolution_.resolve(lookup_);
+  if (!found) return false;
+  if (found->wait) {
+    answer_.postpone(found->wait);
+    return true;
   }
-  // An alias must be the only record of its name.
-  const bool only_elsewhere =
-      std::ranges::none_of(picked, [](auto* instance) { return instance->address.valid(); });
-  if (only_elsewhere && (wants(Type::a) || wants(Type::aaaa) || wants(Type::cname))) {
-    tell_alias(elsewhere->target);
+  if (!wants(Type::a) && !wants(Type::aaaa)) {
+    if (wants(Type::cname) && !found->aliases.empty()) add(Type::cname, {found->aliases.front()});
+    return true;
   }
-}
-
-// Forwarders do not ask again for the target of an alias, so the address of a member comes with it.
-void DnsAnswering::tell_alias(const std::string& target) {
-  if (!add(Type::cname, {target})) return;
-  const std::string name = base::lower_case(target);
-  const DnsLookup there = read_dns_name(name, zone_);
-  const Member* member = there.kind == DnsLookup::Kind::member ? directory_.member(there.name) : nullptr;
-  if (member == nullptr || member->status == Status::left || !wants(type_of(member->address))) return;
-  answer_.add(Section::answer, target, type_of(member->address), zone_.ttl, {as_text(member->address.ip_view())});
+  dns::Answer::Place owner = dns::Answer::kQuestion;
+  bool fits = true;
+  for (const std::string_view alias : found->aliases) {
+    fits = fits && answer_.add(Section::answer, owner, Type::cname, zone_.ttl, {alias});
+    owner = answer_.data_place();
+  }
+  for (const Address& address : found->addresses) {
+    if (!fits || !address.valid() || !wants(type_of(address))) continue;
+    fits = answer_.add(Section::answer, owner, type_of(address), zone_.ttl, {as_text(address.ip_view())});
+  }
+  if (!fits) answer_.set_truncated();
+  if (!found->addresses.empty()) aliases_without_address_ = found->aliases.size();
+  return true;
 }
 
 // An order that differs between machines, and is the same whichever agent they ask.
 void DnsAnswering::sort_for_client(Picked& picked) {
   Address client = question_.client.machine();
   if (!client.valid() || client.is_loopback()) {
-    for (const Member* self : directory_.some_members(0)) client = self->address.machine();
+    for (const DnsMember* self : directory_.some_members(0)) client = self->address.machine();
   }
   std::vector<std::pair<std::uint64_t, const InstanceRecord*>> order;
   order.reserve(picked.size());
@@ -258,36 +254,65 @@ void DnsAnswering::sort_for_client(Picked& picked) {
   std::ranges::transform(order, picked.begin(), &decltype(order)::value_type::second);
 }
 
-void DnsAnswering::tell_places(Picked picked, std::size_t instances) {
-  std::vector<bool> seen(instances);
+bool DnsAnswering::tell_places() {
+  Picked picked = resolution_.pick_instances(lookup_);
+  std::size_t numbers = 0;
+  for (const InstanceRecord* instance : picked) {
+    numbers = std::max({numbers, std::size_t{instance->same_place} + 1, std::size_t{instance->same_target} + 1});
+  }
+  std::vector<bool> seen(numbers);
+  std::map<std::uint32_t, std::optional<DnsAddresses>> aliases;  // by same_target
   std::erase_if(picked, [&](const InstanceRecord* instance) {
-    const bool is_again = seen[instance->same_place];
+    if (seen[instance->same_place]) return true;
     seen[instance->same_place] = true;
-    return is_again;
+    if (!instance->alias) return false;
+    const auto [alias, is_new] = aliases.try_emplace(instance->same_target);
+    if (is_new) alias->second = resolution_.follow(*instance);
+    return !alias->second;
   });
+  if (picked.empty()) return false;
+  const DnsWeights weights(picked);
   Told told;
-  if (!tell_targets(picked, false, told)) {
+  if (!tell_targets(picked, weights, false, told)) {
     answer_.set_truncated();
     // HAProxy takes its servers from a cut answer, too. A random part would replace them with each answer.
     sort_for_client(picked);
-    tell_targets(picked, true, told);
+    tell_targets(picked, weights, true, told);
     picked.resize(told.size());
     rng_.shuffle(std::span(picked));
-    tell_targets(picked, true, told);
+    tell_targets(picked, weights, true, told);
   }
-  std::vector<bool> has_address(instances);
+  std::vector<bool> has_address(numbers);
   for (const auto& [instance, target] : told) {
     if (!instance->address.valid() || has_address[instance->same_target]) continue;
     has_address[instance->same_target] = true;
-    if (!answer_.add(Section::additional, target, type_of(instance->address), zone_.ttl,
-                     {as_text(instance->address.ip_view())})) {
-      return;
-    }
+    answer_.add(Section::additional, target, type_of(instance->address), zone_.ttl,
+                {as_text(instance->address.ip_view())});
   }
+  std::set<std::string> owners;
+  for (const auto& [instance, target] : told) {
+    if (instance->alias) add_addresses_of_alias(*aliases[instance->same_target], target, owners);
+  }
+  return true;
 }
 
-bool DnsAnswering::tell_targets(const Picked& picked, bool with_addresses, Told& told) {
-  constexpr std::size_t kOwnerBytes = 12;  // a pointer, type, class, time to live, and length
+void DnsAnswering::add_addresses_of_alias(const DnsAddresses& alias, dns::Answer::Place owner,
+                                          std::set<std::string>& owners) {
+  for (std::size_t i = 0; i < alias.aliases.size(); ++i) {
+    if (!owners.insert(base::lower_case(alias.aliases[i])).second) return;
+    if (i + 1 == alias.aliases.size()) break;
+    if (!answer_.add(Section::additional, owner, Type::cname, zone_.ttl, {alias.aliases[i + 1]})) return;
+    owner = answer_.data_place();
+  }
+  // Clients would take a part of the addresses for all of them.
+  std::size_t bytes = 0;
+  for (const Address& address : alias.addresses) bytes += kOwnerBytes + address.ip_bytes;
+  if (bytes > answer_.bytes_left()) return;
+  for (const Address& address : alias.addresses)
+    answer_.add(Section::additional, owner, type_of(address), zone_.ttl, {as_text(address.ip_view())});
+}
+
+bool DnsAnswering::tell_targets(const Picked& picked, const DnsWeights& weights, bool with_addresses, Told& told) {
   constexpr std::uint16_t kPriority = 1;
   constexpr std::size_t kNumberBytes = 6;
   std::size_t address_bytes = 0;
@@ -295,10 +320,10 @@ bool DnsAnswering::tell_targets(const Picked& picked, bool with_addresses, Told&
   told.clear();
   told.reserve(picked.size());
   for (const InstanceRecord* instance : picked) {
-    const auto numbers = big_endian<3>({kPriority, instance->weight, instance->port});
+    const auto numbers = big_endian<3>({kPriority, weights.of(*instance), instance->port});
     const std::string_view domain = instance->inside ? lookup_.domain : std::string_view();
     if (with_addresses) {
-      address_bytes += kOwnerBytes + instance->address.ip_bytes;
+      address_bytes += kOwnerBytes + (instance->alias ? 4U : instance->address.ip_bytes);
       const std::size_t bytes = kOwnerBytes + kNumberBytes + instance->target.size() + domain.size();
       if (bytes + address_bytes > answer_.bytes_left()) return false;
     }

@@ -29,32 +29,44 @@ FoundInstance dns_instance(std::string member, const std::string& address, std::
 
 class TableDirectory final : public DnsDirectory {
  public:
+  std::optional<std::string> pick_datacenter(const std::string& name) override {
+    return name.empty() || name == "dc1" ? std::optional(name) : std::nullopt;
+  }
+  bool has_datacenter_below(const std::string& /*name*/) override { return false; }
+  bool has_member_below(const std::string& /*name*/, const std::string& /*datacenter*/) override { return false; }
   std::shared_ptr<const ServiceRecords> service(const std::string& name) override {
+    ++service_reads;
     const auto found = services.find(name);
     if (found == services.end()) return nullptr;
-    return std::make_shared<const ServiceRecords>(make_service_records(found->second, zone, only_passing));
+    return std::make_shared<const ServiceRecords>(make_service_records(found->second, zone, only_passing, *this));
   }
-  const Member* member(const std::string& name) override {
+  const DnsMember* member(const std::string& name, const std::string& /*datacenter*/) override {
     const auto found = std::ranges::find(members, name, &Member::name);
     return found == members.end() ? nullptr : &*found;
   }
-  const Member* member_at(const Address& machine) override {
+  const DnsMember* member_at(const Address& machine) override {
     const auto found = std::ranges::find(members, machine, [](const Member& one) { return one.address.machine(); });
     return found == members.end() ? nullptr : &*found;
   }
-  std::string service_at(const Address& machine) override {
-    return machine == dns_address("10.9.9.9").machine() ? "mail" : "";
+  std::vector<ServiceAt> services_at(const Address& machine) override {
+    if (machine != dns_address("10.9.9.9").machine()) return {};
+    return {{"mail", "dc1"}};
   }
-  std::vector<const Member*> some_members(std::size_t others) override {
-    std::vector<const Member*> some;
+  std::vector<const DnsMember*> some_members(std::size_t others) override {
+    std::vector<const DnsMember*> some;
     for (std::size_t i = 0; i < std::min(others + 1, members.size()); ++i) some.push_back(&members[i]);
     return some;
   }
+  OutsideAddresses outside(const std::string& name, bool /*may_wait*/) override {
+    if (name != dns::make_name("known.example.org")) return {};
+    return {{dns_address("192.0.2.1")}};
+  }
 
-  DnsZone zone{{dns::make_name("hearsay"), dns::make_name("consul")}, "dc1", 0, 0};
+  DnsZone zone{{dns::make_name("hearsay"), dns::make_name("consul")}, 0, 0};
   bool only_passing = false;
   std::map<std::string, ServiceView> services;
-  std::vector<Member> members;
+  std::vector<DnsMember> members;
+  int service_reads = 0;
 };
 
 class DnsAnswersTest : public testing::Test {
@@ -67,11 +79,7 @@ class DnsAnswersTest : public testing::Test {
     Member dotted;
     dotted.name = "db.one";
     dotted.address = dns_address("2001:db8::1");
-    Member gone;
-    gone.name = "gone";
-    gone.status = Status::left;
-    gone.address = dns_address("10.0.0.9");
-    directory_.members = {n1, dotted, gone};
+    directory_.members = {{n1, "dc1"}, {dotted, "dc1"}};
 
     auto& web = directory_.services["web"].instances;
     web = {dns_instance("n1", "10.0.0.1", 80), dns_instance("db.one", "2001:db8::1", 81),
@@ -117,6 +125,11 @@ class DnsAnswersTest : public testing::Test {
     return out;
   }
   Code code(const std::string& name, Type type = Type::a) { return dns::read_answer(respond(name, type)).code; }
+  void put_aliases(const std::string& service, const std::vector<std::string>& hosts) {
+    auto& instances = directory_.services[service].instances;
+    instances.assign(hosts.size(), dns_instance("n1", "10.0.0.1", 80));
+    for (std::size_t i = 0; i < hosts.size(); ++i) instances[i].address = hosts[i];
+  }
   void fill_large(int instances) {
     auto& large = directory_.services["large"].instances;
     for (int i = 0; i < instances; ++i) {
@@ -133,8 +146,8 @@ class DnsAnswersTest : public testing::Test {
 TEST_F(DnsAnswersTest, every_kind_of_name_has_its_records) {
   const std::string v4 = "A 10.0.0.1";
   const std::string v6 = "AAAA 2001:db8::1";
-  const std::string n1 = "SRV 1 2560 80 n1.node.dc1.consul.";
-  const std::string db = "SRV 1 65535 81 db.one.node.dc1.consul.";
+  const std::string n1 = "SRV 1 2048 80 n1.node.dc1.consul.";
+  const std::string db = "SRV 1 61440 81 db.one.node.dc1.consul.";
   const struct {
     const char* name;
     Type type;
@@ -155,7 +168,8 @@ TEST_F(DnsAnswersTest, every_kind_of_name_has_its_records) {
       {"_WEB._TCP.consul", Type::srv, {n1, db}},
       {"_web._tcp.dc1.consul", Type::srv, {n1, db}},
       {"_web._tcp.consul", Type::a, {v4}},
-      {"v1.blue.web.service.consul", Type::srv, {n1}},
+      {"v1.blue.web.service.consul", Type::srv, {"SRV 1 2560 80 n1.node.dc1.consul."}},
+      {"_web._tcp.service.DC1.dc.consul", Type::srv, {n1, db}},
       {"mail.service.consul", Type::srv, {"SRV 1 256 25 0a090909.addr.dc1.consul."}},
       {"mail.service.consul", Type::a, {"A 10.9.9.9"}},
       {"outside.service.consul", Type::srv, {"SRV 1 256 443 www.example.org."}},
@@ -164,7 +178,7 @@ TEST_F(DnsAnswersTest, every_kind_of_name_has_its_records) {
       {"0A000001.addr.dc1.consul", Type::aaaa, {}},
       {"20010db8000000000000000000000001.addr.consul", Type::aaaa, {v6}},
       {"ns.consul", Type::a, {v4}},
-      {"consul", Type::ns, {"NS db.one.node.dc1.consul.", "NS gone.node.dc1.consul.", "NS n1.node.dc1.consul."}},
+      {"consul", Type::ns, {"NS db.one.node.dc1.consul.", "NS n1.node.dc1.consul."}},
       {"hearsay", Type::soa, {"SOA ns.hearsay. hostmaster.hearsay. 1000000000 3600 600 86400 0"}},
       {"1.0.0.10.in-addr.arpa", Type::ptr, {"PTR n1.node.dc1.consul."}},
       {"9.9.9.10.in-addr.arpa", Type::ptr, {"PTR mail.service.dc1.consul."}},
@@ -175,6 +189,9 @@ TEST_F(DnsAnswersTest, every_kind_of_name_has_its_records) {
       {"service.consul", Type::a, {}},
       {"node.dc1.consul", Type::a, {}},
       {"dc1.consul", Type::a, {}},
+      {"dc1.dc.consul", Type::a, {}},
+      {"dc.consul", Type::a, {}},
+      {"blue.web.service.consul", Type::srv, {}},
       {"_tcp.service.consul", Type::a, {}},
       {"_tcp.consul", Type::a, {}},
       {"10.in-addr.arpa", Type::a, {}},
@@ -189,13 +206,90 @@ TEST_F(DnsAnswersTest, an_alias_for_a_member_comes_with_its_address) {
       testing::ElementsAre("outside.service.consul. 0 CNAME n1.node.consul.", "n1.node.consul. 0 A 10.0.0.1"));
 }
 
+TEST_F(DnsAnswersTest, a_chain_of_aliases_comes_with_its_addresses) {
+  put_aliases("one", {"two.service.hearsay", "down.service.consul", "one.service.consul"});
+  for (const std::string end : {"v1.blue.web.service.dc1.consul.", "0a000001.addr.consul.", "N1.node.hearsay."}) {
+    put_aliases("two", {end});
+    const std::string second = "two.service.hearsay. 0 CNAME " + end;
+    EXPECT_THAT(dns::read_answer(respond("one.service.consul", Type::a)).answers(),
+                ElementsAre("one.service.consul. 0 CNAME two.service.hearsay.", second, end + " 0 A 10.0.0.1"));
+    const auto places = dns::read_answer(respond("one.service.consul", Type::srv));
+    EXPECT_THAT(places.answers(), testing::Not(testing::Contains(testing::HasSubstr("down"))));
+    EXPECT_THAT(places.additional(), testing::IsSupersetOf({second, end + " 0 A 10.0.0.1"}));
+    const auto other_type = dns::read_answer(respond("one.service.consul", Type::aaaa));
+    EXPECT_EQ(other_type.answers().size(), 2u);
+    EXPECT_EQ(other_type.authority().size(), 1u);
+  }
+}
+
+TEST_F(DnsAnswersTest, an_alias_that_leads_nowhere_is_not_handed_out) {
+  put_aliases("one", {"two.service.consul"});
+  for (const char* end : {"one.service.hearsay", "two.service.consul", "down.service.consul", "n9.node.consul"}) {
+    put_aliases("two", {end});
+    EXPECT_EQ(code("one.service.consul"), Code::name_error) << end;
+    EXPECT_EQ(code("one.service.consul", Type::srv), Code::name_error) << end;
+  }
+}
+
+TEST_F(DnsAnswersTest, the_work_for_aliases_is_bounded) {
+  std::vector<std::string> all;
+  for (int i = 0; i < 9; ++i) all.push_back("s" + std::to_string(i) + ".service.consul");
+  for (int i = 0; i < 9; ++i) put_aliases("s" + std::to_string(i), all);
+  respond("s0.service.consul", Type::srv);
+  EXPECT_LT(directory_.service_reads, 4000);
+}
+
+TEST_F(DnsAnswersTest, an_outside_name_with_addresses_is_preferred) {
+  put_aliases("one", {"a.example.org", "known.example.org", "b.example.org"});
+  EXPECT_THAT(dns::read_answer(respond("one.service.consul", Type::a)).answers(),
+              ElementsAre("one.service.consul. 0 CNAME known.example.org.", "known.example.org. 0 A 192.0.2.1"));
+}
+
+TEST_F(DnsAnswersTest, the_address_of_a_critical_instance_has_a_name_that_resolves) {
+  for (auto& instance : directory_.services["mail"].instances) instance.health = Health::critical;
+  EXPECT_THAT(answers("9.9.9.10.in-addr.arpa", Type::ptr), ElementsAre("PTR 0a090909.addr.dc1.consul."));
+}
+
+TEST(DnsWeights, keep_their_proportions) {
+  using Weights = std::vector<std::uint16_t>;
+  const std::pair<Weights, Weights> cases[] = {{{0, 1, 255}, {0, 256, 65280}},
+                                               {{0, 300, 1000}, {0, 75 * 256, 250 * 256}},
+                                               {{1000}, {65280}},
+                                               {{1, 256}, {256, 65535}},
+                                               {{0, 1, 65535}, {0, 1, 65535}},
+                                               {{301, 1000}, {19726, 65535}}};
+  for (const auto& [given, expected] : cases) {
+    std::vector<InstanceRecord> records(given.size());
+    std::vector<const InstanceRecord*> picked;
+    for (std::size_t i = 0; i < given.size(); ++i) {
+      records[i].weight = given[i];
+      picked.push_back(&records[i]);
+    }
+    for (std::size_t i = 0; i < given.size(); ++i) EXPECT_EQ(DnsWeights(picked).of(records[i]), expected[i]);
+  }
+}
+
 TEST_F(DnsAnswersTest, what_does_not_exist_is_a_name_error) {
-  for (const char* name :
-       {"n9.node.consul", "gone.node.consul", "n1.node.dc2.consul", "n1.node.dc1.dc1.consul", "web.consul",
-        "x.consul", "nothing.service.consul", "down.service.consul", "v2.web.service.consul",
-        "_web._udp.service.consul", "web.service.dc2.consul", "web.query.consul", "web.connect.consul",
-        "web.virtual.consul", "web.ingress.consul", "0a0000.addr.consul", "0a00000x.addr.consul",
-        "8.8.8.8.in-addr.arpa", "999.0.0.10.in-addr.arpa"}) {
+  for (const char* name : {"n9.node.consul",
+                           "lue.web.service.consul",
+                           "0a000001.addr.dc2.consul",
+                           "n1.node.dc2.consul",
+                           "n1.node.dc1.dc1.consul",
+                           "web.consul",
+                           "x.consul",
+                           "nothing.service.consul",
+                           "down.service.consul",
+                           "v2.web.service.consul",
+                           "_web._udp.service.consul",
+                           "web.service.dc2.consul",
+                           "web.query.consul",
+                           "web.connect.consul",
+                           "web.virtual.consul",
+                           "web.ingress.consul",
+                           "0a0000.addr.consul",
+                           "0a00000x.addr.consul",
+                           "8.8.8.8.in-addr.arpa",
+                           "999.0.0.10.in-addr.arpa"}) {
     const auto answer = dns::read_answer(respond(name, Type::a));
     EXPECT_EQ(answer.code, Code::name_error) << name;
     EXPECT_EQ(answer.authority().size(), 1u) << name;

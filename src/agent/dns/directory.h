@@ -1,58 +1,55 @@
-// What the DNS interface knows: the members and services of this agent's node.
-//
-// It keeps a table of its own of all members, because DNS ignores the case of names. Notices keep it up to date.
+// What the answers of the DNS interface are made from. Names are in lower case.
 #pragma once
 
-#include <chrono>
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
-#include "agent/cluster.h"
-#include "agent/dns/answers.h"
-#include "hearsay/catalogue.h"
+#include "agent/dns/service_records.h"
+#include "dns/message.h"
+#include "hearsay/member.h"
 
 namespace hearsay::agent {
 
-// Belongs to the loop's thread.
-class ClusterDirectory final : public DnsDirectory {
+struct DnsMember : Member {
+  std::string datacenter{};
+};
+
+// The addresses of a name that is in none of our domains.
+struct OutsideAddresses {
+  std::vector<Address> addresses{};
+  dns::Wait wait{};  // not null: they are being looked up
+};
+
+// An empty `datacenter` stands for all. Pointers to members are valid until the next notice.
+class DnsDirectory {
  public:
-  // Answers that there is nothing until fill() is called.
-  ClusterDirectory(Cluster& cluster, const DnsZone& zone, bool only_passing, base::Rng& rng);
-
-  // All members, when the agent starts.
-  void fill(const std::vector<Member>& members);
-  void on_notice(const Notice& notice);
-
-  std::shared_ptr<const ServiceRecords> service(const std::string& name) override;
-  const Member* member(const std::string& name) override;
-  const Member* member_at(const Address& machine) override;
-  std::string service_at(const Address& machine) override;
-  std::vector<const Member*> some_members(std::size_t others) override;
-
- private:
-  struct Known {
-    std::shared_ptr<const ServiceView> view;
-    std::shared_ptr<const ServiceRecords> records;
+  virtual ~DnsDirectory() = default;
+  // As Datacenters::pick.
+  virtual std::optional<std::string> pick_datacenter(const std::string& name) = 0;
+  // Whether the name of a data centre, or of a member, ends with a dot and this.
+  virtual bool has_datacenter_below(const std::string& name) = 0;
+  virtual bool has_member_below(const std::string& name, const std::string& datacenter) = 0;
+  // Null: there is no such service.
+  virtual std::shared_ptr<const ServiceRecords> service(const std::string& name) = 0;
+  // Null: there is none, or it has left.
+  virtual const DnsMember* member(const std::string& name, const std::string& datacenter) = 0;
+  virtual const DnsMember* member_at(const Address& machine) = 0;
+  // A few of the services that have an instance with this address of its own, healthy or not.
+  struct ServiceAt {
+    std::string service;  // as it was registered
+    std::string datacenter;
   };
-  void put(const Member& member);
-  void remove(const std::string& name);
-  void index_services();
+  virtual std::vector<ServiceAt> services_at(const Address& machine) = 0;
+  // This node, and up to `others` other members that are up, at random.
+  virtual std::vector<const DnsMember*> some_members(std::size_t others) = 0;
+  // `name` is in the form of messages. Without `may_wait`, only what is known already.
+  virtual OutsideAddresses outside(const std::string& name, bool may_wait) = 0;
 
-  Cluster& cluster_;
-  const DnsZone& zone_;
-  const bool only_passing_;
-  base::Rng& rng_;
-  std::vector<Member> members_;                           // in any order
-  std::unordered_map<std::string, std::size_t> by_name_;  // in lower case
-  std::multimap<Address, std::string> by_address_;        // machine -> name in lower case
-  std::string self_;                                      // in lower case
-  std::unordered_map<std::string, Known> services_;       // in lower case
-  std::map<Address, std::string> service_addresses_;
-  std::chrono::steady_clock::time_point indexed_{};
-  bool index_is_old_ = true;
+  // The name that leads to a member, as dns_name_of() makes them. It is that of its address if resolvers would not
+  // accept its own, or if that leads to a member whose name differs only in its case.
+  std::string name_of(const std::string& member_name, const Address& address, const std::string& datacenter);
 };
 
 }  // namespace hearsay::agent

@@ -7,7 +7,7 @@
 #include <random>
 
 #include "agent/dns/answers.h"
-#include "agent/dns/directory.h"
+#include "agent/dns/cluster_directory.h"
 #include "base/ascii.h"
 #include "dns/name.h"
 
@@ -45,7 +45,7 @@ Result<DnsZone> make_zone(const DnsOptions& options) {
     return fail(Errc::invalid_config, "\"" + options.datacenter + "\" cannot be a datacenter in DNS",
                 "choose at most 63 letters, digits and '-', such as \"dc1\"");
   }
-  DnsZone zone{{}, datacenter, ttl_seconds(options.ttl), ttl_seconds(options.negative_ttl)};
+  DnsZone zone{{}, ttl_seconds(options.ttl), ttl_seconds(options.negative_ttl)};
   const std::string consul = dns::make_name("consul");
   if (domain != consul) zone.domains.push_back(domain);
   zone.domains.push_back(consul);
@@ -89,15 +89,17 @@ std::string DnsFigures::line() const {
 }
 
 struct DnsApi::Impl {
-  Impl(Cluster& the_cluster, DnsZone the_zone, bool only_passing)
+  Impl(boost::asio::io_context& loop, Cluster& the_cluster, DnsZone the_zone, bool only_passing)
       : cluster(the_cluster),
         zone(std::move(the_zone)),
         rng(dns_seed()),
-        directory(cluster, zone, only_passing, rng) {}
+        outside(loop),
+        directory(cluster, outside, zone, only_passing, rng) {}
 
   Cluster& cluster;
   const DnsZone zone;
   base::Rng rng;
+  OutsideNames outside;
   ClusterDirectory directory;
   std::function<bool()> is_ready;
   std::unique_ptr<dns::Server> server;
@@ -111,7 +113,7 @@ std::optional<Error> fault_of(const DnsOptions& options) {
 Result<std::unique_ptr<DnsApi>> DnsApi::start(boost::asio::io_context& loop, Cluster& cluster, DnsOptions options) {
   auto zone = make_zone(options);
   if (!zone) return Failure(zone.error());
-  const auto impl = std::make_shared<Impl>(cluster, std::move(*zone), options.only_passing);
+  const auto impl = std::make_shared<Impl>(loop, cluster, std::move(*zone), options.only_passing);
   impl->is_ready = std::move(options.is_ready);
   const auto handler = [raw = impl.get()](const dns::Question& question, dns::Answer& answer) {
     if (raw->is_ready && !raw->is_ready()) return answer.set_code(dns::Code::server_failure);

@@ -26,7 +26,7 @@ class Cluster;
 struct DnsOptions {
   Address listen{};
   std::string domain = "hearsay";  // in addition to "consul"
-  std::string datacenter = "dc1";  // names with another one do not exist
+  std::string datacenter = "dc1";  // the configured value "dc", which must be a label
   Duration ttl{};                  // how long resolvers may remember answers; whole seconds
   Duration negative_ttl{};         // ... that there is no such name or record
   bool only_passing = false;       // also leaves out instances with warnings

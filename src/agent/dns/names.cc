@@ -84,31 +84,36 @@ DnsLookup read_service(LabelSpan labels) {
   return found;
 }
 
-DnsLookup read_below_domain(LabelSpan labels, const DnsZone& zone) {
+// The label `service` may be missing behind one that begins with '_'.
+bool is_kind_label(std::string_view label) {
+  return label.starts_with('_') || label == "service" || label == "node" || label == "addr";
+}
+
+// REQUIRES: is_kind_label(labels.back())
+DnsLookup read_of_kind(LabelSpan labels) {
+  const std::string_view kind = labels.back();
+  const LabelSpan before = labels.first(labels.size() - 1);
+  if (kind.starts_with('_')) return read_service(labels);
+  if (kind == "service") return read_service(before);
+  if (before.empty()) return {Kind::branch};
+  if (kind == "node") return {Kind::member, {}, joined_labels(before)};
+  const Address address = before.size() == 1 ? read_hex_address(before[0]) : Address();
+  return {address.valid() ? Kind::address : Kind::missing, {}, {}, {}, address};
+}
+
+DnsLookup read_below_domain(LabelSpan labels) {
   if (labels.empty()) return {Kind::domain};
   if (labels.size() == 1 && labels[0] == "ns") return {Kind::name_server};
-  if (labels.size() == 1 && labels[0] == zone.datacenter) return {Kind::branch};
-  // The last of these words counts, because members, services and tags may be called like one.
-  std::size_t word = labels.size();
-  while (word > 0) {
-    const std::string_view label = labels[--word];
-    const bool short_service = label.starts_with('_');  // the label `service` may be missing behind it
-    if (!short_service && label != "service" && label != "node" && label != "addr") {
-      if (label == "query" || label == "connect" || label == "virtual" || label == "ingress") break;
-      continue;
-    }
-    const LabelSpan after = labels.subspan(word + 1);
-    const LabelSpan before = labels.first(word);
-    if (after.size() > 1 || (after.size() == 1 && after[0] != zone.datacenter)) break;
-    if (short_service) return read_service(labels.first(word + 1));
-    if (label == "service") return read_service(before);
-    if (before.empty()) return {Kind::branch};
-    if (label == "node") return {Kind::member, {}, joined_labels(before)};
-    const Address address = before.size() == 1 ? read_hex_address(before[0]) : Address();
-    if (!address.valid()) break;
-    return {Kind::address, {}, {}, {}, address};
-  }
-  return {Kind::missing};
+  if (labels.size() == 1 && labels[0] == "dc") return {Kind::branch};
+  // The last of these labels counts, because members, services and tags may be called like one.
+  std::size_t named = labels.size();
+  while (named > 0 && !is_kind_label(labels[named - 1])) --named;
+  LabelSpan datacenter = labels.subspan(named);
+  if (datacenter.size() > 1 && datacenter.back() == "dc") datacenter = datacenter.first(datacenter.size() - 1);
+  if (named == 0) return {Kind::datacenter, {}, joined_labels(datacenter)};
+  DnsLookup found = read_of_kind(labels.first(named));
+  found.datacenter = joined_labels(datacenter);
+  return found;
 }
 
 std::string hex_text(const Address& address) {
@@ -127,7 +132,12 @@ DnsLookup read_dns_name(std::string_view name, const DnsZone& zone) {
   for (const std::string_view domain : zone.domains) {
     const auto below = labels_below(name, labels, domain);
     if (!below) continue;
-    DnsLookup found = read_below_domain(*below, zone);
+    DnsLookup found = read_below_domain(*below);
+    if (domain != zone.domains.front() &&
+        labels_below(zone.domains.front(), dns::labels_of(zone.domains.front()), name) &&
+        found.kind == Kind::datacenter) {
+      found = {Kind::branch};  // a parent of the other domain
+    }
     found.domain = domain;
     return found;
   }
@@ -142,16 +152,23 @@ DnsLookup read_dns_name(std::string_view name, const DnsZone& zone) {
   return {};
 }
 
-std::string dns_name_of(const Address& address, const DnsZone& zone) {
-  return hex_text(address) + ".addr." + zone.datacenter;
+std::string_view dns_label_of(std::string_view datacenter) {
+  const bool is_label = dns::is_host_name(datacenter) && datacenter.size() <= dns::kLabelBytesMax &&
+                        datacenter.find('.') == std::string_view::npos;
+  return is_label && !is_kind_label(datacenter) ? datacenter : std::string_view();
 }
 
-std::string dns_name_of(std::string_view member, const Address& address, const DnsZone& zone) {
+std::string dns_name_of(const Address& address, std::string_view datacenter) {
+  return dns_name_of(hex_text(address), "addr", datacenter);
+}
+
+std::string dns_name_of(std::string_view name, std::string_view kind, std::string_view datacenter) {
+  std::string text(name);
+  text.append(".").append(kind).append(".").append(dns_label_of(datacenter));
   // Leaves 100 bytes for the domain.
-  const std::string name = std::string(member) + ".node." + zone.datacenter;
-  const bool fits =
-      dns::is_host_name(member) && name.size() < dns::kNameBytesMax - 100 && !dns::make_name(name).empty();
-  return fits ? name : dns_name_of(address, zone);
+  std::string out = dns::is_host_name(name) && text.size() < dns::kNameBytesMax - 100 ? dns::make_name(text) : "";
+  if (!out.empty()) out.pop_back();
+  return out;
 }
 
 }  // namespace hearsay::agent

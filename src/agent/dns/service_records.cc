@@ -2,27 +2,33 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 
+#include "agent/datacenters.h"
+#include "agent/dns/directory.h"
 #include "base/ascii.h"
 #include "dns/name.h"
 
 namespace hearsay::agent {
-namespace {
 
-// The target that stands before the domain: a name without the zero at its end.
-std::string make_target(std::string_view name) {
-  std::string target = dns::make_name(name);
-  if (!target.empty()) target.pop_back();
-  return target;
+DnsWeights::DnsWeights(std::span<const InstanceRecord* const> instances) {
+  constexpr std::uint32_t kStepsMax = 255;
+  std::uint32_t largest = 0;
+  for (const InstanceRecord* instance : instances) largest = std::max<std::uint32_t>(largest, instance->weight);
+  if (largest <= kStepsMax) return;
+  std::uint32_t common = largest;
+  for (const InstanceRecord* instance : instances) common = std::gcd(common, std::uint32_t{instance->weight});
+  const std::uint32_t steps = largest / common;
+  times_ = steps <= kStepsMax ? kStepsMax / steps * 256 : 65535;
+  divisor_ = steps <= kStepsMax ? common : largest;
 }
 
-}  // namespace
-
-std::uint16_t dns_weight(std::uint16_t weight) {
-  return static_cast<std::uint16_t>(std::min<std::uint32_t>(weight * 256U, 65535));
+std::uint16_t DnsWeights::of(const InstanceRecord& instance) const {
+  return static_cast<std::uint16_t>((instance.weight * times_ + divisor_ / 2) / divisor_);
 }
 
-ServiceRecords make_service_records(const ServiceView& service, const DnsZone& zone, bool only_passing) {
+ServiceRecords make_service_records(const ServiceView& service, const DnsZone& zone, bool only_passing,
+                                    DnsDirectory& directory) {
   ServiceRecords records;
   std::map<std::string, std::uint32_t> targets;
   std::map<std::pair<std::string, std::uint16_t>, std::uint32_t> places;
@@ -30,19 +36,23 @@ ServiceRecords make_service_records(const ServiceView& service, const DnsZone& z
   for (const FoundInstance& instance : service.instances) {
     if (instance.overall() > (only_passing ? Health::passing : Health::warning)) continue;
     InstanceRecord record;
+    record.datacenter = datacenter_of(instance);
     if (instance.address.empty()) {
       record.address = instance.member_address.machine();
-      record.target = make_target(dns_name_of(instance.member, record.address, zone));
+      record.target = directory.name_of(instance.member, record.address, record.datacenter);
     } else if (const auto address = parse_address(instance.address, 0)) {
       record.address = address->machine();
-      record.target = make_target(dns_name_of(record.address, zone));
+      record.target = dns_name_of(record.address, record.datacenter);
     } else {
       record.target = dns::make_name(instance.address);
       record.inside = false;
+      DnsLookup alias = read_dns_name(base::lower_case(record.target), zone);
+      if (alias.kind != DnsLookup::Kind::foreign)
+        record.alias = std::make_shared<const DnsLookup>(std::move(alias));
     }
     if (record.target.empty() || (record.inside && !record.address.valid())) continue;
     record.port = instance.port;
-    record.weight = dns_weight(instance.weight_now());
+    record.weight = instance.weight_now();
     for (const std::string& tag : instance.tags) record.tags.push_back(base::lower_case(tag));
     const auto number = static_cast<std::uint32_t>(records.instances.size());
     record.same_target = targets.try_emplace(record.target, number).first->second;
