@@ -44,7 +44,7 @@ Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const 
     return Failure(wrong_usage(terminal, kind.command, "\"" + options.timeout + "\" is not a valid command timeout",
                                "write for example --command-timeout 30s"));
   }
-  auto dir = LinkedDir::open(options.dir);
+  auto dir = LinkedDir::open(options.dir, kind.spares_above);
   if (!dir) return Failure(report(terminal, kind.command, dir.error()));
   if (dir->is_open_to_all()) {
     terminal.err("hearsay " + kind.command + ": note: everybody who shares the mount " + printable(dir->path()) +
@@ -140,17 +140,45 @@ void DirSync::publish_refusal(const std::optional<std::string>& why) {
   static_cast<void>(client->call("PATCH", "/v1/state", json::serialize(change)));
 }
 
-bool DirSync::write(const Files& files) {
-  const auto version = dir_.write(files, kind_.contents);
+bool DirSync::apply(FileChanges changes) {
+  wanted_.change(std::move(changes));
+  dir_.compare_some(wanted_, kind_.contents);
+  const bool well = update(false);
+  uncompared_ = wanted_.changed() ? wanted_.files().size() : 0;
+  compare_at_ = std::chrono::steady_clock::now() + kComparePause;
+  return well;
+}
+
+bool DirSync::replace(const Files& files) {
+  dir_.forget(wanted_);
+  wanted_ = {};
+  return apply({files.begin(), files.end()});
+}
+
+std::optional<std::chrono::steady_clock::time_point> DirSync::again() const {
+  if (uncompared_ == 0) return again_;
+  return std::min(again_.value_or(compare_at_), compare_at_);
+}
+
+void DirSync::try_again() {
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_due = again_ && *again_ <= now;
+  uncompared_ -= std::min(uncompared_, LinkedDir::kSmallFilesMax);
+  compare_at_ = now + kComparePause;
+  if (dir_.compare_some(wanted_, kind_.contents) || is_due) update(is_due);
+}
+
+bool DirSync::write() {
+  const auto version = dir_.write(wanted_, kind_.contents);
   if (!version) return fail_for_now(version.error());
   if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version)) {
-    dir_.drop(*version);
+    dir_.refuse();
     publish_refusal(failure->why);
     return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
   }
-  if (const auto done = dir_.switch_to(*version); !done) return fail_for_now(done.error());
-  terminal_.out(printable(dir_.path()) +
-                " is up to date: " + counted(static_cast<std::int64_t>(files.size()), "file", "files") + "\n");
+  if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
+  terminal_.out(printable(dir_.path()) + " is up to date: " +
+                counted(static_cast<std::int64_t>(wanted_.files().size()), "file", "files") + "\n");
   publish_refusal(std::nullopt);
   again_.reset();  // a new version does not wait for the retry of the previous one
   return run_then();
@@ -158,16 +186,18 @@ bool DirSync::write(const Files& files) {
 
 bool DirSync::update(bool is_due) {
   if (dir_.is_lost()) {
-    auto made = LinkedDir::open(options_.dir);
+    auto made = LinkedDir::open(options_.dir, kind_.spares_above);
     if (!made) return fail_for_now(made.error());
+    dir_.forget(wanted_);
     dir_ = *std::move(made);
   }
-  Files files = wanted_;
-  FileFaults faults = take_out_faulty(files);
-  FileFaults blocked = dir_.take_out_blocked(files);
-  const bool is_blocked = !blocked.empty();
-  faults.merge(std::move(blocked));
-  const bool is_whole = tell_faults(std::move(faults));
+  bool is_blocked = false;
+  const bool is_whole = tell_faults(wanted_.admit([&](const std::string& name) {
+    std::string obstacle = dir_.obstacle(name);
+    is_blocked = is_blocked || !obstacle.empty();
+    return obstacle;
+  }));
+  const Files& files = wanted_.files();
   if (files.empty() && is_blocked) {
     look_again(kAgainMax);
     return false;
@@ -179,9 +209,9 @@ bool DirSync::update(bool is_due) {
     return say("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
                " stays as it is; if it shall be empty, end this and delete it");
   }
-  if (!dir_.holds(files, kind_.contents)) {
+  if (!dir_.holds(wanted_, kind_.contents)) {
     if (!is_due) again_.reset();
-    if (!write(files)) return false;
+    if (!write()) return false;
   } else if (!options_.then.empty() && !dir_.is_told()) {
     if ((again_ && !is_due) || !run_then()) return false;
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,19 +35,20 @@ class DirSync {
     std::string entry;    // "key"
     std::string refused;  // what it is called in state_keys::kKvRefused
     FileContents& contents;
+    std::size_t spares_above = SIZE_MAX;  // see LinkedDir::open
   };
   // Reports why not, and returns the exit status. The arguments outlive the result.
   static Result<DirSync, int> open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
                                    Terminal& terminal);
 
-  // `wanted`: by path below the directory. False: something failed, and was reported.
-  bool apply(Files wanted) {
-    wanted_ = std::move(wanted);
-    return update(false);
-  }
-  // When to retry failed work; none: nothing has failed.
-  std::optional<std::chrono::steady_clock::time_point> again() const { return again_; }
-  void try_again() { update(true); }
+  // By path below the directory. False: something failed, and was reported.
+  bool apply(FileChanges changes);
+  // The same with all files.
+  bool replace(const Files& files);
+  // When to call try_again(), which retries failed work and compares a large directory; none: there is no such
+  // work.
+  std::optional<std::chrono::steady_clock::time_point> again() const;
+  void try_again();
 
  private:
   DirSync(const SyncOptions& options, Kind kind, Duration timeout, LinkedDir dir,
@@ -63,6 +65,8 @@ class DirSync {
   static constexpr std::chrono::minutes kAgainMax{5};
   static constexpr std::chrono::seconds kDiskAgainMax{30};  // checking for free space costs next to nothing
 
+  static constexpr std::chrono::seconds kComparePause{1};
+
   // The reason of a failure, and the output of the command.
   struct Failed {
     std::string why;
@@ -74,7 +78,7 @@ class DirSync {
     return false;
   }
   bool update(bool is_due);
-  bool write(const Files& files);
+  bool write();
   bool run_then();
   bool tell_faults(FileFaults faults);
   // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
@@ -103,7 +107,10 @@ class DirSync {
   LinkedDir dir_;
   const console::Interrupts& interrupts_;
   Terminal& terminal_;
-  Files wanted_;
+  WantedFiles wanted_;
+  // After a change, all files of a large directory are compared, some each second.
+  std::size_t uncompared_ = 0;
+  std::chrono::steady_clock::time_point compare_at_{};
   FileFaults told_;
   bool is_refusal_known_ = true;  // an earlier run may have published one
   std::optional<std::chrono::steady_clock::time_point> again_;

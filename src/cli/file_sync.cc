@@ -166,7 +166,7 @@ int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
     if (steady_clock::now() < *due) continue;
     due.reset();
     applied = wanted.files;
-    const bool well = sync->apply(wanted.files);
+    const bool well = sync->replace(wanted.files);
     if (options.once) return well ? kDone : kFailed;
   } while (!interrupts.wait(kFileSyncPauseMs));
   return options.once ? kFailed : kDone;

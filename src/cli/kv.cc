@@ -331,7 +331,7 @@ void declare_kv_watch(CLI::App& app, KvOptions& options) {
 }
 
 int run_kv_watch(const KvOptions& options, Terminal& terminal) {
-  KvCopy copy(false);
+  KvCopy copy;
   const auto show = [&](const json::value& change) {
     if (options.json) return terminal.out(json::serialize(change) + "\n");
     const std::string key = printable(text_at(change, "key"));

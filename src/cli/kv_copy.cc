@@ -101,7 +101,6 @@ void KvCopy::take(const http::Client::Event& event, const std::function<void(con
   const std::string version = text_at(*change, "version");
   if (entry.version == version) return;
   entry.version = version;
-  if (keeps_) entry.json = event.data;
   tell(*change);
 }
 

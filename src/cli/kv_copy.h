@@ -1,4 +1,5 @@
-// A copy of all entries under a prefix, updated by the agent's stream of changes (/v1/kv?watch=true).
+// Knows the versions of all entries under a prefix, and is updated by the agent's stream of changes
+// (/v1/kv?watch=true).
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -29,9 +30,6 @@ std::string watch_target(const std::string& prefix);
 
 class KvCopy {
  public:
-  // `keeps`: also keeps the entries' JSON, not only their versions.
-  explicit KvCopy(bool keeps) : keeps_(keeps) {}
-
   // Call when a stream begins, which sends all entries again.
   void begin();
   // Applies an event, and calls `tell` with each new change, deletions included.
@@ -40,15 +38,12 @@ class KvCopy {
   std::uint64_t stream() const { return stream_; }
   // The copy is complete, as of one moment.
   bool is_current() const { return current_; }
-  struct Entry {
-    std::string version;
-    std::string json;  // as received
-    std::uint64_t stream = 0;
-  };
-  const std::map<std::string, Entry>& entries() const { return entries_; }
 
  private:
-  const bool keeps_;
+  struct Entry {
+    std::string version;
+    std::uint64_t stream = 0;
+  };
   bool current_ = false;
   std::uint64_t stream_ = 0;
   std::map<std::string, Entry> entries_;

@@ -9,6 +9,7 @@
 #include <boost/json/value.hpp>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "agent/handlers/orphans.h"
 #include "cli/api_client.h"
@@ -16,7 +17,6 @@
 #include "cli/dir_sync.h"
 #include "cli/follow.h"
 #include "cli/kv_copy.h"
-#include "http/json.h"
 
 namespace hearsay::cli {
 namespace {
@@ -41,11 +41,14 @@ class News {
       copy_.begin();
       return watch_target(prefix);
     };
-    const auto take = [this, once = options.once](const http::Client::Event& event) {
+    const auto take = [this, once = options.once, prefix = options.prefix](const http::Client::Event& event) {
       bool current = false;
       {
         const std::lock_guard lock(mutex_);
-        copy_.take(event, [](const auto&) {});
+        copy_.take(event, [&](const boost::json::value& change) {
+          auto& value = changes_[text_at(change, "key").substr(prefix.size())];
+          value = at(change, "deleted").is_bool() ? std::nullopt : std::optional(value_of(change));
+        });
         current = copy_.is_current();
       }
       if (current) tell();
@@ -95,13 +98,11 @@ class News {
     const std::lock_guard lock(mutex_);
     return copy_.stream();
   }
-  // The entries by key; none: they are not complete yet.
-  std::optional<Files> entries() const {
+  // The changes since the last call; none: they are not complete yet.
+  std::optional<FileChanges> take_changes() {
     const std::lock_guard lock(mutex_);
     if (!copy_.is_current()) return std::nullopt;
-    Files all;
-    for (const auto& [key, entry] : copy_.entries()) all[key] = entry.json;
-    return all;
+    return std::exchange(changes_, {});
   }
 
  private:
@@ -110,19 +111,11 @@ class News {
   const console::Interrupts& interrupts_;
   net::Fd event_;
   mutable std::mutex mutex_;
-  KvCopy copy_{true};
+  KvCopy copy_;
+  FileChanges changes_;
   std::optional<int> ended_;
   std::thread thread_;
 };
-
-Files files_of(const Files& entries, const std::string& prefix) {
-  Files files;
-  for (const auto& [key, entry] : entries) {
-    const auto parsed = http::parse_json(entry);
-    if (parsed) files[key.substr(prefix.size())] = value_of(*parsed);
-  }
-  return files;
-}
 
 // After a restart without data, an agent may have only some entries, and programs must not lose their configuration
 // because of that. So another member must have the same entries, if there is one. An agent that has not yet found
@@ -148,11 +141,12 @@ bool wait_until_complete(const SyncOptions& options, const console::Interrupts& 
 int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
   const console::Interrupts interrupts;
   FileContents values;
-  auto sync =
-      DirSync::open(options, {"kv sync", "key", options.prefix.empty() ? "all keys" : options.prefix, values},
-                    interrupts, terminal);
+  auto sync = DirSync::open(options,
+                            {"kv sync", "key", options.prefix.empty() ? "all keys" : options.prefix, values,
+                             options.once ? SIZE_MAX : LinkedDir::kSmallFilesMax},
+                            interrupts, terminal);
   if (!sync) return sync.error();
-  const News news(options, interrupts, terminal);
+  News news(options, interrupts, terminal);
   std::uint64_t stream = 0;
   for (;;) {
     const News::Woken woken = news.wait(sync->again());
@@ -166,9 +160,9 @@ int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
     const std::uint64_t now = news.stream();
     if (std::exchange(stream, now) != now && !wait_until_complete(options, interrupts, terminal)) break;
     if (interrupts.wait(options.once ? 0 : kSettleMs)) break;
-    const auto entries = news.entries();
-    if (!entries) continue;
-    const bool well = sync->apply(files_of(*entries, options.prefix));
+    auto changes = news.take_changes();
+    if (!changes) continue;
+    const bool well = sync->apply(*std::move(changes));
     if (options.once) return well ? kDone : kFailed;
   }
   return options.once ? kFailed : kDone;

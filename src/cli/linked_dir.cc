@@ -8,12 +8,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <optional>
 #include <set>
-#include <utility>
-#include <vector>
+#include <thread>
 
 #include "agent/text.h"
 #include "runtime/disk/file.h"
@@ -27,6 +23,8 @@ namespace fs = std::filesystem;
 constexpr std::string_view kData = "..data";
 constexpr std::string_view kTold = "..told";
 constexpr std::string_view kVersion = "..hearsay-";
+constexpr std::string_view kSpare = "..hearsay-spare-";
+constexpr std::string_view kNewLink = "..hearsay-link";
 constexpr const char* kLock = "..lock";
 
 Failure<Error> io_fault(const std::string& what, int error) {
@@ -42,116 +40,14 @@ std::string link_at(const fs::path& path) {
   return none ? "" : target.string();
 }
 
-std::string first_part(std::string_view path) { return std::string(path.substr(0, path.find('/'))); }
-
-std::string fault_of_path(std::string_view path) {
-  constexpr std::size_t kNameBytesMax = 255;
-  if (path.starts_with("..")) return "names that begin with \"..\" are not files of the directory";
-  while (true) {
-    const std::string_view part = path.substr(0, path.find('/'));
-    if (part.empty()) return "a part between slashes is empty, so it names no file";
-    if (part == "." || part == "..") return "\"" + std::string(part) + "\" leads elsewhere";
-    if (part.size() > kNameBytesMax) return "a part is longer than file names can be, 255 bytes";
-    if (part.size() == path.size()) return "";
-    path.remove_prefix(part.size() + 1);
-  }
+void remove_version(const std::string& version) {
+  std::error_code ignored;
+  fs::remove_all(version, ignored);
 }
-
-// The mode and owner of the present version of a file or directory; none: there is none.
-std::optional<struct stat> rights_of(const fs::path& path) {
-  struct stat status {};
-  if (::stat(path.c_str(), &status) != 0) return std::nullopt;
-  return status;
-}
-
-// Gives a new file the mode and group of the previous version. Returns 0 or errno.
-int put_rights(int fd, const struct stat& before, mode_t least = 0) {
-  mode_t mode = (before.st_mode & 0777) | least;
-  struct stat now {};
-  if (::fstat(fd, &now) != 0) return errno;
-  // If the group cannot be kept, the new group gets no access. Only root may change a file's owner.
-  const bool same_group = now.st_gid == before.st_gid || ::fchown(fd, now.st_uid, before.st_gid) == 0;
-  if (!same_group) mode &= ~mode_t{S_IRWXG};
-  const auto same = static_cast<gid_t>(-1);
-  if (now.st_uid != before.st_uid && ::geteuid() == 0 && ::fchown(fd, before.st_uid, same) != 0) return errno;
-  return ::fchmod(fd, mode) == 0 ? 0 : errno;
-}
-
-// Writes a new version to the disk.
-class NewVersion {
- public:
-  NewVersion(fs::path place, fs::path present) : place_(std::move(place)), present_(std::move(present)) {}
-
-  // Returns 0 or errno.
-  int make_directory(const fs::path& path) {
-    const auto before = rights_of(present_ / path);
-    const bool keeps = before && S_ISDIR(before->st_mode);
-    if (::mkdir((place_ / path).c_str(), keeps ? 0700 : 0777) != 0) return errno;
-    if (!keeps) return 0;
-    const net::Fd made(::open((place_ / path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    return made.valid() ? put_rights(made.get(), *before, S_IRWXU) : errno;
-  }
-  // `what` names the file in errors.
-  Result<void> write(const fs::path& path, const std::string& value, FileContents& contents,
-                     const std::string& what) {
-    fs::path parent;
-    for (const auto& part : path.parent_path()) {
-      parent /= part;
-      if (const int why = make_directory(parent); why != 0 && why != EEXIST) return io_fault("write " + what, why);
-    }
-    const fs::path old = present_ / path;
-    if (contents.is_shared() && contents.is_in(old, value) && ::link(old.c_str(), (place_ / path).c_str()) == 0)
-      return {};
-    const auto before = rights_of(old);
-    const auto mode = contents.mode_of(value);
-    net::Fd file(
-        ::open((place_ / path).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, before || mode ? 0600 : 0666));
-    if (!file.valid()) return io_fault("write " + what, errno);
-    if (auto written = contents.write(file.get(), value, what); !written) return written;
-    int why = before ? put_rights(file.get(), *before) : 0;
-    if (why == 0 && mode && ::fchmod(file.get(), *mode) != 0) why = errno;
-    if (why == 0 && ::close(file.release()) != 0) why = errno;  // a disk quota may fail only here
-    if (why != 0) return io_fault("write " + what, why);
-    return {};
-  }
-
- private:
-  const fs::path place_;
-  const fs::path present_;
-};
 
 }  // namespace
 
-bool FileContents::is_in(const std::string& path, const std::string& value) {
-  std::ifstream file(path, std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(file), {}) == value;
-}
-
-Result<void> FileContents::write(int fd, const std::string& value, const std::string& what) {
-  if (!disk::write_all(fd, value)) return io_fault("write " + what, errno);
-  return {};
-}
-
-FileFaults take_out_faulty(Files& files) {
-  FileFaults faults;
-  // Consul's web page and clients write an empty key "sites/" for a folder. We make the folder with its first file.
-  std::erase_if(files, [](const auto& file) {
-    return file.second.empty() && (file.first.empty() || file.first.ends_with('/'));
-  });
-  for (const auto& [path, value] : files) {
-    std::string fault = fault_of_path(path);
-    for (std::size_t end = path.find('/'); fault.empty() && end != std::string::npos;
-         end = path.find('/', end + 1)) {
-      if (files.contains(path.substr(0, end)))
-        fault = "\"" + path.substr(0, end) + "\" is a file, so nothing can be below it";
-    }
-    if (!fault.empty()) faults[path] = std::move(fault);
-  }
-  for (const auto& [path, fault] : faults) files.erase(path);
-  return faults;
-}
-
-Result<LinkedDir> LinkedDir::open(const std::string& path) {
+Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_above) {
   std::error_code error;
   fs::create_directories(path, error);
   if (error) return io_fault("make the directory " + path, error);
@@ -177,70 +73,223 @@ Result<LinkedDir> LinkedDir::open(const std::string& path) {
     return fail(Errc::wrong_state, path + " belongs to something else: it has a \"..data\" that is not of hearsay",
                 "choose another directory");
   }
-  return LinkedDir(whole, std::move(lock), writers->who == disk::Writers::Who::our_mount);
+  LinkedDir dir(whole, std::move(lock), writers->who == disk::Writers::Who::our_mount, spares_above);
+  dir.present_.path = whole + "/" + std::string(kData);
+  return dir;
 }
 
-FileFaults LinkedDir::take_out_blocked(Files& files) const {
-  FileFaults faults;
-  for (const auto& [path, value] : files) {
-    const std::string name = first_part(path);
-    const fs::path place = fs::path(path_) / name;
-    std::error_code error;
-    const bool ours = link_at(place) == std::string(kData) + "/" + name;
-    if (!ours && fs::exists(fs::symlink_status(place, error)))
-      faults[path] = place.string() + " is there, and hearsay has not written it: move it away";
+bool LinkedDir::has_link(const std::string& name) const {
+  return link_at(path_ + "/" + name) == std::string(kData) + "/" + name;
+}
+
+std::string LinkedDir::obstacle(const std::string& name) const {
+  const std::string place = (fs::path(path_) / name).string();
+  std::error_code error;
+  if (has_link(name) || !fs::exists(fs::symlink_status(place, error))) return "";
+  return place + " is there, and hearsay has not written it: move it away";
+}
+
+bool LinkedDir::compare_some(WantedFiles& wanted, FileContents& contents) {
+  if (!wanted.changed()) return false;
+  const Files& files = wanted.files();
+  bool differs = false;
+  std::string linked;
+  auto file = files.upper_bound(compared_);
+  for (std::size_t left = std::min(files.size(), kSmallFilesMax); left > 0; --left, ++file) {
+    if (file == files.end()) file = files.begin();
+    compared_ = file->first;
+    if (wanted.changed()->contains(compared_)) continue;
+    if (first_part(compared_) != linked && !has_link(first_part(compared_))) {
+      forget(wanted);
+      return true;
+    }
+    linked = first_part(compared_);
+    if (contents.is_in(present_.path + "/" + compared_, file->second)) continue;
+    wanted.changed()->insert(compared_);
+    differs = true;
   }
-  for (const auto& [path, fault] : faults) files.erase(path);
-  return faults;
+  return differs;
 }
 
-bool LinkedDir::holds(const Files& files, FileContents& contents) const {
-  const fs::path data = fs::path(path_) / kData;
+bool LinkedDir::holds(WantedFiles& wanted, FileContents& contents) {
+  if (wanted.changed()) {
+    std::erase_if(*wanted.changed(), [&](const std::string& path) {
+      const auto file = wanted.files().find(path);
+      const std::string place = present_.path + "/" + path;
+      std::error_code error;
+      if (file == wanted.files().end()) return !fs::is_regular_file(place, error);
+      return contents.is_in(place, file->second) && has_link(first_part(path));
+    });
+    return wanted.changed()->empty();
+  }
+  if (wanted.files().size() <= spares_above_) return holds_all(wanted, contents);
+  present_.sealed = seal();
+  if (!holds_all(wanted, contents)) return false;
+  sweep(kSpare, {}, true);
+  if (link_names() && make_spares(present_, wanted, contents)) wanted.changed().emplace();
+  return true;
+}
+
+bool LinkedDir::holds_all(const WantedFiles& wanted, FileContents& contents) const {
+  const Files& files = wanted.files();
   std::error_code error;
   std::size_t count = 0;
-  for (fs::recursive_directory_iterator at(data, error), end; !error && at != end; at.increment(error)) {
+  for (fs::recursive_directory_iterator at(present_.path, error), end; !error && at != end; at.increment(error)) {
     if (at->is_directory(error)) continue;
-    const auto file = files.find(at->path().lexically_relative(data).string());
-    if (file == files.end() || !contents.is_in(at->path(), file->second)) return false;
+    const std::string& place = at->path().native();
+    const auto file = files.find(place.substr(present_.path.size() + 1));
+    if (file == files.end() || !contents.is_in(place, file->second)) return false;
     ++count;
   }
   if (error || count != files.size()) return false;
   // The last run may have ended between the switch and the links.
+  std::string linked;
   return std::ranges::all_of(files, [&](const auto& file) {
     const std::string name = first_part(file.first);
-    return link_at(fs::path(path_) / name) == std::string(kData) + "/" + name;
+    return std::exchange(linked, name) == name || has_link(name);
   });
 }
 
-Result<std::string> LinkedDir::write(const Files& files, FileContents& contents) const {
-  const auto now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
-  std::string version;
-  for (auto number = now; version.empty(); ++number) {
-    const std::string place = path_ + "/" + std::string(kVersion) + std::to_string(number);
-    std::error_code error;
-    if (!fs::exists(fs::symlink_status(place, error))) version = place;
-  }
-  NewVersion next(version, fs::path(path_) / kData);
-  if (const int why = next.make_directory(""); why != 0) return io_fault("write to " + path_, why);
-  for (const auto& [path, value] : files) {
-    const auto written = next.write(path, value, contents, path + " to " + path_);
-    if (written) continue;
-    drop(version);
+Result<std::string> LinkedDir::write(WantedFiles& wanted, FileContents& contents) {
+  if (update_spare(wanted, contents)) return next_.path;
+  forget(wanted);
+  next_ = {new_path(kVersion)};
+  const bool is_large = wanted.files().size() > std::min(spares_above_, kSmallFilesMax);
+  VersionWriter writer(present_, next_, wanted, contents, is_large || contents.is_shared(), path_);
+  if (const auto written = writer.write_all(); !written) {
+    remove_version(next_.path);
     return Failure(written.error());
   }
   // After a power failure, there must be no links to empty files.
   ::syncfs(lock_.get());
-  return version;
+  if (is_large) next_.sealed = seal();
+  return next_.path;
 }
 
-void LinkedDir::drop(const std::string& version) const {
-  std::error_code ignored;
-  fs::remove_all(version, ignored);
+bool LinkedDir::update_spare(WantedFiles& wanted, FileContents& contents) {
+  if (!wanted.changed() || wanted.files().size() <= spares_above_) return false;
+  // The spare versions would catch up with a large change during the next two, which may be small.
+  if (wanted.changed()->size() > std::max(wanted.files().size() / 20, kSmallFilesMax)) return false;
+  DirVersion& spare = spares_.front();
+  VersionWriter writer(present_, spare, wanted, contents, true, path_);
+  const std::string place = new_path(kVersion);
+  if (!writer.update(*wanted.changed()) || ::rename(spare.path.c_str(), place.c_str()) != 0) return false;
+  spare.path = place;
+  // This also saves the latest switch, which must be on the disk before the version it replaced is written again.
+  const net::Fd directory(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!writer.sync_update() || ::fsync(directory.get()) != 0) ::syncfs(lock_.get());
+  next_ = {place, writer.take_copies(), seal()};
+  next_.stale.insert(wanted.changed()->begin(), wanted.changed()->end());
+  spares_.pop_front();
+  next_is_spare_ = true;
+  return true;
+}
+
+void LinkedDir::refuse() {
+  const std::string place = new_path(kSpare);
+  if (std::exchange(next_is_spare_, false)) {
+    if (::rename(next_.path.c_str(), place.c_str()) == 0) next_.path = place;
+    spares_.push_back(std::move(next_));
+  } else {
+    remove_version(next_.path);
+  }
+}
+
+Result<void> LinkedDir::switch_to(WantedFiles& wanted, FileContents& contents) {
+  const bool was_spare = std::exchange(next_is_spare_, false);
+  // Before the switch, or the next change would have to wait for it.
+  const bool has_spares = was_spare || make_spares(next_, wanted, contents);
+  const std::string before = path_ + "/" + link_at(present_.path);
+  auto done = put_link(fs::path(next_.path).filename().string(), kData);
+  if (done) done = was_spare ? link_changed_names(wanted) : link_names();
+  if (!done) {
+    forget(wanted);
+    return done;
+  }
+  if (previous_) {
+    const std::string place = new_path(kSpare);
+    if (::rename(previous_->path.c_str(), place.c_str()) == 0) previous_->path = place;
+    spares_.push_back(*std::move(previous_));
+  } else {
+    sweep(kVersion, {next_.path, before}, has_spares);
+  }
+  if (was_spare) {
+    for (DirVersion& spare : spares_) spare.stale.insert(next_.stale.begin(), next_.stale.end());
+    previous_ = DirVersion{before, std::move(next_.stale), present_.sealed};
+  }
+  present_.sealed = next_.sealed;
+  if (has_spares) wanted.changed().emplace();
+  return {};
+}
+
+bool LinkedDir::make_spares(const DirVersion& source, const WantedFiles& wanted, FileContents& contents) {
+  if (wanted.files().size() <= spares_above_) return false;
+  // Two, because the previous version cannot become one: its files are not known.
+  while (spares_.size() < 2) {
+    DirVersion spare{new_path(kSpare)};
+    VersionWriter writer(source, spare, wanted, contents, true, path_);
+    const bool is_made = writer.link_all().has_value();
+    spare.stale = writer.take_copies();
+    spares_.push_back(std::move(spare));
+    if (is_made) continue;
+    for (const DirVersion& made : std::exchange(spares_, {})) remove_version(made.path);
+    return false;
+  }
+  ::syncfs(lock_.get());
+  for (DirVersion& spare : spares_) spare.sealed = seal();
+  return true;
+}
+
+void LinkedDir::forget(WantedFiles& wanted) {
+  wanted.changed().reset();
+  previous_.reset();
+  std::vector<std::string> versions;
+  for (const DirVersion& spare : std::exchange(spares_, {})) versions.push_back(spare.path);
+  remove_later(std::move(versions));
+}
+
+std::chrono::nanoseconds LinkedDir::seal() const {
+  // The clock of the file system, which may advance only with each tick of the kernel.
+  ::futimens(lock_.get(), nullptr);
+  const auto now = modified_at(path_ + "/" + kLock);
+  std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return now.value_or(std::chrono::nanoseconds{});
+}
+
+std::string LinkedDir::new_path(std::string_view prefix) {
+  const std::int64_t now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
+  for (number_ = std::max(number_ + 1, now);; ++number_) {
+    std::string place = path_ + "/" + std::string(prefix) + std::to_string(number_);
+    std::error_code error;
+    if (!fs::exists(fs::symlink_status(place, error))) return place;
+  }
+}
+
+void LinkedDir::sweep(std::string_view prefix, FilePaths kept, bool in_background) {
+  for (const DirVersion& spare : spares_) kept.insert(spare.path);
+  kept.insert(path_ + "/" + link_at(present_.path));
+  kept.insert(path_ + "/" + std::string(kNewLink));
+  std::error_code error;
+  std::vector<std::string> old;
+  for (fs::directory_iterator at(path_, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    if (name.starts_with(prefix) && !kept.contains(path_ + "/" + name)) old.push_back(path_ + "/" + name);
+  }
+  if (in_background) return remove_later(std::move(old));
+  for (const std::string& version : old) remove_version(version);
+}
+
+void LinkedDir::remove_later(std::vector<std::string> versions) {
+  if (versions.empty()) return;
+  removing_ = std::async(std::launch::async, [earlier = std::move(removing_), all = std::move(versions)]() mutable {
+    earlier = {};  // waits for it
+    for (const std::string& version : all) remove_version(version);
+  });
 }
 
 Result<void> LinkedDir::put_link(const std::string& target, std::string_view name) const {
   const fs::path place = fs::path(path_) / name;
-  const fs::path beside = fs::path(path_) / (std::string(kVersion) + "link");
+  const fs::path beside = fs::path(path_) / kNewLink;
   std::error_code error;
   fs::remove(beside, error);
   fs::create_symlink(target, beside, error);
@@ -249,18 +298,17 @@ Result<void> LinkedDir::put_link(const std::string& target, std::string_view nam
   return {};
 }
 
-Result<void> LinkedDir::switch_to(const std::string& version) const {
-  const std::string before = link_at(fs::path(path_) / kData);
-  const std::string now = fs::path(version).filename().string();
-  if (auto done = put_link(now, kData); !done) return done;
-  if (auto done = link_names(); !done) return done;
-  std::error_code error;
-  std::vector<fs::path> old;
-  for (fs::directory_iterator at(path_, error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    if (name.starts_with(kVersion) && name != now && name != before) old.push_back(at->path());
+Result<void> LinkedDir::link_changed_names(WantedFiles& wanted) const {
+  FilePaths names;
+  for (const std::string& path : *wanted.changed()) names.insert(first_part(path));
+  for (const std::string& name : names) {
+    std::error_code ignored;
+    if (!wanted.files().contains(name) && !wanted.directories().contains(name)) {
+      if (has_link(name)) fs::remove(fs::path(path_) / name, ignored);
+    } else if (!has_link(name) && obstacle(name).empty()) {
+      if (auto done = put_link(std::string(kData) + "/" + name, name); !done) return done;
+    }
   }
-  for (const auto& one : old) drop(one.string());
   return {};
 }
 
@@ -272,8 +320,7 @@ Result<void> LinkedDir::link_names() const {
   std::vector<fs::path> gone;
   for (fs::directory_iterator at(path_, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
-    const bool ours = link_at(at->path()) == std::string(kData) + "/" + name;
-    if (ours && names.erase(name) == 0) gone.push_back(at->path());
+    if (has_link(name) && names.erase(name) == 0) gone.push_back(at->path());
   }
   for (const auto& one : gone) fs::remove(one, error);
   for (const auto& name : names) {
