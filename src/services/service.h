@@ -25,6 +25,7 @@
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/archive.h"
 #include "membership/component/context.h"
+#include "membership/component/stream_end.h"
 
 namespace hearsay::services {
 
@@ -76,6 +77,8 @@ class Service {
   }
   // A request of ours has ended without an answer.
   virtual void on_stream_end(Context& /*context*/, StreamId /*stream*/, const std::string& /*why*/) {}
+  // A request with wire::NoMessage has ended. `closed`: the connection was accepted.
+  virtual void on_connect_end(Context& /*context*/, StreamId /*stream*/, component::StreamEnd /*how*/) {}
   virtual void on_outcome(Context& /*context*/, const component::Outcome& /*outcome*/) {}
   // These published values of a member, or of this node, have changed (hearsay/state.h).
   virtual void on_published(Context& /*context*/, std::string_view /*member*/,

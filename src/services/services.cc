@@ -126,6 +126,10 @@ void Services::on_stream_end(Context& context, component::Owner owner, StreamId 
   let(context, owner - 1u, [&](Service& service) { service.on_stream_end(context, stream, why); });
 }
 
+void Services::on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how) {
+  let(context, owner - 1u, [&](Service& service) { service.on_connect_end(context, stream, how); });
+}
+
 void Services::on_outcome(Context& context, const component::Outcome& outcome) {
   if (component::is_overtaken(context, outcome)) return;
   for (std::size_t i = 0; i < slots_.size(); ++i)

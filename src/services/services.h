@@ -40,6 +40,7 @@ class Services final : public ServiceRegistry {
   bool on_answer(Context& context, component::Owner owner, const Origin& origin, ByteView payload);
   // A stream that this service opened has ended.
   void on_stream_end(Context& context, component::Owner owner, StreamId stream, const std::string& why);
+  void on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how);
   void compare_with(Context& context, MemberId peer);
   void on_zone_changed(Context& context);
   void on_outcome(Context& context, const component::Outcome& outcome);

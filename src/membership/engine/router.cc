@@ -380,6 +380,7 @@ void Router::route_crash(Context& context, const Streams::Event& event, const Or
 
 void Router::end_stream(Context& context, const Streams::Event& event, const std::string& why,
                         component::StreamEnd how) {
+  if (event.only_connects) return services_.on_connect_end(context, event.owner, event.stream, how);
   const bool got_no_answer = event.stream.value % 2 == 0 && event.ended && how != component::StreamEnd::own;
   if (zones_ && got_no_answer) zones_->topology.on_stream(context, event.peer, false);
   if (event.owner != component::kNode) return services_.on_stream_end(context, event.owner, event.stream, why);
@@ -428,6 +429,11 @@ Address Router::outward(const Address& to, std::size_t bytes) {
 }
 
 void Router::pack_request(const component::Outbox::Request& request) {
+  if (request.message.bytes == 0) {
+    streams_.connect(request.stream, request.to, request.deadline, request.owner);
+    scratch_->actions.push_back(OpenStream{request.stream, outward(request.to, 0), request.deadline});
+    return;
+  }
   Bytes& frame = scratch_->buffers.next();
   if (!wire::seal_stream(envelope_, out_.message(request.message), true, scratch_->seal, frame)) {
     // Nothing was sent, so nobody will answer. The component hears of it with the next tick.

@@ -43,6 +43,11 @@ void Streams::open(StreamId stream, const Address& to, Time deadline, ByteView f
   counters_->add(Count::streams_out);
 }
 
+void Streams::connect(StreamId stream, const Address& to, Time deadline, component::Owner owner) {
+  open(stream, to, deadline, {}, owner);
+  streams_.at(stream).only_connects = true;
+}
+
 bool Streams::finish(StreamId stream) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return false;
@@ -72,15 +77,17 @@ void Streams::keep(StreamId stream) {
 std::optional<Streams::Event> Streams::end(Found found, std::string why, component::StreamEnd how) {
   const StreamId stream = found->first;
   const bool kept = found->second.kept;
+  const bool only_connects = found->second.only_connects;
   const bool tell = !found->second.inbound || kept;
   const Address peer = found->second.peer;
   const component::Owner owner = found->second.owner;
   finish(stream);
   if (!tell) return std::nullopt;
-  if (!kept) counters_->add(Count::stream_failures);
+  if (!kept && !only_connects) counters_->add(Count::stream_failures);
   Event event{stream, peer, false, true, std::move(why), {}};
   event.how = how;
   event.owner = owner;
+  event.only_connects = only_connects;
   return event;
 }
 
@@ -108,6 +115,10 @@ std::optional<Streams::Event> Streams::on_opened(Now now, const StreamOpened& op
     if (found == streams_.end()) {
       actions.push_back(CloseStream{opened.stream, true});
       return std::nullopt;
+    }
+    if (found->second.only_connects) {
+      actions.push_back(CloseStream{opened.stream});
+      return end(found, {}, component::StreamEnd::closed);
     }
     counters_->add(Count::stream_bytes_out, found->second.request.size());
     actions.push_back(WriteStream{opened.stream, found->second.request});

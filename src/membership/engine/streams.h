@@ -36,6 +36,8 @@ class Streams {
   // Opens a stream for a request of ours, and writes `frame`. It ends at `first_byte` if nothing has come by then.
   void open(StreamId stream, const Address& to, Time deadline, ByteView frame,
             component::Owner owner = component::kNode, Time first_byte = kNever);
+  // Opens a stream for a service, and closes it as soon as it is connected. Nothing is written or read.
+  void connect(StreamId stream, const Address& to, Time deadline, component::Owner owner);
   // What a component should hear of. The view in `message` is valid until this object is called again.
   struct Event {
     StreamId stream;
@@ -48,6 +50,7 @@ class Streams {
     component::StreamEnd how = component::StreamEnd::closed;
     component::Owner owner = component::kNode;  // if we opened the stream
     std::size_t key = 0;                        // if it was sealed: the number of the key that opened it
+    bool only_connects = false;                 // it was opened by connect()
   };
   // Handles one input; actions go to `actions`. `now` sets the deadline of inbound streams.
   std::optional<Event> on_input(Now now, const StreamInput& input, std::vector<Action>& actions);
@@ -85,6 +88,7 @@ class Streams {
     explicit Stream(bool inbound_) : inbound(inbound_), opener(inbound_) {}
     bool inbound;
     bool kept = false;
+    bool only_connects = false;
     component::Owner owner = component::kNode;
     Address peer;
     Address local;               // inbound: our address that it reached

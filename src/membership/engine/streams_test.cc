@@ -61,6 +61,15 @@ TEST_F(StreamsTest, a_message_in_pieces_is_handed_over_once) {
   EXPECT_FALSE(data(1, bytes)) << "one request per stream";
 }
 
+TEST_F(StreamsTest, a_stream_that_only_connects_is_closed_without_a_byte) {
+  streams.connect(StreamId{2}, tests::ip(9), steady + seconds(1), 1);
+  const auto event = input(StreamOpened{StreamId{2}, tests::ip(9), false});
+  EXPECT_EQ(done(), "close 2 ");
+  ASSERT_TRUE(event);
+  EXPECT_TRUE(event->ended && event->only_connects);
+  EXPECT_EQ(streams.size(), 0u);
+}
+
 TEST_F(StreamsTest, too_many_inbound_streams_lose_the_one_that_was_silent_for_longest) {
   config.limits.streams_max = 3;
   for (const std::uint64_t i : {1u, 3u, 5u}) accept(i, tests::ip(static_cast<std::uint8_t>(100 + i)));
