@@ -1,5 +1,7 @@
 #include "wire/crash.h"
 
+#include <utility>
+
 #include "wire/checked_reader.h"
 #include "wire/memberlist.h"
 
@@ -82,6 +84,9 @@ void encode(ByteWriter& out, const Excuse& message) {
   write_name(out, message.subject);
   out.u32(message.incarnation.value);
   out.u8(message.restarts ? kRestarts : 0);
+  if (message.refused_ports.empty()) return;
+  out.u8(static_cast<std::uint8_t>(message.refused_ports.size()));
+  for (const std::uint16_t port : message.refused_ports) out.u16(port);
 }
 
 void encode(ByteWriter& out, const NewLife& message) {
@@ -96,6 +101,7 @@ void encode(ByteWriter& out, const Doubt& message) {
   write_name(out, message.prober);
   write_name(out, message.subject);
   out.u32(message.incarnation.value);
+  if (message.restarts) out.u8(kRestarts);
 }
 
 Decoded<Hail> decode_hail(ByteView body) {
@@ -152,7 +158,10 @@ Decoded<Excuse> decode_excuse(ByteView body) {
   message.subject = in.name();
   message.incarnation = Incarnation{in.u32()};
   message.restarts = (in.u8() & kRestarts) != 0;
-  return in.result(message);
+  const std::size_t ports = in.left() > 0 ? in.u8() : 0;
+  if (ports <= in.left() / sizeof(std::uint16_t)) message.refused_ports.resize(ports);
+  for (std::uint16_t& port : message.refused_ports) port = in.u16();
+  return in.result(std::move(message));
 }
 
 Decoded<NewLife> decode_new_life(ByteView body) {
@@ -170,6 +179,7 @@ Decoded<Doubt> decode_doubt(ByteView body) {
   message.prober = in.name();
   message.subject = in.name();
   message.incarnation = Incarnation{in.u32()};
+  message.restarts = in.left() > 0 && (in.u8() & kRestarts) != 0;
   return in.result(message);
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "hearsay/address.h"
 #include "hearsay/ids.h"
@@ -59,12 +60,14 @@ struct TcpProbeAnswer {
 };
 
 // 26, a rumor: "be patient with this member." prober and subject (length u8 each, name), incarnation u32, reason
-// u8: 0 it is paused, 1 it restarts.
+// u8: 0 it is paused, 1 it restarts. If ports of its instances have refused connections, then their count u8 and
+// each port u16. Releases up to 0.3 ignore these.
 struct Excuse {
   std::string_view prober;
   std::string_view subject;
   Incarnation incarnation;
   bool restarts = false;
+  std::vector<std::uint16_t> refused_ports{};  // at most 255
 };
 
 // 27, a rumor: "this member has restarted." prober and subject (length u8 each, name), u64: when the subject was
@@ -76,12 +79,18 @@ struct NewLife {
 };
 
 // 43, a rumor: "the machine of this member refused a connection: leave its services out for a moment." prober and
-// subject (length u8 each, name), incarnation u32.
+// subject (length u8 each, name), incarnation u32. Then optionally flags u8, which releases up to 0.3 ignore (1: it
+// has not returned from a restart, so leave them out until it does).
 struct Doubt {
   std::string_view prober;
   std::string_view subject;
   Incarnation incarnation;
+  bool restarts = false;
 };
+
+// A request of a service that only connects, and sends no bytes (Service::on_connect_end).
+struct NoMessage {};
+inline void encode(ByteWriter& /*out*/, const NoMessage& /*message*/) {}
 
 // Is this payload of a user message on a stream one of the first three?
 inline bool is_of_lifeline(ByteView payload) {

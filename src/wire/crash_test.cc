@@ -119,6 +119,8 @@ TEST(CrashWire, doubts_read_back) {
   EXPECT_EQ(back->prober, "n1");
   EXPECT_EQ(back->subject, "n9");
   EXPECT_EQ(back->incarnation.value, 7u);
+  EXPECT_FALSE(back->restarts);
+  EXPECT_TRUE(decode_doubt(in_datagram(Doubt{"n1", "n9", {7}, true}, HearsayType::doubt))->restarts);
   every_truncation_is_refused(body, decode_doubt);
 }
 
@@ -131,6 +133,15 @@ TEST(CrashWire, excuses_read_back) {
   EXPECT_EQ(back->incarnation, Incarnation{0x01020304});
   EXPECT_TRUE(back->restarts);
   every_truncation_is_refused(body, decode_excuse);
+}
+
+TEST(CrashWire, refused_ports_follow_an_unchanged_excuse) {
+  const std::vector<std::uint16_t> ports{80, 65535};
+  const Bytes plain = in_datagram(Excuse{"n1", "n9", {7}, true}, HearsayType::excuse);
+  const Bytes body = in_datagram(Excuse{"n1", "n9", {7}, true, ports}, HearsayType::excuse);
+  EXPECT_EQ(to_bytes(ByteView(body).first(plain.size())), plain);
+  EXPECT_EQ(decode_excuse(body)->refused_ports, ports);
+  EXPECT_TRUE(decode_excuse(ByteView(body).first(body.size() - 1))->refused_ports.empty());
 }
 
 TEST(CrashWire, what_no_node_writes_is_malformed) {

@@ -369,6 +369,7 @@ struct Words {
   void tell(const Excuse& m) {
     line.word("excuse").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);
     line.word(m.restarts ? "restarts" : "stands-still");
+    for (const std::uint16_t port : m.refused_ports) line.number("refused=", port);
   }
   void tell(const ZonePing& m) { line.word("zone-ping").name("from=", m.sender); }
   void tell(const ZoneAck& m) { line.word("zone-ack").name("from=", m.sender).number("zones=", m.reports.size()); }
@@ -377,6 +378,7 @@ struct Words {
   }
   void tell(const Doubt& m) {
     line.word("doubt").name("", m.subject).number("inc=", m.incarnation.value).name("from=", m.prober);
+    if (m.restarts) line.word("restarts");
   }
   void tell(const NewLife& m) { line.word("new-life").name("", m.subject).name("from=", m.prober); }
   template <class Message>

@@ -92,6 +92,19 @@ def test_a_process_that_is_ended_and_started_again_has_not_failed(cluster, famil
     assert reasons(marks, "excuses") == {"restarts"}
 
 
+def test_the_services_of_a_stopped_agent_are_out_while_the_member_is_still_awaited(cluster):
+    stopped, other = watched(cluster, 2)
+    stopped.ask("service", "register", "web", "--port", "80")
+
+    def health():
+        return [instance["health"] for instance in other.json("services", "web")["instances"]]
+
+    wait_until("the instance is known", lambda: "passing" in other.ask("services", "web", check=False).stdout)
+    stopped.end(signal.SIGTERM)
+    wait_until("the instance is out", lambda: health() == ["critical"], 25)
+    assert other.status_of("n1") != "failed"
+
+
 def test_a_killed_process_that_is_started_at_once_is_a_member_at_once(cluster):
     """The death often goes unnoticed, because watchers look a second time before they believe it."""
     agents = watched(cluster, 5, *RESTARTS)

@@ -245,7 +245,7 @@ void Detector::doubt_services(Context& context, MemberId subject) {
 void Detector::on_message(Context& context, const Origin& origin, const wire::Doubt& doubt) {
   if (!component::vouches(context, origin)) return context.counters.add(Count::dropped_unexpected);
   table::Claim claim{table::DoubtClaim{doubt.subject, doubt.incarnation}, {}};
-  claim.evidence.source = Evidence::Source::refused;
+  claim.evidence.source = doubt.restarts ? Evidence::Source::restarts : Evidence::Source::refused;
   claim.evidence.accuser = doubt.prober;
   claim.evidence.heard_from = origin.from;
   claim.verbatim = origin.verbatim;
@@ -316,8 +316,8 @@ void Detector::tell_on(Context& context, const Outcome& outcome) {
   const auto& claim = *outcome.claim;
   encoded_.clear();
   base::ByteWriter writer(encoded_);
+  const bool restarts = claim.evidence.source == Evidence::Source::restarts;
   if (const auto* excuse = std::get_if<table::ExcuseClaim>(&claim.body)) {
-    const bool restarts = claim.evidence.source == Evidence::Source::restarts;
     wire::encode(writer, wire::Excuse{claim.evidence.accuser, excuse->name, excuse->incarnation, restarts});
     // It has its own subject, so that it does not replace an accusation.
     context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay,
@@ -325,7 +325,7 @@ void Detector::tell_on(Context& context, const Outcome& outcome) {
     return tell_at_once(context);
   }
   if (const auto* doubt = std::get_if<table::DoubtClaim>(&claim.body)) {
-    wire::encode(writer, wire::Doubt{claim.evidence.accuser, doubt->name, doubt->incarnation});
+    wire::encode(writer, wire::Doubt{claim.evidence.accuser, doubt->name, doubt->incarnation, restarts});
     context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay,
                         "doubt " + std::string(doubt->name), encoded_);
     return tell_at_once(context);

@@ -47,6 +47,23 @@ bool only_reports(const std::vector<CheckResult>& before, const std::vector<Chec
   });
 }
 
+// With heartbeats, the excuse may come long before the suspicion.
+bool shows_pause(const component::Context& context, const Outcome& outcome) {
+  if (outcome.what == MemberChange::What::excused)
+    return outcome.claim->evidence.source == Evidence::Source::stands_still;
+  if (outcome.what != MemberChange::What::suspected) return false;
+  const auto excuse = context.members.describe(outcome.member).excuse;
+  return excuse && !excuse->restarts;
+}
+
+// Adds the check that the agent of the instance would add if it ran.
+void mark_refused(ServiceInstance& instance) {
+  const std::string port = std::to_string(instance.port);
+  instance.health = Health::critical;
+  instance.checks.push_back({"process:" + instance.id, "Port " + port, std::string(kProcessCheck), Health::critical,
+                             "port " + port + " refuses connections while its member restarts"});
+}
+
 bool has_tags(const ServiceInstance& instance, const std::vector<std::string>& tags) {
   return std::ranges::all_of(
       tags, [&](const std::string& tag) { return std::ranges::find(instance.tags, tag) != instance.tags.end(); });
@@ -126,9 +143,9 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
   };
   const bool has_returned = returned_.erase(std::string(member)) > 0;
   if (has_returned) doubts_.erase(std::string(member));
-  if (!has_returned && std::ranges::none_of(keys, concerns)) return;
-  update(context, std::string(member), keys);
-  spread(context);
+  absences_.on_published(context, member);
+  if (has_returned || std::ranges::any_of(keys, concerns)) update(context, std::string(member), keys);
+  review_absences(context);
 }
 
 void Catalogue::update(Context& context, const std::string& member, const std::vector<std::string>& keys) {
@@ -160,6 +177,8 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
       continue;
     }
     catalogue::decode_health(health == nullptr ? std::string_view() : *health, instance);
+    if (instance.listens && instance.health != Health::critical && absences_.is_refused(member, instance.port))
+      mark_refused(instance);
     index_.put(context.now.wall, member, std::move(instance));
   }
   context.members.serves(id, index_.has_instances(member));
@@ -168,14 +187,19 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
 catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, MemberFacts facts) const {
   const table::MemberTable& members = context.members;
   const table::Row& row = members.row(id);
-  const bool is_up =
-      table::is_up(row.verdict) && !doubts_.contains(members.name(id)) && !members.is_unreachable(id);
+  const bool is_up = table::is_up(row.verdict) && !doubts_.contains(members.name(id)) &&
+                     !absences_.is_out(members.name(id)) && !members.is_unreachable(id);
   return {members.address(id), table::status_of(row) != Status::left, is_up,
           component::zone_tags_in(members.meta(id)).zone, std::move(facts)};
 }
 
 void Catalogue::on_outcome(Context& context, const Outcome& outcome) {
-  if (!outcome.accepted()) return;
+  absences_.on_outcome(context, outcome);
+  if (outcome.accepted()) on_accepted(context, outcome);
+  review_absences(context);
+}
+
+void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
     index_.forget(context.now.wall, forget->name);
     doubts_.erase(forget->name);
@@ -188,9 +212,7 @@ void Catalogue::on_outcome(Context& context, const Outcome& outcome) {
   const auto& body = outcome.claim->body;
   const bool is_alive =
       std::holds_alternative<table::AliveClaim>(body) || std::holds_alternative<table::NewLifeClaim>(body);
-  const bool stands_still = std::holds_alternative<table::ExcuseClaim>(body) &&
-                            outcome.claim->evidence.source == Evidence::Source::stands_still;
-  if (std::holds_alternative<table::DoubtClaim>(body) || stands_still) {
+  if (std::holds_alternative<table::DoubtClaim>(body) || shows_pause(context, outcome)) {
     doubts_[std::string(member)] = context.after(kDoubted);
     returned_.erase(std::string(member));
   } else if (outcome.what == MemberChange::What::joined && member != self_) {
@@ -217,16 +239,32 @@ void Catalogue::review(Context& context, MemberId id) {
   spread(context);
 }
 
+void Catalogue::review_absences(Context& context) {
+  for (const std::string& member : absences_.take_changed()) {
+    std::vector<std::string> keys;
+    for (const std::string& id : index_.listening_ids(member)) keys.push_back(health_key(id));
+    update(context, member, keys);
+  }
+  spread(context);
+}
+
+void Catalogue::on_connect_end(Context& context, StreamId stream, component::StreamEnd how) {
+  absences_.on_connect_end(context, stream, how);
+  review_absences(context);
+}
+
 void Catalogue::on_time(Context& context) {
+  absences_.on_time(context);
+  review_absences(context);
   for (auto doubt = doubts_.begin(); doubt != doubts_.end();) {
     if (context.now.steady < doubt->second) {
       ++doubt;
       continue;
     }
     const MemberId id = context.members.find(doubt->first);
-    // A paused member stays out until it is heard again, or has failed. Only its own zone suspects it.
-    if (id.valid() && (context.members.is_far(id) || context.members.row(id).verdict == table::Verdict::suspect) &&
-        context.members.is_excused(context.now.steady, id)) {
+    // A suspect stays out until it is heard again, or has failed. Only its own zone suspects it.
+    if (id.valid() && (context.members.is_far(id) ? context.members.is_excused(context.now.steady, id)
+                                                  : context.members.row(id).verdict == table::Verdict::suspect)) {
       doubt->second = context.after(kDoubted);
       ++doubt;
       continue;
@@ -240,7 +278,7 @@ void Catalogue::on_time(Context& context) {
 }
 
 Time Catalogue::next_deadline() const {
-  Time next = first_of(tell_, notice_);
+  Time next = first_of(tell_, notice_, absences_.next_deadline());
   for (const auto& [member, until] : doubts_) next = first_of(next, until);
   return next;
 }

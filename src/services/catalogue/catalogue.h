@@ -5,6 +5,7 @@
 // know within milliseconds. When the machine of a member refuses the first connection, its instances are left out
 // for a moment, although the membership still waits for a quick restart. A member that returns after a failure
 // may no longer have its instances, so they stay out until its values arrive, at most for the same moment.
+// catalogue/absences decides about the instances of a member that restarts in order.
 #pragma once
 
 #include <map>
@@ -15,6 +16,7 @@
 
 #include "base/rng.h"
 #include "hearsay/catalogue.h"
+#include "services/catalogue/absences.h"
 #include "services/catalogue/index.h"
 #include "services/service.h"
 
@@ -45,23 +47,30 @@ class Catalogue final : public Service {
   MemberFacts read(const ReadMemberFacts& question, Time /*now*/) const { return index_.facts_of(question.member); }
   std::uint64_t read(const ReadCatalogueVersion& /*question*/, Time /*now*/) const { return index_.version(); }
 
-  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  void meet(ServiceRegistry& registry) override {
+    registry_ = &registry;
+    absences_.meet(registry);
+  }
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
                                       std::string_view name, ByteView payload) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_zone_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_connect_end(Context& context, StreamId stream, component::StreamEnd how) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
-  void hash(component::HashArchive& archive) override { archive(index_, rng_, doubts_, tell_, notice_); }
+  void hash(component::HashArchive& archive) override { archive(index_, absences_, rng_, doubts_, tell_, notice_); }
 
  private:
+  void on_accepted(Context& context, const component::Outcome& outcome);
   // Reads these keys again, of a member in the table.
   void update(Context& context, const std::string& member, const std::vector<std::string>& keys);
   // What the table says about a member, together with what the member says itself.
   catalogue::Standing standing_of(const Context& context, MemberId id, MemberFacts facts) const;
   void review(Context& context, MemberId id);
+  // Brings the index in line with absences_.
+  void review_absences(Context& context);
   // Tells the application and other members what has changed.
   void spread(Context& context);
   void tell_at_once(Context& context);
@@ -71,6 +80,7 @@ class Catalogue final : public Service {
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
   catalogue::Index index_;
+  catalogue::Absences absences_{index_};
   std::map<std::string, Time, std::less<>> doubts_;  // members that are left out until this time
   std::set<std::string, std::less<>> returned_;      // ... or until their values arrive
   std::set<std::string> changed_;                    // services, not yet reported

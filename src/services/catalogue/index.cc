@@ -108,6 +108,16 @@ const ServiceInstance* Index::find(std::string_view member, std::string_view id)
   return held == entry->second.instances.end() ? nullptr : &held->second.instance;
 }
 
+std::vector<std::string> Index::listening_ids(std::string_view member) const {
+  std::vector<std::string> ids;
+  const auto entry = members_.find(member);
+  if (entry == members_.end()) return ids;
+  for (const auto& [id, held] : entry->second.instances) {
+    if (held.instance.listens) ids.push_back(id);
+  }
+  return ids;
+}
+
 FoundInstance Index::found(const std::string& member, const MemberEntry& entry, const Held& held) {
   FoundInstance out;
   static_cast<ServiceInstance&>(out) = held.instance;

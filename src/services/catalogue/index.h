@@ -47,6 +47,9 @@ class Index {
     return entry != members_.end() && !entry->second.instances.empty();
   }
 
+  // The instances of this member with ServiceInstance::listens, also if it has left.
+  std::vector<std::string> listening_ids(std::string_view member) const;
+
   MemberFacts facts_of(std::string_view member) const {
     const auto entry = members_.find(member);
     return entry == members_.end() ? MemberFacts{} : entry->second.standing.facts;

@@ -70,7 +70,7 @@ TEST_F(CatalogueIndex, the_health_of_a_member_is_that_of_its_instances) {
 
 TEST_F(CatalogueIndex, a_member_that_left_has_no_instances_until_it_returns) {
   const std::uint64_t list = index.list().version;
-  index.set_standing(kNow, "n2", {at("10.0.0.2").address, false, Health::critical});
+  index.set_standing(kNow, "n2", {at("10.0.0.2").address, false, false});
   EXPECT_GT(index.list().version, list);
   EXPECT_THAT(index.view("web")->instances, ElementsAre(Field(&FoundInstance::member, "n1")));
   EXPECT_THAT(index.list().services, ElementsAre(Field(&ServiceSummary::service, "web")));

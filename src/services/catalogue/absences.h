@@ -1,0 +1,105 @@
+// Decides which instances are handed out while their member restarts (docs/protocol/crash.md). The membership waits
+// crash.pause_max for such a member, but nobody checks its instances meanwhile, and its machine may be shutting
+// down.
+//
+// Every node takes the instances out after kUncheckedMax. Until then, the watchers that got the member's farewell
+// connect to its machine. If the machine is silent, they report a doubt, which takes all instances out. If the port
+// of an instance refuses, they repeat the excuse with that port, which takes only this instance out.
+//
+// Instances return when the member is back and has published its values again. Decision 0064 has the reasons.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "services/catalogue/index.h"
+#include "services/service.h"
+
+namespace hearsay::catalogue {
+
+inline constexpr Duration kUncheckedMax = std::chrono::seconds(5);
+// A watcher connects to the member's own port at this interval, and to ports of instances at every second one.
+inline constexpr Duration kConnectInterval = std::chrono::milliseconds(250);
+// The machine is silent after this many unanswered connections in a row, so one lost packet decides nothing.
+inline constexpr unsigned kUnansweredMax = 3;
+inline constexpr std::size_t kPortsPerRound = 32;     // of one member; more ports take turns
+inline constexpr std::size_t kConnectionsMax = 128;   // no port of an instance is tried while this many are pending
+inline constexpr std::size_t kRefusedPortsMax = 128;  // of one member, so that they fit one rumor
+
+class Absences {
+ public:
+  using Context = component::Context;
+
+  explicit Absences(const Index& index) : index_(&index) {}
+  void meet(const services::ServiceRegistry& registry) { registry_ = &registry; }
+
+  void on_outcome(Context& context, const component::Outcome& outcome);
+  void on_published(const Context& context, std::string_view member);
+  void on_connect_end(Context& context, StreamId stream, component::StreamEnd how);
+  void on_time(Context& context);
+  Time next_deadline() const;
+
+  // Whether all instances of this member are out.
+  bool is_out(std::string_view member) const;
+  bool is_refused(std::string_view member, std::uint16_t port) const;
+  // The members for which these answers may have changed since the last call.
+  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+
+  template <class Archive>
+  void fields(Archive& archive) {
+    for (auto& entry : absences_) archive(entry);
+    for (auto& entry : connections_) archive(entry);
+  }
+
+ private:
+  struct Absence {
+    Incarnation incarnation;  // of the run that has ended
+    std::uint64_t run = 0;    // whose values this node holds
+    Time out_at = kNever;
+    Time expires = kNever;
+    bool is_out = false;
+    std::set<std::uint16_t> refused{};
+    bool is_back = false;        // the membership has heard of it again
+    bool has_published = false;  // values of another run have arrived
+    // The rest is for watchers.
+    bool watches = false;
+    Time connect_at = kNever;
+    Time doubt_at = kNever;
+    std::vector<std::uint16_t> ports{};  // the next ones first
+    unsigned rounds = 0;
+    unsigned unanswered = 0;
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(incarnation, run, out_at, expires, is_out, refused, is_back, has_published, watches, connect_at,
+              doubt_at, ports, rounds, unanswered);
+    }
+  };
+  using Map = std::map<std::string, Absence, std::less<>>;
+  using Entry = Map::value_type;
+
+  void on_excuse(Context& context, const component::Outcome& outcome, const table::ExcuseClaim& excuse);
+  // Begins to wait for the present run of this member to be replaced.
+  Map::iterator begin(const Context& context, MemberId id);
+  void watch(const Context& context, Entry& entry, MemberId id) const;
+  void on_back(const Context& context, Entry& entry);
+  void take_out(Entry& entry);
+  void put_back(const Context& context, Entry& entry);
+  // Takes out the instances on these ports, and tells others if any port is new.
+  void add_refused(Context& context, Entry& entry, std::string_view prober,
+                   const std::vector<std::uint16_t>& ports);
+  void connect_round(Context& context, Entry& entry, MemberId id);
+  std::uint64_t run_of(const Context& context, const std::string& member) const;
+
+  const Index* index_;
+  const services::ServiceRegistry* registry_ = nullptr;
+  Map absences_;
+  std::map<StreamId, std::pair<std::string, std::uint16_t>> connections_;  // member and port; 0: its own port
+  std::set<std::string> changed_;
+};
+
+}  // namespace hearsay::catalogue
