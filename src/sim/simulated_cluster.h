@@ -89,6 +89,8 @@ class SimulatedCluster {
   void set_starved(Place place, bool starved) { actors_[place].starved = starved; }
   // A port forwarder accepts streams for it, and closes them a moment later if nobody is there.
   void set_forwarded(Place place, bool forwarded) { actors_[place].forwarded = forwarded; }
+  // Another process on its machine listens on this port, or has ended. Ports that were never named are silent.
+  void set_listening(Place place, std::uint16_t port, bool is_open) { actors_[place].ports[port] = is_open; }
   void jump_wall(Place place, Duration by) { actors_[place].wall_offset += by; }
   // The host name resolves to this node's address.
   void name_host(const std::string& host, Place place) { hosts_[host] = place; }
@@ -126,6 +128,7 @@ class SimulatedCluster {
   std::function<void(Place, const Notice&)> on_notice;
   std::function<void(Place from, Place to, ByteView bytes, bool lost)> on_sent;
   std::function<void(Place)> on_input;
+  std::function<void(const Address& to)> on_connect;
   // What a node's disk keeps of the shared configuration; null: all of it is lost.
   std::function<void(Place, const KvToKeep* kept)> on_disk;
 
@@ -141,9 +144,10 @@ class SimulatedCluster {
     Time gone_at = kNever;
     bool starved = false;
     bool forwarded = false;
-    Duration takes{};         // for each input, if the processor is slow
-    Time busy_until{};        // with the last input
-    std::size_t drained = 0;  // inputs since its last on_time
+    std::map<std::uint16_t, bool> ports;  // see set_listening
+    Duration takes{};                     // for each input, if the processor is slow
+    Time busy_until{};                    // with the last input
+    std::size_t drained = 0;              // inputs since its last on_time
     // Its steady clock showed `local_from` when the cluster's showed `drift_from`.
     Time drift_from;
     Time local_from;

@@ -59,7 +59,12 @@ void SimulatedCluster::send_again(const std::shared_ptr<Link>& link, bool to_acc
 }
 
 void SimulatedCluster::perform(Place place, const OpenStream& open) {
-  const auto to = place_of(open.to);
+  if (on_connect) on_connect(open.to);
+  Address node_address = open.to;
+  node_address.port = address_of(place).port;
+  const bool is_for_node = open.to == node_address;
+  auto to = place_of(node_address);
+  if (to && !is_for_node && !actors_[*to].ports.contains(open.to.port)) to.reset();
   const auto failed = [&](Duration after, const char* why, NetFault fault) {
     arrive(place, after, [this, place, id = open.stream, why, fault](Actor& actor) {
       tell(actor, place, StreamInput{StreamFailed{id, why, fault}});
@@ -72,7 +77,9 @@ void SimulatedCluster::perform(Place place, const OpenStream& open) {
   }
   const auto there_and_back = [&] { return 2 * network_.delay(place, *to, 0, now_); };
   Actor& acceptor = actors_[*to];
-  if (!listens(acceptor) && acceptor.forwarded) {
+  if (!is_for_node && (!acceptor.ports[open.to.port] || network_.is_rejected(place, *to)))
+    return failed(there_and_back(), "connection refused", NetFault::refused);
+  if (!is_for_node || (!listens(acceptor) && acceptor.forwarded)) {
     const Duration after = there_and_back();
     arrive(place, after, [this, place, id = open.stream, peer = open.to](Actor& actor) {
       tell(actor, place, StreamInput{StreamOpened{id, peer, false}});

@@ -13,6 +13,12 @@ namespace {
 constexpr const char* kOffered = "app";
 // For this long after a fault, the instance of a healthy member may still be out.
 constexpr Duration kHealthyAgainMax = std::chrono::seconds(15);
+// While its member restarts, an instance is handed out for 5 s, unless its port refuses. These times have margins.
+constexpr Duration kStaysInMin = std::chrono::seconds(4);
+constexpr Duration kUncheckedOutMax = std::chrono::seconds(7);
+constexpr Duration kRefusedOutMax = std::chrono::seconds(3);
+// For this long after a fault, nodes may still be catching up.
+constexpr Duration kAftermath = std::chrono::seconds(10);
 
 // Whether a fault may make one of these two nodes doubt the other at this time.
 bool is_disturbed(const ClusterPlan& plan, Duration at, Place one, Place other) {
@@ -22,16 +28,55 @@ bool is_disturbed(const ClusterPlan& plan, Duration at, Place one, Place other) 
   });
 }
 
+// Whether the stop of `owner` at `since` is the only fault that may affect lifelines and rumors until `at`.
+bool is_only_stop(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
+  using What = Fault::What;
+  const Network::Options& network = plan.network;
+  if (network.loss + network.corrupt + network.refuse + network.reset + network.stall > 0) return false;
+  const auto is_harmless = [&](const Fault& fault) {
+    const What what = fault.what;
+    const bool is_over = fault.at + fault.lasts + fault.amount + kAftermath < since;
+    return fault.at > at ||
+           (is_over && (fault.lasts > Duration{} || kind_of(what).lasts == FaultKind::Lasts::no)) ||
+           what == What::health || what == What::write || what == What::event || what == What::query ||
+           what == What::kv || what == What::file ||
+           (what == What::stop && fault.place == owner && fault.at <= since && since - fault.at < kAftermath &&
+            fault.at + fault.lasts > at);
+  };
+  return std::ranges::all_of(plan.faults, is_harmless);
+}
+
 class ServiceHealth final : public Feature {
  public:
   explicit ServiceHealth(Agents& agents) : Feature(agents), health_(agents.plan().services, Health::passing) {}
 
   void on_started(Place place) override {
     std::erase_if(handed_out_, [&](const auto& entry) { return entry.first.second == place; });
-    if (place < health_.size()) offer(place);
+    if (place >= health_.size()) return;
+    stops_.erase(place);
+    std::erase_if(unchecked_, [&](const auto& entry) { return entry.first.second == place; });
+    agents_.cluster().set_listening(place, port_of(place), true);
+    offer(place);
   }
 
-  void on_ended(Place place, bool) override {
+  // Every second time the service ends with its agent, as in a shutdown of the machine.
+  void on_stopping(Place place) override {
+    const NodeInfo info = agents_.node(place).info();
+    if (place >= health_.size() || info.watchers == 0 || info.has_left) return;
+    stops_[place] = {agents_.clock(), ++stop_count_ % 2 == 0, {}};
+    for (Place other = 0; other < agents_.cluster().size(); ++other) {
+      if (other != place && agents_.runs(other) && hands_out(other, place))
+        stops_[place].observers.push_back(other);
+    }
+  }
+
+  void on_ended(Place place, bool in_order) override {
+    std::erase_if(unchecked_, [&](const auto& entry) { return entry.first.first == place; });
+    if (!in_order) stops_.erase(place);
+    if (const auto stop = stops_.find(place); stop != stops_.end()) {
+      stop->second.since = agents_.clock();
+      agents_.cluster().set_listening(place, port_of(place), !stop->second.service_ends);
+    }
     std::erase_if(handed_out_, [&](const auto& entry) { return entry.first.first == place; });
     if (place < health_.size()) follow_death(place);
   }
@@ -48,6 +93,7 @@ class ServiceHealth final : public Feature {
   }
 
   void on_notice(Place place, const Notice& notice) override {
+    if (const auto* change = notice.as<MemberChange>()) follow_excuse(place, *change);
     if (notice.as<ServiceChanged>() == nullptr) return;
     auto entry = handed_out_.lower_bound({place, 0});
     while (entry != handed_out_.end() && entry->first.first == place) {
@@ -60,6 +106,12 @@ class ServiceHealth final : public Feature {
     for (const auto& [pair, since] : handed_out_) note_time_since(since);
     for (Place place = 0; place < agents_.cluster().size() && !health_.empty(); ++place) {
       if (agents_.runs(place)) check_instances(place);
+    }
+    for (const auto& [owner, stop] : stops_) check_stop(owner, stop);
+    for (auto& [pair, age] : unchecked_) {
+      if (!agents_.runs(pair.first) || agents_.cluster().is_up(pair.second)) continue;
+      if ((age += std::chrono::seconds(1)) >= kUncheckedOutMax && hands_out(pair.first, pair.second))
+        agents_.found(pair.first, "an instance that nobody checks is out within seconds", name_of(pair.second));
     }
   }
 
@@ -80,9 +132,18 @@ class ServiceHealth final : public Feature {
   void fill(ClusterReport& report) override { report.dead_instance_max = dead_max_; }
 
  private:
+  struct Stop {
+    Duration since{};
+    bool service_ends = false;
+    std::vector<Place> observers;  // that handed out its instance
+  };
+
   void offer(Place place) {
-    agents_.ask(place, RegisterService{{.service = kOffered, .port = port_of(place), .health = health_[place]}});
+    ServiceInstance instance{.service = kOffered, .port = port_of(place), .health = health_[place]};
+    instance.listens = has_listener(place);
+    agents_.ask(place, RegisterService{instance});
   }
+  static bool has_listener(Place place) { return place % 3 != 2; }
   static std::uint16_t port_of(Place place) { return static_cast<std::uint16_t>(place + 1); }
 
   bool hands_out(Place place, Place owner) const {
@@ -99,6 +160,38 @@ class ServiceHealth final : public Feature {
   }
   void note_time_since(Duration since) {
     dead_max_ = std::max(dead_max_.value_or(Duration{}), agents_.clock() - since);
+  }
+
+  // A node that has heard of the restart needs nobody else, so its timer is checked under all faults.
+  void follow_excuse(Place place, const MemberChange& change) {
+    using What = MemberChange::What;
+    for (Place owner = 0; owner < health_.size(); ++owner) {
+      if (change.member.name != name_of(owner) || change.what == What::suspected || change.what == What::confirmed)
+        continue;
+      if (change.what != What::excused) {
+        unchecked_.erase({place, owner});
+      } else if (change.evidence.source == Evidence::Source::restarts && !agents_.runs(owner) &&
+                 hands_out(place, owner)) {
+        unchecked_.try_emplace({place, owner});
+      }
+    }
+  }
+
+  void check_stop(Place owner, const Stop& stop) {
+    if (agents_.cluster().is_up(owner) || !is_only_stop(agents_.plan(), owner, stop.since, agents_.clock())) return;
+    const Duration age = agents_.clock() - stop.since;
+    const bool refuses = stop.service_ends && has_listener(owner);
+    for (const Place place : stop.observers) {
+      if (!agents_.runs(place)) continue;
+      if (hands_out(place, owner)) {
+        if (age >= (refuses ? kRefusedOutMax : kUncheckedOutMax))
+          agents_.found(place, "an instance that nobody checks is out within seconds", name_of(owner));
+      } else if (!refuses && age < std::min(kStaysInMin, agents_.config(place).crash.pause_max) &&
+                 health_[owner] == Health::passing &&
+                 zone_of(agents_.plan(), place) == zone_of(agents_.plan(), owner)) {
+        agents_.found(place, "a healthy instance stays in during a quick restart", name_of(owner));
+      }
+    }
   }
 
   void check_instances(Place place) {
@@ -126,7 +219,10 @@ class ServiceHealth final : public Feature {
   // By observer and owner: since when a dead instance is handed out, and for how long a healthy one is not.
   std::map<std::pair<Place, Place>, Duration> handed_out_;
   std::map<std::pair<Place, Place>, Duration> left_out_;
+  std::map<std::pair<Place, Place>, Duration> unchecked_;  // for how long the observer has known of the restart
   std::optional<Duration> dead_max_;
+  std::map<Place, Stop> stops_;  // members that were watched when they were told to end
+  unsigned stop_count_ = 0;
 };
 
 }  // namespace

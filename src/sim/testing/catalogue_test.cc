@@ -2,8 +2,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
+#include <ostream>
+#include <set>
+
 #include "hearsay/catalogue.h"
 #include "hearsay/testing.h"
+#include "sim/simulated_cluster.h"
 
 namespace hearsay {
 namespace {
@@ -29,6 +34,15 @@ RegisterService web(Health health = Health::passing) {
   instance.port = 80;
   instance.health = health;
   return {instance};
+}
+
+// Whether the command succeeds. Its callback runs without time passing.
+template <class Command>
+bool succeeds(VirtualCluster& cluster, const char* name, Command command) {
+  bool succeeded = false;
+  cluster[name].ask(std::move(command), [&](const Result<NodeState>& done) { succeeded = done.has_value(); });
+  cluster.run_for({});
+  return succeeded;
 }
 
 struct ServicesInACluster : testing::Test {
@@ -127,9 +141,9 @@ TEST_F(ServicesInACluster, an_id_that_cannot_be_a_key_arrives_whole) {
   for (const std::string& id : {nomad + "1", nomad + "2", std::string("a b=c")}) {
     RegisterService command = web();
     command.instance.id = id;
-    EXPECT_TRUE(cluster["n104"].ask(command));
+    EXPECT_TRUE(succeeds(cluster, "n104", command));
   }
-  EXPECT_TRUE(cluster["n104"].ask(DeregisterService{nomad + "1"}));
+  EXPECT_TRUE(succeeds(cluster, "n104", DeregisterService{nomad + "1"}));
   cluster.run_for(5s);
   EXPECT_THAT(
       cluster["n105"].read(ReadInstances{"n104"}),
@@ -162,15 +176,213 @@ TEST(ServicesOfAFullMember, bad_health_is_published_and_new_instances_are_refuse
   cluster["n101"].ask(web());
   int keys = 0;
   for (std::size_t bytes = kStateValueBytesMax; bytes > 0; bytes /= 2) {
-    while (cluster["n101"].ask(WriteState{{"k" + std::to_string(++keys), std::string(bytes - 1, 'x')}})) continue;
+    while (succeeds(cluster, "n101", WriteState{{"k" + std::to_string(++keys), std::string(bytes - 1, 'x')}}))
+      continue;
   }
   RegisterService command = web();
   command.instance.checks = {
       {"_service_maintenance:web", "", "maintenance", Health::critical, std::string(100, 'x')}};
-  EXPECT_TRUE(cluster["n101"].ask(command));
+  EXPECT_TRUE(succeeds(cluster, "n101", command));
   EXPECT_EQ(cluster["n101"].read(ReadInstances{"n101"}).at(0).health, Health::critical);
   command.instance.id = "another";
-  EXPECT_FALSE(cluster["n101"].ask(command));
+  EXPECT_FALSE(succeeds(cluster, "n101", command));
+}
+
+struct RestartLayout {
+  const char* name;
+  Family family;
+  sim::Place nodes;
+  bool has_zones;
+};
+std::ostream& operator<<(std::ostream& out, const RestartLayout& layout) { return out << layout.name; }
+
+// The second node offers "web" and "db" with listeners, and "batch" without one.
+struct ServicesOfARestartingMember : testing::TestWithParam<RestartLayout> {
+  static constexpr sim::Place kOwner = 1;
+  static constexpr std::uint16_t kWeb = 80, kDb = 5432, kBatch = 9000;
+
+  ServicesOfARestartingMember() {
+    for (sim::Place place = 0; place < GetParam().nodes; ++place) add();
+    cluster.run_for(30s);
+    for (const std::uint16_t port : {kWeb, kDb}) cluster.set_listening(kOwner, port, true);
+    cluster.set_listening(kOwner, kBatch, false);
+    offer();
+    cluster.run_for(5s);
+  }
+  void add() {
+    const sim::Place place = cluster.size();
+    Config config;
+    config.name = sim::name_of(place);
+    config.family = GetParam().family;
+    if (GetParam().has_zones) config.zone = place < GetParam().nodes / 2 ? "east" : "west";
+    cluster.add(config);
+    if (place > 0) join(place);
+  }
+  void join(sim::Place place) { cluster.command(place, Join{{}, {to_string(sim::address_of(0))}}); }
+  void offer(const char* service, std::uint16_t port) {
+    ServiceInstance instance{.service = service, .port = port};
+    instance.listens = port != kBatch;
+    cluster.command(kOwner, Ask(CommandId{}, RegisterService{instance}));
+  }
+  void offer() {
+    offer("web", kWeb);
+    offer("db", kDb);
+    offer("batch", kBatch);
+  }
+  void stop() {
+    cluster.command(kOwner, Goodbye{});
+    cluster.run_for(1ms);
+    cluster.crash(kOwner);
+  }
+  void start(bool with_disk = true) {
+    runs = with_disk ? runs + 10 : 1;
+    cluster.restart(kOwner, Incarnation{runs}, LamportTime{runs}, runs);
+    join(kOwner);
+  }
+  // The services of the owner that all others hand out, or "differ".
+  std::string handed_out() {
+    std::set<std::string> answers;
+    for (sim::Place place = 0; place < cluster.size(); ++place) {
+      if (place == kOwner) continue;
+      std::string answer;
+      for (const FoundInstance& one : cluster.node(place).read(ReadInstances{sim::name_of(kOwner)})) {
+        if (one.overall() != Health::critical) answer += (answer.empty() ? "" : " ") + one.service;
+      }
+      answers.insert(answer);
+    }
+    return answers.size() == 1 ? *answers.begin() : "differ";
+  }
+  testing::AssertionResult stays(const std::string& expected, Duration duration) {
+    for (Duration passed{}; passed < duration; passed += 100ms) {
+      if (const std::string found = handed_out(); found != expected)
+        return testing::AssertionFailure() << '"' << found << "\" after " << passed / 1ms << " ms";
+      cluster.run_for(100ms);
+    }
+    return testing::AssertionSuccess();
+  }
+
+  sim::SimulatedCluster cluster{{.seed = 1, .network = {}}};
+  std::uint32_t runs = 1;
+};
+
+INSTANTIATE_TEST_SUITE_P(Layouts, ServicesOfARestartingMember,
+                         testing::Values(RestartLayout{"swim", Family::swim, 12, false},
+                                         RestartLayout{"two", Family::swim, 2, false},
+                                         RestartLayout{"heartbeat", Family::heartbeat, 8, false},
+                                         RestartLayout{"zones", Family::swim, 10, true}),
+                         testing::PrintToStringParamName());
+
+TEST_P(ServicesOfARestartingMember, are_out_after_five_seconds_while_the_member_is_still_awaited) {
+  stop();
+  EXPECT_TRUE(stays("batch db web", 4900ms));
+  cluster.run_for(300ms);
+  EXPECT_TRUE(stays("", 20s));
+  EXPECT_NE(cluster.node(0).member(sim::name_of(kOwner))->status, Status::failed);
+  EXPECT_TRUE(stays("", 60s));
+}
+
+TEST_P(ServicesOfARestartingMember, stay_in_during_quick_restarts) {
+  for (const bool with_disk : {false, true, true}) {
+    stop();
+    EXPECT_TRUE(stays("batch db web", 2s));
+    start(with_disk);
+    offer();
+    EXPECT_TRUE(stays("batch db web", 4s));
+  }
+  EXPECT_TRUE(stays("batch db web", 40s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_after_a_second_stop_that_follows_soon) {
+  stop();
+  cluster.run_for(500ms);
+  start();
+  offer();
+  cluster.run_for(3s);
+  stop();
+  EXPECT_TRUE(stays("batch db web", 4s));
+  cluster.run_for(1200ms);
+  EXPECT_TRUE(stays("", 40s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_in_about_a_second_when_the_machine_is_silent) {
+  stop();
+  cluster.run_for(100ms);
+  cluster.power_off(kOwner);
+  cluster.run_for(1300ms);
+  EXPECT_TRUE(stays("", 40s));
+}
+
+TEST_P(ServicesOfARestartingMember, lose_only_the_one_whose_port_refuses_until_it_is_published_again) {
+  stop();
+  cluster.run_for(100ms);
+  cluster.set_listening(kOwner, kWeb, false);
+  cluster.run_for(600ms);
+  EXPECT_TRUE(stays("batch db", 2s));
+  start();
+  offer();
+  cluster.run_for(2s);
+  EXPECT_TRUE(stays("batch db web", 20s));
+}
+
+TEST_P(ServicesOfARestartingMember, return_only_if_the_next_run_has_them) {
+  stop();
+  cluster.run_for(10s);
+  start();
+  EXPECT_TRUE(stays("", 15s));
+  offer("db", kDb);
+  cluster.run_for(3s);
+  EXPECT_TRUE(stays("db", 15s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_for_a_member_that_joins_meanwhile) {
+  stop();
+  cluster.run_for(8s);
+  add();
+  cluster.run_for(5s);
+  EXPECT_TRUE(stays("", 30s));
+}
+
+TEST_P(ServicesOfARestartingMember, get_few_connections_and_only_at_the_address_of_the_member) {
+  std::map<Address, unsigned> connections;
+  cluster.on_connect = [&](const Address& to) {
+    if (to.port != sim::address_of(kOwner).port) ++connections[to];
+  };
+  cluster.command(kOwner, Ask(CommandId{}, DeregisterService{"db"}));
+  for (std::uint16_t port = 1000; port < 1100; ++port) {
+    ServiceInstance instance{.service = "many", .id = std::to_string(port), .address = "10.0.0.1", .port = port};
+    instance.listens = true;
+    cluster.command(kOwner, Ask(CommandId{}, RegisterService{instance}));
+  }
+  cluster.run_for(10s);
+  EXPECT_THAT(connections, testing::IsEmpty());
+  stop();
+  cluster.run_for(40s);
+  EXPECT_EQ(connections.size(), 101u);
+  for (const auto& [to, count] : connections) {
+    EXPECT_TRUE(same_ip(to, sim::address_of(kOwner)));
+    EXPECT_LE(count, 12u) << "3 watchers, 10 rounds, 32 of 101 ports in each";
+  }
+}
+
+TEST_P(ServicesOfARestartingMember, stay_out_after_a_crash) {
+  cluster.crash(kOwner);
+  cluster.run_for(200ms);
+  EXPECT_TRUE(stays("", 30s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_while_it_is_paused) {
+  cluster.pause(kOwner);
+  cluster.run_for(10s);
+  EXPECT_TRUE(stays("", 10s));
+  cluster.go_on(kOwner);
+  cluster.run_for(5s);
+  EXPECT_TRUE(stays("batch db web", 10s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_after_a_leave) {
+  cluster.command(kOwner, Leave{});
+  cluster.run_for(3s);
+  EXPECT_TRUE(stays("", 10s));
 }
 
 }  // namespace
