@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Failover of three real Redis servers: examples/redis_failover beside Sentinel, in turn. Needs root, for namespaces.
 
-    script/bench sentinel            five rounds of each: a killed primary; one that stands still for 5 s; a lost machine
+    script/bench sentinel            five rounds of each: a killed primary; one that is paused for 5 s; a lost machine
     script/bench sentinel --rounds 9
 
 Both have min-replicas-to-write 1. Sentinel has down-after-milliseconds 1000; hearsay has its defaults. The time runs
@@ -110,7 +110,7 @@ def main() -> None:
     rounds = words.parse_args().rounds
     print("| | hearsay | Sentinel |\n|---|---|---|")
     for what, fault in (("the primary is killed: median, worst", killed), ("its machine is lost: median, worst", lost),
-                        (f"it stands still for {PAUSE_SECONDS} s: replaced", paused)):
+                        (f"it is paused for {PAUSE_SECONDS} s: replaced", paused)):
         pairs = [(measure(start_hearsay, fault), measure(start_sentinel, fault)) for _ in range(rounds)]
         cells = [f"{sum(all_):.0f} of {rounds}" if fault is paused else f"{statistics.median(all_):.2f} s, {max(all_):.2f} s"
                  for all_ in zip(*pairs)]

@@ -4,7 +4,7 @@
   leader.py DATABASE NAME ADDRESS      does a job every second while the program at ADDRESS leads NAME
 
 The agent on this machine knows who leads (HEARSAY_HTTP_ADDR, else 127.0.0.1:7980). But between its answer and the write
-below this process may stand still for minutes, and another one may lead meanwhile. So each write brings along the epoch
+below this process may be paused for minutes, and another one may lead meanwhile. So each write brings along the epoch
 under which it was decided, and the store refuses an epoch that is older than the newest one it has seen: a fence. Here it
 is SQLite; with any store that has transactions it is the same few lines.
 """
@@ -44,7 +44,7 @@ def main():
     words.add_argument("name")
     words.add_argument("address")
     words.add_argument("--once", action="store_true")
-    words.add_argument("--epoch", type=int, help="act under this epoch, whoever leads: to see the fence at work")
+    words.add_argument("--epoch", type=int, help="act under this epoch, no matter who leads: to see the fence at work")
     given = words.parse_args()
 
     store = sqlite3.connect(given.database)

@@ -83,7 +83,7 @@ def main() -> None:
     words.add_argument("--name", default="redis", help="for `hearsay leader` and DNS; the election is NAME-failover (default: redis)")
     words.add_argument("--port", type=int, default=6379, help="of the servers (default: 6379)")
     words.add_argument("--password-file", type=Path, metavar="FILE", help="the servers' requirepass and masterauth")
-    words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that stands still (default: 10)")
+    words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that hangs (default: 10)")
     words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
     words.add_argument("--check", action="store_true", help="only say what is wrong with the servers")
     given = words.parse_args()

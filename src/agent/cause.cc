@@ -36,7 +36,7 @@ std::string reason(What what, const Evidence& evidence, const Address& there) {
       if (who.empty()) return "others say so";
       return what == What::failed ? "that is what " + who + " told" : "it did not answer " + who;
     case Reason::silence:
-      return "its heartbeat stands still" + (who.empty() ? "" : " for " + who);
+      return "its heartbeat has stopped" + (who.empty() ? "" : " for " + who);
     case Reason::moved:
       return "another node answers at its place, or it answers elsewhere: its former life is over";
     case Reason::command:

@@ -26,7 +26,7 @@ Cell status_cell(const boost::json::value& member) {
   const std::string status = printable(text_at(member, "status"));
   if (!at(member, "unreachable_age_ms").is_null()) return {status + " (unreachable)", Style::warn};
   const std::string reason = text_at(at(member, "excuse"), "reason");
-  const std::string note = reason == "restarts" ? " (restarts)" : reason.empty() ? "" : " (stands still)";
+  const std::string note = reason == "restarts" ? " (restarts)" : reason.empty() ? "" : " (paused)";
   return {status + note, style_of(status)};
 }
 

@@ -263,7 +263,7 @@ TEST_F(CliTest, why_says_no_zeros) {
 TEST_F(CliTest, members_and_info_show_who_stands_still_and_whether_the_agent_is_cut_off) {
   will_answer(200, R"({"members":[{"name":"a","status":"suspect","excuse":{"reason":"stands_still"}},
     {"name":"b","status":"suspect","excuse":{"reason":"restarts"}},{"name":"c","status":"suspect"}]})");
-  EXPECT_THAT(ask({"members"}).out, AllOf(HasSubstr("suspect (stands still)  "), HasSubstr("suspect (restarts)  "),
+  EXPECT_THAT(ask({"members"}).out, AllOf(HasSubstr("suspect (paused)  "), HasSubstr("suspect (restarts)  "),
                                           HasSubstr("suspect  ")));
   will_answer(200, R"({"node":{"lifelines":3,"watchers":2,"cut_off":{"line":"60 members have failed"}}})");
   EXPECT_THAT(ask({"info"}).out,
@@ -403,6 +403,7 @@ TEST(Cli, wrong_usage_has_status_2_and_a_suggestion) {
     EXPECT_THAT(said.out, IsEmpty());
     EXPECT_THAT(said.err, Not(IsEmpty()));
   }
+  EXPECT_THAT(say({"--http", "127.0.0.1:1", "members"}).err, HasSubstr("--http after the name of the command"));
   EXPECT_THAT(say({"membres"}).err, HasSubstr("did you mean members?"));
   EXPECT_THAT(say({"membres", "--http", "x"}).err, HasSubstr("no command \"membres\"; did you mean members?"));
   EXPECT_THAT(say({"sim", "clustr", "--nodes", "3"}).err, HasSubstr("did you mean cluster?"));

@@ -142,6 +142,8 @@ std::string complaint_about_option(const CLI::App& command, const std::string& w
   for (const auto* flag : command.get_options()) {
     for (const auto& one : flag->get_lnames()) known.push_back(one);
   }
+  if (typed.starts_with("--") && std::ranges::find(known, name) != known.end())
+    return "write " + typed + " after the name of the command";
   const std::vector<std::string_view> candidates(known.begin(), known.end());
   if (const auto near = agent::closest(name, candidates); !near.empty())
     return text + "; did you mean --" + std::string(near) + "?";

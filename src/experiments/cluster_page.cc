@@ -124,7 +124,7 @@ class Report {
                         (backs_off(heartbeat) ? " to " + text(heartbeat.interval_max) : "") + " and contacts " +
                         plural(heartbeat.fanout, "other") + " (" + name_of(heartbeat.mode) + "); ";
     if (heartbeat.detector == DetectorKind::timeout) {
-      words += "whose counter stands still is suspected after " + text(heartbeat.suspect_after) +
+      words += "whose counter has stopped is suspected after " + text(heartbeat.suspect_after) +
                " and failed after " + text(heartbeat.failed_after);
     } else {
       words += "whose silence is too improbable is suspected at phi " + short_number(heartbeat.phi_suspect) +

@@ -254,7 +254,7 @@ def test_why_tells_who_is_gone_who_stands_still_and_who_restarts(cluster, family
     all_say(gone, "the process is gone")
     stands.process.send_signal(signal.SIGSTOP)
     all_say(stands, "Its process hangs or is paused: nobody calls it failed before")
-    assert "suspect (stands still)" in others[0].ask("members").stdout
+    assert "suspect (paused)" in others[0].ask("members").stdout
     stands.process.send_signal(signal.SIGCONT)
     wait_until("it is forgiven", lambda: others[0].status_of(stands.name) == "alive")
     assert restarts.end(signal.SIGTERM) == 0

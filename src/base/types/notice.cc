@@ -124,7 +124,7 @@ std::string explain(const Evidence& evidence, const Address& there) {
     case Evidence::Source::unreachable:
       return "nothing comes back from its machine: it is down or cut off" + witnesses_of(evidence);
     case Evidence::Source::stands_still:
-      return "its process stands still: its machine accepts connections" + port + ", but it does not answer" +
+      return "its process hangs or is paused: its machine accepts connections" + port + ", but it does not answer" +
              witnesses_of(evidence);
     case Evidence::Source::restarts:
       return "it said that it restarts" + witnesses_of(evidence);

@@ -66,7 +66,7 @@ std::string JoinRequest::objection(Context& context, const Origin& origin, const
     const Duration silent = context.now.steady - heartbeats_->at(id).last;
     if (!context.members.is_self(id) && silent > 2 * slowest_interval(context.config.heartbeat)) return;
     conflict = "address conflict: " + to_string(address) + " is " + std::string(context.members.name(id)) +
-               "; stop that one, wait until its heartbeat stands still, and join again";
+               "; stop that one, wait until its heartbeat has stopped, and join again";
   });
   return conflict;
 }

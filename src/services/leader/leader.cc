@@ -65,7 +65,7 @@ std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& l
   if (known.epoch > lead.epoch) {
     return Error{Errc::wrong_state,
                  epoch + " is old: " + known.address + " has led with epoch " + std::to_string(known.epoch),
-                 "if whatever elects began anew, let its epochs begin higher: first_epoch in [[leader]]"};
+                 "if the source of the election was reset, start its epochs higher: first_epoch in [[leader]]"};
   }
   if (known.epoch < lead.epoch) return std::nullopt;
   if (known.resigned)

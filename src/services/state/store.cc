@@ -59,7 +59,7 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urg
                   "\"" + write.key + "\" " +
                       (there ? "has the version " + std::to_string(version) : std::string("is not there")) +
                       ", not " + std::to_string(*write.if_version),
-                  "read it again and decide anew");
+                  "read it again, and retry");
     }
     if (!write.value && !there)
       return fail(Errc::not_found, "there is no key \"" + write.key + "\"", "`hearsay state get` lists the keys");
