@@ -56,6 +56,7 @@ void Index::put(WallTime now, const std::string& member, ServiceInstance instanc
   const auto before = entry.instances.find(id);
   const bool known = before != entry.instances.end();
   if (known && before->second.instance == instance) return;
+  const std::uint64_t created = known ? before->second.created : 0;  // also if it gets another name
   if (known && service_key(before->second.instance.service) != service_key(instance.service))
     remove(now, member, id);
   Held& held = entry.instances[id];
@@ -69,7 +70,7 @@ void Index::put(WallTime now, const std::string& member, ServiceInstance instanc
   service.instances.emplace(member, id);
   touch(now, key, !same_list);
   held.changed = version_;
-  if (held.created == 0) held.created = version_;
+  held.created = created == 0 ? version_ : created;
   held.instance = std::move(instance);
 }
 

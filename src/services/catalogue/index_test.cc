@@ -114,5 +114,11 @@ TEST_F(CatalogueIndex, services_that_are_gone_are_forgotten_one_day) {
   EXPECT_EQ(index.view("web")->instances.size(), 2u);
 }
 
+TEST_F(CatalogueIndex, an_instance_with_another_name_is_as_old_as_before) {
+  const std::uint64_t created = index.instances_of("n1").at(0).created;
+  index.put(kNow, "n1", instance("shop", "web"));
+  EXPECT_EQ(index.instances_of("n1").at(0).created, created);
+}
+
 }  // namespace
 }  // namespace hearsay::catalogue
