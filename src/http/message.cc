@@ -2,6 +2,8 @@
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <cstdio>
+#include <ctime>
 
 #include "http/json.h"
 
@@ -65,6 +67,24 @@ unsigned status_of(Errc code) {
       return 503;
   }
   return 500;
+}
+
+// "Date: Sun, 06 Nov 1994 08:49:37 GMT", in English whatever the locale is.
+const std::string& date_field() {
+  static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+  static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                            "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  thread_local std::time_t formatted = -1;
+  thread_local std::string field;
+  const std::time_t now = std::time(nullptr);
+  if (std::exchange(formatted, now) == now) return field;
+  std::tm utc{};
+  ::gmtime_r(&now, &utc);
+  char text[128];
+  std::snprintf(text, sizeof text, "Date: %s, %02d %s %d %02d:%02d:%02d GMT\r\n", kDays[utc.tm_wday], utc.tm_mday,
+                kMonths[utc.tm_mon], utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
+  field = text;
+  return field;
 }
 
 }  // namespace
@@ -157,6 +177,9 @@ std::string encode_head(const Response& response, std::optional<std::size_t> len
     head += name + ": " + value + "\r\n";
     has_cache_control = has_cache_control || name == "Cache-Control";
   }
+  head += date_field();
+  if ((response.status == 503 || response.status == 429) && !first_of(response.fields, "Retry-After"))
+    head += "Retry-After: 1\r\n";
   if (!has_cache_control) head += "Cache-Control: no-store\r\n";
   head += "X-Content-Type-Options: nosniff\r\n";
   head += keep_alive ? "Connection: keep-alive\r\n\r\n" : "Connection: close\r\n\r\n";

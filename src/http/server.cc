@@ -1,5 +1,7 @@
 #include "http/server.h"
 
+#include <fcntl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,7 +10,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/write.hpp>
 #include <cerrno>
-#include <iterator>
+#include <climits>
 
 #include "http/connection.h"
 #include "http/silence.h"
@@ -23,6 +25,34 @@ namespace {
 
 constexpr std::chrono::seconds kWatchInterval{5};
 constexpr std::chrono::seconds kRepairPatience{30};
+// Connections that waiting reads leave to other requests.
+constexpr std::size_t kOrdinaryConnections = 256;
+// Descriptors that HTTP leaves to gossip, checks and files.
+constexpr int kDescriptorsKept = 2048;
+constexpr int kAcceptedAtOnce = 32;
+constexpr int kCheckedAtOnce = 64;
+
+// Closes the connection whose client is least likely to miss it. False: there is none.
+bool make_room(Clients& clients, const Response& refusal) {
+  for (Clients::Queue* queue : {&clients.idle, &clients.uploading, &clients.idle_watchers}) {
+    // A watcher between two reads keeps its place.
+    if (queue->empty() || (queue == &clients.idle_watchers && clients.watchers <= clients.waiting_max)) continue;
+    queue->front()->turn_away(refusal);
+    return true;
+  }
+  return false;
+}
+
+// Gives the socket the lowest free descriptor.
+void renumber(Transport::Socket& socket) {
+  error_code error;
+  const auto protocol = socket.local_endpoint(error).protocol();
+  const int lowest = error ? -1 : ::fcntl(socket.native_handle(), F_DUPFD_CLOEXEC, 0);
+  if (lowest < 0) return;
+  socket.close(error);
+  socket.assign(protocol, lowest, error);
+  if (error) ::close(lowest);
+}
 
 }  // namespace
 
@@ -46,6 +76,7 @@ struct Server::State::Listener {
   UnixSocket file;                // the file at `path`; `local` owns its descriptor
   std::string fault;              // the last reported reason why it could not be made again
   net::Aside<Repair> repairs;
+  const std::shared_ptr<Clients> clients = std::make_shared<Clients>();
 };
 
 EventStream::~EventStream() {
@@ -64,6 +95,10 @@ void EventStream::on_taken(std::function<void()> taken) {
   if (const auto connection = connection_.lock()) connection->watch_reader(std::move(taken));
 }
 
+void EventStream::in_turn(std::function<void()> work) {
+  if (const auto connection = connection_.lock()) connection->in_turn(Turns::building, std::move(work));
+}
+
 bool EventStream::open() const {
   const auto connection = connection_.lock();
   return connection && connection->mode() == Connection::Mode::streaming;
@@ -78,6 +113,15 @@ void Exchange::respond(Response response) {
   if (answered_) return;
   answered_ = true;
   if (const auto connection = connection_.lock()) connection->respond(std::move(response));
+}
+
+void Exchange::respond_in_slices(std::string key, std::function<BodyWriter()> begin) {
+  if (std::exchange(answered_, true)) return;
+  if (const auto connection = connection_.lock()) connection->respond_in_slices(std::move(key), std::move(begin));
+}
+
+void Exchange::in_turn(std::function<void()> work) {
+  if (const auto connection = connection_.lock()) connection->in_turn(Turns::sending, std::move(work));
 }
 
 void Exchange::on_gone(std::function<void()> gone) {
@@ -114,6 +158,13 @@ void Server::State::accept(const std::shared_ptr<Listener>& listener) {
     if (self->stopping || error == asio::error::operation_aborted) return;
     if (!error) {
       self->admit(asio::generic::stream_protocol::socket(std::move(socket)), listener);
+      // While the server is busy, a round of the loop takes milliseconds, and one client in each would be too few.
+      for (int i = 0; i < kAcceptedAtOnce && self->turns->is_paused() && listener->path.empty(); ++i) {
+        error_code none;
+        auto next = listener->tcp.accept(none);
+        if (none) break;
+        self->admit(asio::generic::stream_protocol::socket(std::move(next)), listener);
+      }
       return self->accept(listener);
     }
     // No descriptors or memory are left. The connection stays in the kernel's queue, so an immediate retry would
@@ -131,35 +182,47 @@ void Server::State::accept(const std::shared_ptr<Listener>& listener) {
   }
 }
 
-bool Server::State::make_room(const Listener& listener) {
-  if (connections.size() < options.connections_max) return true;
-  const auto others = clients_of(listener);
-  if (others.size() < options.connections_max) return true;
-  auto idle = std::ranges::find_if(others, &Connection::idle);
-  if (idle == others.end()) idle = std::ranges::find_if(others, &Connection::waits);
-  if (idle == others.end()) idle = std::ranges::find_if(others, &Connection::is_slow);
-  if (idle == others.end()) return false;
-  (*idle)->close();
-  return true;
+std::shared_ptr<Server::State::Listener> Server::State::make_listener(bool is_local) {
+  auto listener = std::make_shared<Listener>(loop);
+  Clients& clients = *listener->clients;
+  clients.is_local = is_local;
+  clients.waiting_max = options.connections_max - std::min(kOrdinaryConnections, options.connections_max / 4);
+  rlimit limit{RLIM_INFINITY, RLIM_INFINITY};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const int descriptors = static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX));
+  const int kept = std::min(kDescriptorsKept, descriptors / 4);
+  // The owner of the Unix socket gets in when the ports are full.
+  clients.descriptors_max = descriptors - kept + (is_local ? kept / 4 : 0);
+  clients.waiting_descriptors_max = descriptors - kept - kept / 4;
+  clients.unread = std::make_shared<Unread>(options.unread_bytes_max);
+  clients.builder = std::make_shared<Builder>(loop, turns, clients.unread, options.unread_bytes_max);
+  return listener;
 }
 
 void Server::State::admit(asio::generic::stream_protocol::socket socket,
                           const std::shared_ptr<Listener>& listener) {
-  if (!make_room(*listener)) {
-    ++counters.connections_refused;
-    if (listener->certificate) return;  // an answer would cost a handshake
-    const Response response = error_response(503, "too_many_connections", "too many connections are open",
-                                             "close some, or ask again later");
-    const std::string bytes = encode_head(response, response.body.size(), false) + response.body;
-    error_code ignored;
-    socket.non_blocking(true, ignored);
-    socket.write_some(asio::buffer(bytes), ignored);
-    return;
+  Clients& clients = *listener->clients;
+  const auto lacks_descriptors = [&] { return socket.native_handle() >= clients.descriptors_max; };
+  if (clients.open >= options.connections_max || lacks_descriptors()) {
+    const Response refusal =
+        lacks_descriptors()
+            ? error_response(503, "too_many_connections", kDescriptorsCause, kDescriptorsCure)
+            : error_response(503, "too_many_connections",
+                             std::to_string(options.connections_max) + " connections are open, which is the limit",
+                             "close some, or ask again later");
+    const bool has_room = make_room(clients, refusal);
+    if (has_room && lacks_descriptors()) renumber(socket);
+    if (!has_room || lacks_descriptors()) {
+      ++counters.connections_refused;
+      clients.unread->last_shortage = Turns::Clock::now();
+      if (clients.uses_tls) return;  // an answer would cost a handshake
+      return Transport(std::move(socket)).say_last(encode_head(refusal, refusal.body.size(), false) + refusal.body);
+    }
   }
   ++counters.connections;
   ++counters.connections_open;
   if (listener->path.empty()) ask_when_silent(socket.native_handle());
-  const auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), listener);
+  const auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), listener->clients);
   connections.insert(connection);
   connection->start(listener->certificate);
   watch();
@@ -173,12 +236,7 @@ void Server::State::watch() {
     const auto self = weak.lock();
     if (!self || cancelled) return;
     self->watches = false;
-    const auto clients = self->connections;
-    for (const auto& client : clients) {
-      if (!client->is_gone()) continue;
-      ++self->counters.timeouts;
-      client->close();
-    }
+    self->close_gone(nullptr);
     bool has_files = false;
     for (const auto& listener : self->listeners) {
       if (listener->path.empty()) continue;
@@ -186,6 +244,20 @@ void Server::State::watch() {
       self->watch_file(listener);
     }
     if (has_files || !self->connections.empty()) self->watch();
+  });
+}
+
+void Server::State::close_gone(const std::shared_ptr<Connection>& after) {
+  turns->add(Turns::sending, [self = shared_from_this(), client = after]() mutable {
+    for (int i = 0; i < kCheckedAtOnce; ++i) {
+      const auto next = self->connections.upper_bound(client);
+      if (next == self->connections.end()) return;
+      client = *next;
+      if (!client->is_gone()) continue;
+      ++self->counters.timeouts;
+      client->close();
+    }
+    self->close_gone(client);
   });
 }
 
@@ -211,60 +283,6 @@ void Server::State::watch_file(const std::shared_ptr<Listener>& listener) {
     again->fault = fault;
   };
   listener->repairs.run(look, kRepairPatience, take);
-}
-
-std::vector<std::shared_ptr<Connection>> Server::State::clients_of(const Listener& listener) const {
-  std::vector<std::shared_ptr<Connection>> clients;
-  std::ranges::copy_if(connections, std::back_inserter(clients),
-                       [&](const auto& connection) { return connection->listener() == &listener; });
-  std::ranges::sort(clients, {}, &Connection::since);
-  return clients;
-}
-
-void Server::State::keep_unread_within_limit(const Listener& listener) {
-  if (unread_bytes <= options.unread_bytes_max) return;
-  const auto clients = clients_of(listener);
-  std::size_t bytes = 0;
-  for (const auto& client : clients) bytes += client->unread_bytes();
-  for (const auto& client : clients) {
-    const std::size_t unread = client->unread_bytes();
-    if (bytes <= options.unread_bytes_max || unread == bytes) return;
-    if (unread == 0) continue;
-    bytes -= unread;
-    ++counters.timeouts;
-    client->close();
-  }
-}
-
-void Server::State::in_turn(const Listener& listener, std::function<void()> request) {
-  if (!rests) return run(request);
-  if (listener.path.empty()) {
-    requests.push_back(std::move(request));
-  } else {
-    requests.push_front(std::move(request));
-  }
-}
-
-void Server::State::run(const std::function<void()>& request) {
-  using std::chrono::steady_clock;
-  constexpr std::chrono::milliseconds kLong{2};
-  constexpr std::chrono::milliseconds kRestMax{100};
-  const auto began = steady_clock::now();
-  request();
-  const auto took = steady_clock::now() - began;
-  if (took < kLong) return;
-  rests = true;
-  rest_timer.expires_after(std::min<steady_clock::duration>(took, kRestMax));
-  rest_timer.async_wait([weak = weak_from_this()](const error_code& cancelled) {
-    const auto self = weak.lock();
-    if (!self || cancelled) return;
-    self->rests = false;
-    while (!self->rests && !self->requests.empty()) {
-      const auto next = std::move(self->requests.front());
-      self->requests.pop_front();
-      self->run(next);
-    }
-  });
 }
 
 void Server::State::close_listeners() {
@@ -295,14 +313,14 @@ Server::~Server() {
   state_->close_listeners();
   const auto connections = state_->connections;
   for (const auto& connection : connections) connection->close();
-  state_->rest_timer.cancel();
   state_->watch_timer.cancel();
-  state_->requests.clear();
+  state_->turns->close();
   state_->handler = nullptr;
 }
 
 Result<Address> Server::listen(const Address& address, CertificateSource certificate) {
-  const auto listener = std::make_shared<State::Listener>(state_->loop);
+  const auto listener = state_->make_listener(false);
+  listener->clients->uses_tls = certificate != nullptr;
   listener->certificate = std::move(certificate);
   asio::ip::tcp::endpoint endpoint;
   if (address.is_v4()) {
@@ -318,6 +336,7 @@ Result<Address> Server::listen(const Address& address, CertificateSource certifi
   listener->tcp.open(endpoint.protocol(), error);
   if (!error) listener->tcp.set_option(asio::socket_base::reuse_address(true), error);
   if (!error && !address.is_v4()) listener->tcp.set_option(asio::ip::v6_only(true), error);
+  if (!error) listener->tcp.non_blocking(true, error);
   if (!error) listener->tcp.bind(endpoint, error);
   if (!error) listener->tcp.listen(asio::socket_base::max_listen_connections, error);
   if (error) {
@@ -344,7 +363,7 @@ Result<Address> Server::listen(const Address& address, CertificateSource certifi
 Result<void> Server::listen_unix(const std::string& path) {
   auto made = open_unix(path);
   if (!made) return Failure(made.error());
-  const auto listener = std::make_shared<State::Listener>(state_->loop);
+  const auto listener = state_->make_listener(true);
   listener->path = path;
   listener->take(*std::move(made));
   state_->listeners.push_back(listener);

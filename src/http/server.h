@@ -39,17 +39,19 @@ struct ServerOptions {
   std::chrono::milliseconds request_timeout{10'000};
   // A connection without a request is closed after this time.
   std::chrono::milliseconds idle_timeout{60'000};
-  // The client must read the whole answer, or the next few events of a stream, within this time.
+  // A client that reads nothing of its answer or stream for this time is disconnected; after a third of it, if
+  // others need its room.
   std::chrono::milliseconds write_timeout{30'000};
   // After this much silence, event streams send a comment, so that clients notice a dead connection. The server
   // itself notices within about 15 s if a client's machine is gone (http/silence.h).
   std::chrono::milliseconds heartbeat{15'000};
-  // For each listener. If all are open, a new client replaces an idle one, or else one that waits for changes, or
-  // else a slow reader; of these, the one that has been inactive for longest.
-  std::size_t connections_max = 256;
+  // For each listener. Reads that wait for a change (Exchange::on_late) may take all but 256 of them, or all but a
+  // quarter if that is less. If all are open, a new client replaces the one that has been idle for longest. The
+  // server also leaves a part of the process's descriptors to others.
+  std::size_t connections_max = 10'256;
   std::size_t streams_max = 64;
-  // How many bytes of answers may wait for the clients of a listener, unless a single answer is longer. Above it,
-  // the client that has read for longest is disconnected.
+  // While this many bytes of answers wait for the clients of a listener, reads with large answers wait or get a
+  // 503. Parts that answers share count once.
   std::size_t unread_bytes_max = 64u << 20;
   std::size_t stream_queue_bytes = 256u << 10;
   // Host names of this server, in addition to IP literals and localhost, and with TLS those of the certificate.
@@ -95,6 +97,8 @@ class EventStream {
   // Calls `taken` whenever the client has read everything, so that the handler can continue with more. It is
   // destroyed with the connection, and may own this stream.
   void on_taken(std::function<void()> taken);
+  // As Exchange::in_turn.
+  void in_turn(std::function<void()> work);
 
  private:
   std::weak_ptr<Connection> connection_;
@@ -102,6 +106,9 @@ class EventStream {
 
 // The refusal for a request that is no longer allowed; none: it still is. `find_user` is Exchange::user.
 using Guard = std::function<std::optional<Response>(const std::function<std::optional<unsigned>()>& find_user)>;
+
+// Appends the next few bytes to a body. Returns false when the body is complete.
+using BodyWriter = std::function<bool(std::string& body)>;
 
 // Answers one request, once. If the last reference is dropped without an answer, the client gets a 500.
 class Exchange {
@@ -114,7 +121,8 @@ class Exchange {
   void respond(Response response);
   // Calls `gone` once if the client leaves before its answer; at once if it has already left.
   void on_gone(std::function<void()> gone);
-  // Calls `late` once if there is no answer after this time. It should answer.
+  // Calls `late` once if there is no answer after this time. It should answer. If too many requests wait
+  // already, this one gets a 503 instead, and for its handler the client is gone.
   void on_late(std::chrono::milliseconds after, std::function<void()> late);
   // The user of this machine that sent the request; none: another machine, the system does not say, or the
   // request was sent for somebody else (kOnBehalfField).
@@ -124,6 +132,13 @@ class Exchange {
   // Answers with a stream of events. Null: too many are open (the client was told), the client is gone, or it asked
   // only for the head.
   std::shared_ptr<EventStream> stream();
+  // Runs `work` at once or, if the server is busy, between other work of the loop; not at all if the client is
+  // gone. For one of many requests that a change wakes.
+  void in_turn(std::function<void()> work);
+  // Answers with JSON that may take long to build, and lets the loop do other work in between. `begin` takes the
+  // data and returns their writer. It may be called later, twice, or never. Requests with the same `key` share one
+  // answer, so the key must name the question and the version of the data; "": it is not shared.
+  void respond_in_slices(std::string key, std::function<BodyWriter()> begin);
 
  private:
   std::weak_ptr<Connection> connection_;

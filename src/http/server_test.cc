@@ -1,14 +1,11 @@
 #include "http/server.h"
 
-#include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <filesystem>
 #include <fstream>
@@ -16,6 +13,7 @@
 #include <thread>
 
 #include "http/client.h"
+#include "http/server_test.h"
 
 namespace hearsay::http {
 namespace {
@@ -23,100 +21,6 @@ namespace {
 namespace asio = boost::asio;
 using testing::HasSubstr;
 using testing::StartsWith;
-
-// More than the system takes for a client that does not read.
-constexpr std::size_t kLargeBytes = 16u << 20;
-
-// A server on a thread of its own, and blocking clients.
-class ServerTest : public testing::Test {
- protected:
-  void start(ServerOptions options = {}) {
-    server_ = std::make_unique<Server>(loop_, std::move(options), [this](const Request& request, auto exchange) {
-      if (request.path == "/stream") {
-        streams_.push_back(exchange->stream());
-        opened_.set_value();
-      } else if (request.path == "/long") {
-        std::this_thread::sleep_for(std::chrono::milliseconds(5));
-        order_ += 'r';
-        exchange->respond({200, "text/plain", "", {}});
-      } else if (request.path == "/forget") {
-      } else if (request.path == "/hold" || request.path == "/late") {
-        held_ = exchange;
-        if (request.path == "/late") {
-          exchange->on_late(std::chrono::hours(1), [exchange] {
-            exchange->respond({200, "text/plain", "nothing new", {}});
-          });
-        }
-        opened_.set_value();
-      } else if (request.path == "/large") {
-        exchange->respond({200, "text/plain", std::string(kLargeBytes, 'x'), {}});
-      } else {
-        exchange->respond({200, "text/plain", request.method + " " + request.path + " " + request.body, {}});
-      }
-    });
-    port_ = server_->listen(parse_address("127.0.0.1:0", 0).value()).value().port;
-    thread_ = std::thread([this] { loop_.run(); });
-  }
-
-  void TearDown() override {
-    loop_.stop();
-    if (thread_.joinable()) thread_.join();
-    streams_.clear();
-    held_.reset();
-    server_.reset();
-  }
-
-  template <class Work>
-  auto on_loop(Work work) {
-    std::promise<decltype(work())> result;
-    asio::post(loop_, [&] { result.set_value(work()); });
-    return result.get_future().get();
-  }
-
-  int connect() { return connect(::socket(AF_INET, SOCK_STREAM, 0)); }
-
-  int connect(int fd) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port_);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    EXPECT_EQ(::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
-    return fd;
-  }
-
-  static void say(int fd, std::string_view bytes) {
-    EXPECT_EQ(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL), static_cast<ssize_t>(bytes.size()));
-  }
-
-  // Everything until the server closes.
-  static std::string rest(int fd) {
-    std::string all;
-    char chunk[4096];
-    for (ssize_t got = ::recv(fd, chunk, sizeof chunk, 0); got > 0; got = ::recv(fd, chunk, sizeof chunk, 0)) {
-      all.append(chunk, static_cast<std::size_t>(got));
-    }
-    ::close(fd);
-    return all;
-  }
-
-  std::string exchange(std::string_view bytes) {
-    const int fd = connect();
-    say(fd, bytes);
-    return rest(fd);
-  }
-
-  Client client() const { return Client({"127.0.0.1", port_, {}}); }
-
-  asio::io_context loop_;
-  asio::executor_work_guard<asio::io_context::executor_type> work_ = asio::make_work_guard(loop_);
-  std::unique_ptr<Server> server_;
-  std::vector<std::shared_ptr<EventStream>> streams_;
-  std::shared_ptr<Exchange> held_;
-  std::promise<void> opened_;
-  std::string order_;  // of long requests and other work
-  std::uint16_t port_ = 0;
-  std::thread thread_;
-};
 
 TEST_F(ServerTest, a_request_is_answered) {
   start();
@@ -262,15 +166,32 @@ TEST_F(ServerTest, a_connection_over_the_cap_is_told_so) {
   ::close(first);
 }
 
-TEST_F(ServerTest, a_client_that_waits_for_news_gives_way_to_a_new_request) {
+TEST_F(ServerTest, waiting_reads_are_limited_by_name_and_leave_room_for_other_requests) {
   ServerOptions options;
-  options.connections_max = 1;
+  options.connections_max = 4;
   start(options);
-  const int first = connect();
-  say(first, "GET /late HTTP/1.1\r\nHost: localhost\r\n\r\n");
-  opened_.get_future().get();
+  const auto wait = [&] {
+    const int fd = connect();
+    say(fd, "GET /late HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    opened_.get_future().get();
+    on_loop([&] { return opened_ = {}, true; });
+    return fd;
+  };
+  const int watchers[] = {wait(), wait(), wait()};
+  const auto third = on_loop([&] { return held_; });
+  EXPECT_THAT(rest(wait()), testing::AllOf(StartsWith("HTTP/1.1 503"), HasSubstr("Retry-After: 1"),
+                                           HasSubstr("3 reads already")));
+
+  on_loop([&] { return third->respond({200, "text/plain", "changed", {}}), true; });
+  char chunk[4096];
+  EXPECT_GT(::recv(watchers[2], chunk, sizeof chunk, 0), 0);
+  const int silent = connect();
   EXPECT_THAT(exchange("GET /b HTTP/1.0\r\n\r\n"), HasSubstr("GET /b"));
-  EXPECT_EQ(rest(first), "") << "closed";
+  EXPECT_THAT(rest(silent), HasSubstr("4 connections are open"));
+  say(watchers[2], "GET /c HTTP/1.0\r\n\r\n");
+  EXPECT_THAT(rest(watchers[2]), HasSubstr("GET /c")) << "a watcher between two reads keeps its connection";
+  ::close(watchers[0]);
+  ::close(watchers[1]);
 }
 
 TEST_F(ServerTest, a_client_that_asks_nothing_for_longest_gives_way) {
@@ -284,7 +205,7 @@ TEST_F(ServerTest, a_client_that_asks_nothing_for_longest_gives_way) {
   char chunk[4096];
   EXPECT_GT(::recv(first, chunk, sizeof chunk, 0), 0);
   EXPECT_THAT(exchange("GET /b HTTP/1.0\r\n\r\n"), HasSubstr("GET /b"));
-  EXPECT_EQ(rest(second), "") << "closed";
+  EXPECT_THAT(rest(second), StartsWith("HTTP/1.1 503"));
   say(first, "GET /c HTTP/1.0\r\n\r\n");
   EXPECT_THAT(rest(first), HasSubstr("GET /c"));
   EXPECT_EQ(on_loop([&] { return server_->counters().connections_refused; }), 0u);
@@ -317,20 +238,73 @@ TEST_F(ServerTest, a_full_tcp_port_leaves_the_unix_socket_alone) {
   ::close(first);
 }
 
-TEST_F(ServerTest, answers_that_nobody_reads_are_bounded_together) {
+TEST_F(ServerTest, without_room_a_large_read_is_refused_and_no_answer_is_cut) {
   ServerOptions options;
   options.unread_bytes_max = 20u << 20;
   start(options);
-  std::vector<int> readers;
-  for (int i = 0; i < 3; ++i) {
-    readers.push_back(connect());
-    say(readers.back(), "GET /large HTTP/1.0\r\n\r\n");
-    while (on_loop([&] { return server_->counters().requests; }) != readers.size()) std::this_thread::yield();
+  const int readers[] = {begin_reading("/large"), begin_reading("/large")};
+  EXPECT_THAT(exchange("GET /large HTTP/1.0\r\n\r\n"),
+              testing::AllOf(StartsWith("HTTP/1.1 503"), HasSubstr("Retry-After: 1"), HasSubstr("20 MiB")));
+  EXPECT_THAT(exchange("GET /a HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+  EXPECT_GT(exchange("POST /large HTTP/1.0\r\n\r\n").size(), kLargeBytes) << "a change was made";
+  for (const int reader : readers) EXPECT_GT(rest(reader).size(), kLargeBytes);
+}
+
+TEST_F(ServerTest, shared_parts_count_once_and_are_released) {
+  std::string body = "<";
+  for (std::size_t i = 0; i < 400; ++i) {
+    parts_.push_back(std::make_shared<const std::string>(i * 200, static_cast<char>('a' + i % 26)));
+    body += *parts_.back();
   }
-  EXPECT_GT(rest(readers.back()).size(), kLargeBytes) << "the last one is served";
-  EXPECT_EQ(on_loop([&] { return server_->counters().timeouts; }), 2u);
-  ::close(readers[0]);
+  ServerOptions options;
+  options.unread_bytes_max = 20u << 20;
+  start(options);
+  const int readers[] = {begin_reading("/shared"), begin_reading("/shared"), begin_reading("/shared")};
+  for (const int reader : readers) EXPECT_TRUE(rest(reader).ends_with("\r\n\r\n" + body));
+  EXPECT_EQ(on_loop([&] { return parts_.back().use_count(); }), 1);
+}
+
+TEST_F(ServerTest, only_a_reader_that_reads_nothing_is_disconnected) {
+  ServerOptions options;
+  options.write_timeout = std::chrono::seconds(1);
+  start(options);
+  const int steady = begin_reading("/large");
+  const int stalled = begin_reading("/large");
+  std::vector<char> chunk(32u << 10);
+  std::size_t bytes = 0;
+  while (on_loop([&] { return server_->counters().timeouts; }) == 0 && bytes < kLargeBytes / 2) {
+    bytes += static_cast<std::size_t>(::recv(steady, chunk.data(), chunk.size(), MSG_WAITALL));
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  EXPECT_GT(bytes + rest(steady).size(), kLargeBytes);
+  EXPECT_LT(rest(stalled).size(), kLargeBytes);
+}
+
+TEST_F(ServerTest, equal_answers_are_built_once_and_others_wait_for_room) {
+  ServerOptions options;
+  options.unread_bytes_max = 1u << 20;
+  start(options);
+  std::vector<int> readers;
+  on_loop([&] {
+    for (int i = 0; i < 3; ++i) say(readers.emplace_back(connect()), "GET /slices?key=a HTTP/1.0\r\n\r\n");
+    return true;
+  });
+  char first = 0;
+  for (const int reader : readers) EXPECT_EQ(::recv(reader, &first, 1, MSG_PEEK), 1);
+  EXPECT_EQ(on_loop([&] { return builds_; }), 1);
+  const int other = connect();
+  say(other, "GET /slices HTTP/1.0\r\n\r\n");
+  while (on_loop([&] { return builds_; }) < 2) std::this_thread::yield();
+  EXPECT_GT(rest(readers[0]).size(), kLargeBytes);
   ::close(readers[1]);
+  ::close(readers[2]);
+  EXPECT_GT(rest(other).size(), kLargeBytes);
+}
+
+TEST_F(ServerTest, answers_have_a_date) {
+  start();
+  EXPECT_THAT(exchange("GET /a HTTP/1.0\r\n\r\n"),
+              testing::ContainsRegex("\nDate: [A-Z][a-z]{2}, [0-9]{2} [A-Z][a-z]{2} [0-9]{4} [0-9:]{8} GMT\r"));
 }
 
 TEST_F(ServerTest, without_descriptors_a_connection_waits_until_there_are_some_again) {

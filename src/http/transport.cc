@@ -1,8 +1,14 @@
 #include "http/transport.h"
 
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
+#include <utility>
 
 namespace hearsay::http {
 namespace asio = boost::asio;
@@ -33,10 +39,33 @@ void Transport::read_some(std::span<char> to, Done done) {
   socket_.async_read_some(buffer, std::move(done));
 }
 
-void Transport::write(std::string_view bytes, Done done) {
-  const auto buffer = asio::buffer(bytes.data(), bytes.size());
-  if (tls_) return asio::async_write(tls_->stream, buffer, std::move(done));
-  asio::async_write(socket_, buffer, std::move(done));
+void Transport::write(const Piece& piece, Done done) {
+  std::array<asio::const_buffer, std::tuple_size_v<Piece>> buffers;
+  for (std::size_t i = 0; i < piece.size(); ++i) buffers[i] = {piece[i].data(), piece[i].size()};
+  if (tls_) return asio::async_write(tls_->stream, buffers, std::move(done));
+  asio::async_write(socket_, buffers, std::move(done));
+}
+
+void Transport::expect_pieces() {
+  if (std::exchange(expects_pieces_, true)) return;
+  // Both fail on a Unix socket, which needs neither.
+  const int yes = 1;
+  const int unsent_max = 2 * kPieceBytes;
+  ::setsockopt(descriptor(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+  ::setsockopt(descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
+}
+
+int Transport::untaken_bytes() {
+  int bytes = 0;
+  return ::ioctl(descriptor(), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
+}
+
+void Transport::say_last(std::string_view bytes) {
+  if (tls_) return;
+  // With unread input, closing would reset the connection.
+  char request[4096];
+  [[maybe_unused]] const auto dropped = ::recv(descriptor(), request, sizeof request, MSG_DONTWAIT);
+  ::send(descriptor(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 void Transport::end_sending(std::function<void()> done) {

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "http/certificate.h"
+#include "http/output.h"
 
 namespace hearsay::http {
 
@@ -32,7 +33,13 @@ class Transport {
   const Certificate* certificate() const;
 
   void read_some(std::span<char> to, Done done);
-  void write(std::string_view bytes, Done done);
+  void write(const Piece& piece, Done done);
+  // Call before an answer of several pieces. Keeps the kernel from delaying them, or from taking megabytes.
+  void expect_pieces();
+  // How many written bytes the client has not yet taken from the kernel; 0 if the system does not say.
+  int untaken_bytes();
+  // Writes a few last bytes if that needs neither waiting nor TLS.
+  void say_last(std::string_view bytes);
   // Tells the client that nothing follows. It counts as a write.
   void end_sending(std::function<void()> done);
   void close();
@@ -42,6 +49,7 @@ class Transport {
   struct Tls;
   Socket socket_;
   std::unique_ptr<Tls> tls_;  // null: plaintext
+  bool expects_pieces_ = false;
 };
 
 }  // namespace hearsay::http
