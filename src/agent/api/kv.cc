@@ -5,6 +5,8 @@
 #include <functional>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
+#include "agent/api/kv_polls.h"
 #include "agent/api/kv_stream.h"
 #include "agent/api/kv_views.h"
 #include "agent/api/service_api.h"
@@ -111,18 +113,6 @@ std::string tag_of(std::string_view field) {
   return std::string(field);
 }
 
-http::Response value_response(const KvEntry& entry) {
-  http::Response response;
-  response.type = is_text(entry.value) ? "text/plain; charset=utf-8" : "application/octet-stream";
-  response.body = entry.value;
-  response.fields = {{"ETag", "\"" + version_text(entry.version) + "\""},
-                     {"Hearsay-Writer", http::percent_encode(entry.version.writer)},
-                     {"Hearsay-Written", time_text(entry.version.written())}};
-  if (entry.ends) response.fields.emplace_back("Hearsay-Ends", time_text(*entry.ends));
-  if (entry.siblings > 0) response.fields.emplace_back("Hearsay-Siblings", std::to_string(entry.siblings));
-  return response;
-}
-
 class KvApi final : public ServiceApi {
  public:
   explicit KvApi(Cluster& cluster) : cluster_(cluster) {}
@@ -169,11 +159,13 @@ class KvApi final : public ServiceApi {
     if (!read) return reply->respond(http::error_response(read.error()));
     if (watch) return KvStream::start(cluster_, list.prefix, raw, reply);
     if (raw) return reply->respond(bad_request("a list has no raw values", "add watch=true to raw=true"));
-    const auto entries = cluster_.read(list);
-    json::array out;
-    for (const KvEntry& entry : entries) out.push_back(entry_view(entry, list.values));
-    const bool more = !entries.empty() && !cluster_.read(ListKv{list.prefix, entries.back().key, 1, false}).empty();
-    reply->respond(http::ok_json(json::object{{"entries", std::move(out)}, {"more", more}}));
+    reply->respond_in_slices("", [this, list] {
+      auto entries = cluster_.read(list);
+      const bool more =
+          !entries.empty() && !cluster_.read(ListKv{list.prefix, entries.back().key, 1, false}).empty();
+      const auto view = [values = list.values](const KvEntry& entry) { return entry_view(entry, values); };
+      return json_with_list({}, "entries", views_of(std::move(entries), view), json::object{{"more", more}});
+    });
   }
 
   void show(const http::Request& request, const std::string& key, const Reply& reply) {
@@ -192,39 +184,8 @@ class KvApi final : public ServiceApi {
                                         return true;
                                       });
     if (!read) return reply->respond(http::error_response(read.error()));
-    if (known) return poll(key, *known, timeout, reply);
-    answer(cluster_.read(ReadKv{key}), key, reply);
-  }
-
-  static void answer(const std::optional<KvEntry>& entry, const std::string& key, const Reply& reply) {
-    reply->respond(entry ? value_response(*entry) : http::error_response(no_key(key)));
-  }
-
-  // Answers when the key's version differs from this one ("": no such key), or after the timeout.
-  void poll(const std::string& key, const std::string& known, Duration timeout, const Reply& reply) {
-    struct Poll {
-      std::function<void()> withdraw;
-      bool is_over = false;
-    };
-    const auto poll = std::make_shared<Poll>();
-    const auto end = [this, key, reply, poll] {
-      answer(cluster_.read(ReadKv{key}), key, reply);
-      poll->is_over = true;
-      if (poll->withdraw) poll->withdraw();
-    };
-    const auto look = [this, key, known, end](const KvUpdates& news) {
-      // If a sibling was added, the present value has kept its version.
-      if (!news.present || present_version(key) != known) end();
-    };
-    poll->withdraw = cluster_.ask(
-        WatchKv{key, true, true},
-        [reply](const Result<WatchKv::Answer>& over) {
-          if (!over) reply->respond(http::error_response(over.error()));
-        },
-        look);
-    if (poll->is_over) return poll->withdraw();
-    reply->on_gone(poll->withdraw);
-    reply->on_late(std::chrono::ceil<std::chrono::milliseconds>(timeout), end);
+    if (known) return polls_->add(key, *known, timeout, reply);
+    reply->respond(key_response(cluster_, key));
   }
 
   void put(const http::Request& request, const std::string& key, const Reply& reply) {
@@ -259,8 +220,8 @@ class KvApi final : public ServiceApi {
       const auto entry = cluster_.read(ReadKv{key});
       if (!entry) return reply->respond(http::error_response(412, "wrong_state", no_key(key).cause, ""));
       change.if_version = to_string(entry->version);
-    } else if (conditional && *change.if_version != present_version(key)) {
-      const std::string present = present_version(key);
+    } else if (conditional && *change.if_version != present_version(cluster_, key)) {
+      const std::string present = present_version(cluster_, key);
       return reply->respond(http::error_response(
           412, "wrong_state", present.empty() ? no_key(key).cause : in_quotes(key) + " has the version " + present,
           "read it again"));
@@ -273,12 +234,6 @@ class KvApi final : public ServiceApi {
     auto write = read_write(request.body);
     if (!write) return reply->respond(http::error_response(write.error()));
     apply(*std::move(write), reply);
-  }
-
-  // The version in the form that clients see; "": no such key.
-  std::string present_version(const std::string& key) const {
-    const auto entry = cluster_.read(ReadKv{key});
-    return entry ? version_text(entry->version) : "";
   }
 
   // `has_condition`: the request has one change with If-Match or If-None-Match. If the condition no longer holds,
@@ -399,6 +354,7 @@ class KvApi final : public ServiceApi {
   }
 
   Cluster& cluster_;
+  const std::shared_ptr<KvPolls> polls_ = std::make_shared<KvPolls>(cluster_);
   std::deque<std::function<void()>> asked_;  // functions that end the latest questions of status()
 };
 

@@ -2,6 +2,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
 #include "agent/api/kv_views.h"
 #include "agent/api/service_api.h"
 #include "agent/text.h"
@@ -13,20 +14,27 @@ namespace {
 
 namespace json = boost::json;
 
-json::object past_view(const std::string& key, const std::vector<KvUpdate>& values) {
-  json::array out;
-  for (const KvUpdate& one : values) {
-    json::object& view = out.emplace_back(json::object()).get_object();
-    if (one.value) {
-      put_value(*one.value, view);
-    } else if (one.ended) {
-      view["ended"] = time_text(*one.ended);
-    } else {
-      view["deleted"] = true;
-    }
-    put_version(one.version, view);
+json::object past_value_view(const KvUpdate& one) {
+  json::object view;
+  if (one.value) {
+    put_value(*one.value, view);
+  } else if (one.ended) {
+    view["ended"] = time_text(*one.ended);
+  } else {
+    view["deleted"] = true;
   }
-  return {{"key", http::clean_text(key)}, {"values", std::move(out)}};
+  put_version(one.version, view);
+  return view;
+}
+
+json::object past_view(const KvPasts::Past& past) {
+  json::array out;
+  for (const KvUpdate& one : past.values) out.push_back(past_value_view(one));
+  return {{"key", http::clean_text(past.key)}, {"values", std::move(out)}};
+}
+
+http::BodyWriter values_writer(const std::string& key, NextItem values) {
+  return json_with_list(json::object{{"key", http::clean_text(key)}}, "values", std::move(values));
 }
 
 class KvHistoryApi final : public ServiceApi {
@@ -61,24 +69,28 @@ class KvHistoryApi final : public ServiceApi {
                           return true;
                         });
     if (!read) return reply->respond(http::error_response(read.error()));
-    const KvPasts found = cluster_.read(list);
-    json::array keys;
-    for (const auto& [key, values] : found.keys) keys.push_back(past_view(key, values));
-    json::object out{{"since", time_text(list.since)}, {"keys", std::move(keys)}};
-    if (found.after) out["after"] = http::clean_text(*found.after);
-    reply->respond(http::ok_json(out));
+    reply->respond_in_slices("", [this, list] {
+      KvPasts found = cluster_.read(list);
+      json::object after;
+      if (found.after) after["after"] = http::clean_text(*found.after);
+      return json_with_list(json::object{{"since", time_text(list.since)}}, "keys",
+                            views_of(std::move(found.keys), &past_view), after);
+    });
   }
 
   void one(const std::string& key, const Reply& reply) {
-    const auto values = cluster_.read(ReadKvHistory{key});
-    reply->respond(values.empty() ? http::error_response(no_key(key)) : http::ok_json(past_view(key, values)));
+    if (cluster_.read(ReadKvHistory{key}).empty()) return reply->respond(http::error_response(no_key(key)));
+    reply->respond_in_slices("", [this, key] {
+      return values_writer(key, views_of(cluster_.read(ReadKvHistory{key}), &past_value_view));
+    });
   }
 
   void siblings(const std::string& key, const Reply& reply) {
-    json::array out;
-    for (const KvEntry& entry : cluster_.read(ReadKvSiblings{key})) out.push_back(entry_view(entry, true));
-    if (out.empty()) return reply->respond(http::error_response(no_key(key)));
-    reply->respond(http::ok_json(json::object{{"key", http::clean_text(key)}, {"values", std::move(out)}}));
+    if (cluster_.read(ReadKvSiblings{key}).empty()) return reply->respond(http::error_response(no_key(key)));
+    reply->respond_in_slices("", [this, key] {
+      const auto view = [](const KvEntry& entry) { return entry_view(entry, true); };
+      return values_writer(key, views_of(cluster_.read(ReadKvSiblings{key}), view));
+    });
   }
 
   Cluster& cluster_;

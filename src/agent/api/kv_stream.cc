@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <utility>
 
 #include "agent/api/kv_views.h"
 #include "agent/views.h"
@@ -53,7 +54,11 @@ void KvStream::on_updates(const KvUpdates& updates) {
     news.version = update.version;
     news.times += 1 + update.skipped;
   }
-  tell();
+  if (!stream_ || std::exchange(is_due_, true)) return;
+  stream_->in_turn([self = shared_from_this()] {
+    self->is_due_ = false;
+    self->tell();
+  });
 }
 
 void KvStream::list_more() {

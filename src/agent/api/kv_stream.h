@@ -51,6 +51,7 @@ class KvStream : public std::enable_shared_from_this<KvStream> {
   std::string listed_;  // keys up to this one were listed; they were sent, or are in news_
   bool lists_ = true;   // there are more keys to list
   bool current_ = false;
+  bool is_due_ = false;    // tell() waits for its turn
   std::size_t ahead_ = 0;  // bytes that the reader has not yet read
 };
 

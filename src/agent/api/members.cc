@@ -3,6 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
 #include "agent/api/service_api.h"
 #include "agent/filter_notes.h"
 #include "agent/tag_pattern.h"
@@ -129,13 +130,15 @@ class MembersApi final : public ServiceApi {
     const auto filter = read_filter(request);
     if (!filter) return reply->respond(http::error_response(filter.error()));
     cluster_.members([reply, filter = *filter](const Cluster::Members& members, Now now) {
-      json::array out;
-      for (const Member& member : *members) {
-        if (filter.takes_status(member) && filter.takes_facts(member)) out.push_back(member_view(member, now));
-      }
-      json::object answer{{"members", std::move(out)}};
-      if (auto notes = notes_on_filter(filter, *members); !notes.empty()) answer["notes"] = std::move(notes);
-      reply->respond(http::ok_json(answer));
+      reply->respond_in_slices("", [filter, members, now] {
+        json::object after;
+        if (auto notes = notes_on_filter(filter, *members); !notes.empty()) after["notes"] = std::move(notes);
+        const auto view = [filter, now](const Member& member) {
+          const bool is_listed = filter.takes_status(member) && filter.takes_facts(member);
+          return is_listed ? json::value(member_view(member, now)) : json::value();
+        };
+        return json_with_list({}, "members", views_of(members, view), after);
+      });
     });
   }
 

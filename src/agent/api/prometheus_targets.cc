@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 #include <cctype>
-#include <map>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
 #include "agent/api/services.h"
 #include "agent/views.h"
 #include "hearsay/state.h"
@@ -46,6 +46,23 @@ json::object instance_target(const FoundInstance& instance) {
   return target((is_ip_6 ? "[" + host + "]" : host) + ":" + std::to_string(instance.port), std::move(labels));
 }
 
+NextItem instance_targets(const Cluster& cluster, std::vector<std::string> services,
+                          std::vector<std::string> tags) {
+  if (services.empty()) {
+    for (const ServiceSummary& one : cluster.read(ListServices{}).services) services.push_back(one.service);
+  }
+  const auto view = [find = FindInstances{{}, Health::critical, std::move(tags), {}}](const FoundInstance& one) {
+    return one.port != 0 && is_wanted(find, one) ? json::value(instance_target(one)) : json::value();
+  };
+  return [&cluster, view, names = std::move(services), at = std::size_t{0},
+          of_service = NextItem()]() mutable -> std::optional<json::value> {
+    if (auto item = of_service ? of_service() : std::nullopt) return item;
+    if (at == names.size()) return std::nullopt;
+    of_service = views_of(instances_of(cluster, names[at++]), view);
+    return json::value();
+  };
+}
+
 void list_instance_targets(const Cluster& cluster, const http::Request& request, const Reply& reply) {
   std::vector<std::string> services;
   std::vector<std::string> tags;
@@ -56,16 +73,8 @@ void list_instance_targets(const Cluster& cluster, const http::Request& request,
                                       return true;
                                     });
   if (!read) return reply->respond(http::error_response(read.error()));
-  if (services.empty()) {
-    for (const ServiceSummary& one : cluster.read(ListServices{}).services) services.push_back(one.service);
-  }
-  json::array out;
-  for (const std::string& service : services) {
-    for (const FoundInstance& one : cluster.read(FindInstances{service, Health::critical, tags, {}})) {
-      if (one.port != 0) out.push_back(instance_target(one));
-    }
-  }
-  reply->respond(http::ok_json(out));
+  reply->respond_in_slices(
+      "", [&cluster, services, tags] { return json_list(instance_targets(cluster, services, tags)); });
 }
 
 // "10.0.0.1:7980" from "http=10.0.0.1:7980", which may stand among others. Empty: there is none.
@@ -78,26 +87,29 @@ std::string place_after(std::string_view prefix, std::string_view addresses) {
   return "";
 }
 
+// `states` are sorted by member.
+json::value agent_target(const std::vector<NodeState>& states, const Member& member) {
+  const auto state = std::ranges::lower_bound(states, member.name, {}, &NodeState::member);
+  if (state == states.end() || state->member != member.name || member.status == Status::left) return nullptr;
+  const auto item = std::ranges::find(state->items, state_keys::kAddresses, &StateItem::key);
+  if (item == state->items.end()) return nullptr;
+  const std::string secure = place_after("https=", item->value);
+  const std::string place = secure.empty() ? place_after("http=", item->value) : secure;
+  if (place.empty()) return nullptr;
+  json::object labels{{"member", http::clean_text(member.name)}, {"__meta_hearsay_status", name_of(member.status)}};
+  if (!secure.empty()) labels["__scheme__"] = "https";
+  put_labels("__meta_hearsay_tag_", member.tags, labels);
+  return target(place, std::move(labels));
+}
+
 void list_agent_targets(Cluster& cluster, const Reply& reply) {
   cluster.members([&cluster, reply](const Cluster::Members& members, Now) {
-    const std::string key(state_keys::kAddresses);
-    std::map<std::string, std::string> addresses;
-    for (const NodeState& state : cluster.read(ReadStates{{key}})) {
-      const auto item = std::ranges::find(state.items, key, &StateItem::key);
-      if (item != state.items.end()) addresses[state.member] = item->value;
-    }
-    json::array out;
-    for (const Member& member : *members) {
-      const std::string secure = place_after("https=", addresses[member.name]);
-      const std::string place = secure.empty() ? place_after("http=", addresses[member.name]) : secure;
-      if (place.empty() || member.status == Status::left) continue;
-      json::object labels{{"member", http::clean_text(member.name)},
-                          {"__meta_hearsay_status", name_of(member.status)}};
-      if (!secure.empty()) labels["__scheme__"] = "https";
-      put_labels("__meta_hearsay_tag_", member.tags, labels);
-      out.push_back(target(place, std::move(labels)));
-    }
-    reply->respond(http::ok_json(out));
+    reply->respond_in_slices("", [&cluster, members] {
+      auto view = [states = cluster.read(ReadStates{{std::string(state_keys::kAddresses)}})](const Member& member) {
+        return agent_target(states, member);
+      };
+      return json_list(views_of(members, std::move(view)));
+    });
   });
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "hearsay/catalogue.h"
 
@@ -14,36 +15,34 @@ namespace hearsay::agent {
 
 class ServiceNews {
  public:
-  using Changed = std::function<void(const std::string& service)>;
+  using Changed = std::function<void(const std::string& service, std::uint64_t version)>;
 
   // Calls `changed` for each change of this service; "": of all. The returned function ends that, also from within
   // `changed`.
   std::function<void()> watch(const std::string& service, Changed changed) {
-    const std::uint64_t number = ++last_;
-    watches_->emplace(number, Watch{service_key(service), std::move(changed)});
-    return [weak = std::weak_ptr(watches_), number] {
-      if (const auto watches = weak.lock()) watches->erase(number);
+    const Place place{service_key(service), ++last_};
+    watches_->emplace(place, std::make_shared<const Changed>(std::move(changed)));
+    return [weak = std::weak_ptr(watches_), place] {
+      if (const auto watches = weak.lock()) watches->erase(place);
     };
   }
 
-  void tell(const std::string& name) const {
+  // `version`: the service's present one.
+  void tell(const std::string& name, std::uint64_t version) const {
     const std::string service = service_key(name);
-    for (auto at = watches_->begin(); at != watches_->end();) {
-      const std::uint64_t number = at->first;
-      if (at->second.service.empty() || at->second.service == service) {
-        const Changed changed = at->second.changed;  // it may end its own watch, or others
-        changed(service);
-      }
-      at = watches_->upper_bound(number);
+    std::vector<std::weak_ptr<const Changed>> due;  // each may end its own watch, or others
+    for (const std::string& watched : {std::string(), service}) {
+      const auto end = watches_->upper_bound({watched, last_});
+      for (auto at = watches_->lower_bound({watched, 0}); at != end; ++at) due.push_back(at->second);
+    }
+    for (const auto& one : due) {
+      if (const auto changed = one.lock()) (*changed)(service, version);
     }
   }
 
  private:
-  struct Watch {
-    std::string service;
-    Changed changed;
-  };
-  using Watches = std::map<std::uint64_t, Watch>;
+  using Place = std::pair<std::string, std::uint64_t>;  // the service, and the number of the watch
+  using Watches = std::map<Place, std::shared_ptr<const Changed>>;
   std::shared_ptr<Watches> watches_ = std::make_shared<Watches>();
   std::uint64_t last_ = 0;
 };

@@ -1,6 +1,5 @@
 #include "agent/api/service_stream.h"
 
-#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <string_view>
@@ -21,12 +20,17 @@ void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstanc
   if (!stream) return;
   const std::shared_ptr<ServiceStream> self(new ServiceStream(cluster, std::move(wanted)));
   self->stream_ = std::move(stream);
-  self->end_ = news.watch(self->wanted_.service, [weak = std::weak_ptr(self)](const std::string& service) {
-    const auto there = weak.lock();
-    if (!there) return;
-    there->changed_.insert(service);
-    there->tell();
-  });
+  self->end_ =
+      news.watch(self->wanted_.service, [weak = std::weak_ptr(self)](const std::string& service, std::uint64_t) {
+        const auto there = weak.lock();
+        if (!there) return;
+        there->changed_.insert(service);
+        if (std::exchange(there->is_due_, true)) return;
+        there->stream_->in_turn([there] {
+          there->is_due_ = false;
+          there->tell();
+        });
+      });
   if (self->wanted_.service.empty()) {
     for (const ServiceSummary& one : cluster.read(ListServices{}).services)
       self->changed_.insert(service_key(one.service));
@@ -41,12 +45,6 @@ void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstanc
 
 ServiceStream::~ServiceStream() {
   if (end_) end_();
-}
-
-bool ServiceStream::wants(const FoundInstance& instance) const {
-  return instance.overall() <= wanted_.worst && std::ranges::all_of(wanted_.tags, [&](const std::string& tag) {
-           return std::ranges::find(instance.tags, tag) != instance.tags.end();
-         });
 }
 
 void ServiceStream::tell() {
@@ -64,20 +62,22 @@ bool ServiceStream::tell(const std::string& service) {
   std::set<std::pair<std::string_view, std::string_view>> present;
   if (view) {
     for (const FoundInstance& one : view->instances) {
-      if (wants(one)) present.emplace(one.member, one.id);
+      if (is_wanted(wanted_, one)) present.emplace(one.member, one.id);
     }
   }
   auto& sent = sent_[service];
+  const auto is_full = [this] { return ahead_ >= kServiceAheadMax; };
   // First those that are gone, so that nobody goes on using them.
   std::erase_if(sent, [&](const auto& entry) {
     const auto& [member, id] = entry.first;
-    if (present.contains({member, id})) return false;
+    if (is_full() || present.contains({member, id})) return false;
     send({{"service", http::clean_text(view ? view->service : service)},
           {"member", http::clean_text(member)},
           {"id", http::clean_text(id)},
           {"deleted", true}});
     return true;
   });
+  if (is_full()) return false;
   if (present.empty()) {
     sent_.erase(service);
     return true;
@@ -91,7 +91,7 @@ bool ServiceStream::tell(const std::string& service) {
     boost::json::object change{{"service", http::clean_text(view->service)}};
     for (auto& field : found_view(one)) change.insert(std::move(field));
     send(change);
-    if (ahead_ >= kServiceAheadMax) return false;
+    if (is_full()) return false;
   }
   return true;
 }

@@ -41,7 +41,6 @@ class ServiceStream : public std::enable_shared_from_this<ServiceStream> {
   using Place = std::pair<std::string, std::string>;  // member and id
 
   ServiceStream(const Cluster& cluster, FindInstances wanted) : cluster_(cluster), wanted_(std::move(wanted)) {}
-  bool wants(const FoundInstance& instance) const;
   // Sends as much as the reader can take.
   void tell();
   // False: there is more of this service than the reader can take now.
@@ -55,6 +54,7 @@ class ServiceStream : public std::enable_shared_from_this<ServiceStream> {
   std::set<std::string> changed_;  // services to compare
   std::map<std::string, std::map<Place, Sent>> sent_;
   bool current_ = false;
+  bool is_due_ = false;    // tell() waits for its turn
   std::size_t ahead_ = 0;  // bytes that the reader has not yet read
 };
 

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 #include <iterator>
+#include <utility>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
 #include "agent/api/service_news.h"
 #include "agent/api/service_stream.h"
 #include "agent/text.h"
@@ -79,7 +81,9 @@ class CatalogueApi final : public ServicesApi {
   }
 
   void on_notice(const Told& notice) override {
-    if (const auto* changed = notice.as<ServiceChanged>()) news_.tell(changed->service);
+    // The notice may be older than a request that waits, so its own version does not count.
+    if (const auto* changed = notice.as<ServiceChanged>())
+      news_.tell(changed->service, version_of(changed->service));
   }
 
  private:
@@ -97,10 +101,11 @@ class CatalogueApi final : public ServicesApi {
       return reply->respond(
           bad_request("passing and tag choose instances, and this lists services", "ask for /v1/services/NAME"));
     }
-    const ServiceList list = cluster_.read(ListServices{});
-    json::array services;
-    for (const ServiceSummary& service : list.services) services.push_back(summary_view(service));
-    reply->respond(http::ok_json(json::object{{"version", list.version}, {"services", std::move(services)}}));
+    reply->respond_in_slices("", [this] {
+      ServiceList all = cluster_.read(ListServices{});
+      return json_with_list(json::object{{"version", all.version}}, "services",
+                            views_of(std::move(all.services), &summary_view));
+    });
   }
 
   void show(const http::Request& request, const std::string& name, const Reply& reply) {
@@ -153,24 +158,38 @@ class CatalogueApi final : public ServicesApi {
   }
 
   void answer(const FindInstances& find, const Reply& reply) {
-    json::array instances;
-    for (const FoundInstance& one : cluster_.read(find)) instances.push_back(found_view(one));
-    reply->respond(http::ok_json(json::object{{"service", http::clean_text(find.service)},
-                                              {"version", version_of(find.service)},
-                                              {"instances", std::move(instances)}}));
+    json::array question{json::string(find.service), version_of(find.service), name_of(find.worst),
+                         json::string(find.near)};
+    for (const std::string& tag : find.tags) question.emplace_back(tag);
+    reply->respond_in_slices(json::serialize(question), [this, find] {
+      const json::object head{{"service", http::clean_text(find.service)}, {"version", version_of(find.service)}};
+      const auto view = [find](const FoundInstance& one) {
+        return is_wanted(find, one) ? json::value(found_view(one)) : json::value();
+      };
+      return json_with_list(head, "instances",
+                            find.near.empty() ? views_of(instances_of(cluster_, find.service), view)
+                                              : views_of(cluster_.read(find), view));
+    });
   }
 
   void wait(const ServiceQuery& query, const Reply& reply) {
-    const auto end = std::make_shared<std::function<void()>>();
-    const auto done = [this, find = query.find, reply, end] {
-      (*end)();
-      answer(find, reply);
+    struct Waiting {
+      FindInstances find;
+      Reply reply;
+      std::function<void()> end{};
+      bool is_woken = false;
     };
-    *end = news_.watch(query.find.service, [this, known = *query.known, done](const std::string& service) {
-      // The news may be older than the request.
-      if (version_of(service) != known) done();
-    });
-    reply->on_gone(*end);
+    const auto waiting = std::make_shared<Waiting>(Waiting{query.find, reply});
+    const auto done = [this, waiting] {
+      waiting->end();
+      answer(waiting->find, waiting->reply);
+    };
+    waiting->end = news_.watch(query.find.service,
+                               [known = *query.known, waiting, done](const std::string&, std::uint64_t version) {
+                                 if (version != known && !std::exchange(waiting->is_woken, true))
+                                   waiting->reply->in_turn(done);
+                               });
+    reply->on_gone(waiting->end);
     reply->on_late(std::chrono::ceil<std::chrono::milliseconds>(query.timeout), done);
   }
 
@@ -180,6 +199,18 @@ class CatalogueApi final : public ServicesApi {
 };
 
 }  // namespace
+
+std::shared_ptr<const std::vector<FoundInstance>> instances_of(const Cluster& cluster, const std::string& service) {
+  auto view = cluster.read(ReadService{service});
+  if (!view) return std::make_shared<const std::vector<FoundInstance>>();
+  return {view, &view->instances};
+}
+
+bool is_wanted(const FindInstances& find, const FoundInstance& instance) {
+  return instance.overall() <= find.worst && std::ranges::all_of(find.tags, [&](const std::string& tag) {
+           return std::ranges::find(instance.tags, tag) != instance.tags.end();
+         });
+}
 
 json::object found_view(const FoundInstance& instance) {
   json::array checks;

@@ -26,6 +26,10 @@ std::vector<Route> instance_routes(Cluster& cluster, LocalServices* local);
 std::vector<Route> prometheus_routes(Cluster& cluster);
 // Answers another member that asks what the checks of this agent found.
 void answer_checks(Cluster& cluster, const LocalServices& local, const ChecksAsked& asked);
+// All instances of a service, without a copy.
+std::shared_ptr<const std::vector<FoundInstance>> instances_of(const Cluster& cluster, const std::string& service);
+// Whether it has the health and the tags that were asked for.
+bool is_wanted(const FindInstances& find, const FoundInstance& instance);
 boost::json::object found_view(const FoundInstance& instance);
 
 }  // namespace hearsay::agent

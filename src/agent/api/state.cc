@@ -3,6 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
+#include "agent/api/json_list.h"
 #include "agent/api/service_api.h"
 #include "agent/views.h"
 #include "base/base64.h"
@@ -165,9 +166,16 @@ class StateApi final : public ServiceApi {
       }
       keys.push_back(value);
     }
-    json::array out;
-    for (const NodeState& state : cluster_.read(ReadStates{keys})) out.push_back(state_view(state));
-    reply->respond(http::ok_json(json::object{{"states", std::move(out)}}));
+    reply->respond_in_slices("", [this, keys] {
+      if (!keys.empty())
+        return json_with_list({}, "states", views_of(cluster_.read(ReadStates{keys}), &state_view));
+      // A copy of everything would take too long. No key is empty, so this reads only who has a state.
+      const auto view = [this](const NodeState& owner) {
+        const auto state = cluster_.read(ReadState{owner.member});
+        return state ? json::value(state_view(*state)) : json::value();
+      };
+      return json_with_list({}, "states", views_of(cluster_.read(ReadStates{{std::string()}}), view));
+    });
   }
 
   void show(const std::string& name, const Reply& reply) {
