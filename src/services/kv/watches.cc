@@ -1,6 +1,6 @@
 #include "services/kv/watches.h"
 
-#include <algorithm>
+#include <utility>
 
 namespace hearsay::services::kv {
 
@@ -17,7 +17,7 @@ void Watches::add(component::Context& context, const Store& store, CommandId com
                   {Errc::wrong_state, std::to_string(kKvWatchesMax) + " watches run already", "end some of them"});
   }
   const Watched watched{watch.prefix, watch.whole};
-  by_prefix_[watched].push_back(command);
+  by_prefix_[watched].insert(command.value);
   ++lengths_[watch.prefix.size()];
   by_command_.emplace(command.value, watched);
   if (!watch.present) return;
@@ -42,7 +42,7 @@ bool Watches::withdraw(CommandId command) {
   const auto found = by_command_.find(command.value);
   if (found == by_command_.end()) return false;
   const auto watched = by_prefix_.find(found->second);
-  std::erase(watched->second, command);
+  watched->second.erase(command.value);
   if (watched->second.empty()) by_prefix_.erase(watched);
   const auto length = lengths_.find(found->second.prefix.size());
   if (--length->second == 0) lengths_.erase(length);
@@ -62,7 +62,7 @@ void Watches::tell(component::Context& context, const Store& store, const std::v
         const Store::Seen seen = store.see(key);
         update = seen.entry == nullptr ? KvUpdate{key, {}, {}} : store.update_of(key, *seen.entry, seen.siblings);
       }
-      for (const CommandId command : found->second) told[command.value].updates.push_back(*update);
+      for (const std::uint64_t command : found->second) told[command].updates.push_back(*update);
     };
     for (const auto& [length, count] : lengths_) {
       if (length <= key.size()) add({key.substr(0, length), false});

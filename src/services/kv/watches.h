@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,8 @@ class Watches {
     bool whole = false;
     auto operator<=>(const Watched&) const = default;
   };
-  std::map<Watched, std::vector<CommandId>> by_prefix_;
-  std::map<std::size_t, std::size_t> lengths_;  // lengths of the watched prefixes, and how many have each
+  std::map<Watched, std::set<std::uint64_t>> by_prefix_;  // their commands
+  std::map<std::size_t, std::size_t> lengths_;            // lengths of the watched prefixes, and how many have each
   std::map<std::uint64_t, Watched> by_command_;
 };
 
