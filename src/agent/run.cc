@@ -8,6 +8,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <csignal>
+#include <fstream>
 
 #include "agent/agent.h"
 #include "agent/log_file.h"
@@ -23,9 +24,23 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::seconds kStopLimit{5};
-// Free memory is returned to the system after the start and the join, and then at intervals.
-constexpr std::chrono::seconds kTrimFirst{5};
+// Free memory is returned to the system after the start and the join, after a burst of work, and at long intervals.
+constexpr std::chrono::seconds kTrimCheck{5};
 constexpr std::chrono::seconds kTrimInterval{300};
+constexpr std::int64_t kTrimBytes = 8 << 20;
+// For 10,000 waiting reads on one listener, and what the HTTP server leaves to others.
+constexpr rlim_t kDescriptorsWanted = 13'000;
+
+#ifdef __GLIBC__
+// Resident bytes minus allocated ones. Only its growth has a meaning.
+std::int64_t unused_memory() {
+  std::int64_t size = 0;
+  std::int64_t resident = 0;
+  std::ifstream("/proc/self/statm") >> size >> resident;
+  const auto heap = ::mallinfo2();
+  return resident * ::sysconf(_SC_PAGESIZE) - static_cast<std::int64_t>(heap.uordblks + heap.hblkhd);
+}
+#endif
 
 // Makes one line of the banner, in which runs of spaces become one.
 std::string one_line(std::string_view banner) {
@@ -61,7 +76,7 @@ class Process {
     say_hello(warnings);
     wait_for_signal();
     take_signals();
-    trim_after(kTrimFirst);
+    watch_memory();
     systemd_.start(*agent_);
     loop_.run();
     systemd_.stop();
@@ -99,13 +114,19 @@ class Process {
   }
 
   // glibc keeps the pages of freed blocks that lie between used ones.
-  void trim_after([[maybe_unused]] std::chrono::seconds pause) {
+  void watch_memory() {
 #ifdef __GLIBC__
-    trim_.expires_after(pause);
+    trim_.expires_after(kTrimCheck);
     trim_.async_wait([this](const boost::system::error_code& cancelled) {
       if (cancelled) return;
-      ::malloc_trim(0);
-      trim_after(kTrimInterval);
+      const std::int64_t unused = unused_memory();
+      least_unused_ = std::min(least_unused_, unused);
+      if (unused - least_unused_ > kTrimBytes || trim_.expiry() >= next_trim_) {
+        ::malloc_trim(0);
+        least_unused_ = unused_memory();
+        next_trim_ = trim_.expiry() + kTrimInterval;
+      }
+      watch_memory();
     });
 #endif
   }
@@ -183,6 +204,8 @@ class Process {
   const std::string log_path_ = log_file_path();
   net::Aside<Result<void>> log_opener_{loop_};
   std::unique_ptr<Agent> agent_;
+  [[maybe_unused]] std::int64_t least_unused_ = 0;  // since the last trim
+  [[maybe_unused]] std::chrono::steady_clock::time_point next_trim_{};
   int status_ = 0;
   bool ending_ = false;
   bool stopping_ = false;
@@ -192,13 +215,16 @@ class Process {
 
 namespace {
 
-// A thousand reads that wait for a change need a thousand descriptors, and many systems allow 1024 by default.
-void allow_more_descriptors() {
-  constexpr rlim_t kWanted = 16384;
+// Each read that waits for a change needs a descriptor, and many systems allow 1024 by default.
+void allow_more_descriptors(std::vector<std::string>& warnings) {
   rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= kWanted) return;
-  limit.rlim_cur = std::min(limit.rlim_max, kWanted);
-  ::setrlimit(RLIMIT_NOFILE, &limit);
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  const rlimit raised{limit.rlim_max, limit.rlim_max};
+  if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
+  if (limit.rlim_cur >= kDescriptorsWanted) return;
+  warnings.push_back("the limit of open files is " + std::to_string(limit.rlim_cur) +
+                     ", so fewer than 10,000 reads can wait for changes; if you need that many, raise it to 65536: "
+                     "`ulimit -n`, in systemd LimitNOFILE");
 }
 
 void start_syslog(const AgentConfig& config, Log& log) {
@@ -220,11 +246,12 @@ int run_agent(AgentConfig config, const std::vector<std::string>& warnings, std:
   std::signal(SIGXFSZ, SIG_IGN);
   // Our parent may have ignored SIGCHLD. We need it for the exit status of handlers.
   std::signal(SIGCHLD, SIG_DFL);
-  allow_more_descriptors();
+  std::vector<std::string> all_warnings = warnings;
+  allow_more_descriptors(all_warnings);
   SystemdContact contact = take_systemd_contact();
   Log log(config.log_level, config.log_format);
   start_syslog(config, log);
-  return Process(log, std::move(contact)).run(std::move(config), warnings, std::move(load));
+  return Process(log, std::move(contact)).run(std::move(config), all_warnings, std::move(load));
 }
 
 }  // namespace hearsay::agent
