@@ -1,17 +1,21 @@
 #!/usr/bin/python3
 """Services at real agents; needs root, for a network of its own. Programs that are not installed are named and left out.
 
-    bench/services.py            both halves
+    bench/services.py            `one` and `many`
     bench/services.py many       100 agents with 1,000 services: traffic at rest and with three changes a second, and the
                                  time from the end of a process until no agent answers with it
     bench/services.py one        one agent: DNS answers a second beside dnsmasq's and unbound's, reads of health over
                                  Consul's API, and the memory of a thousand that wait
+    bench/services.py readers    one agent with 200,000 keys and very many readers: what they cost, and how long DNS waits
+                                 (needs curl, and no root)
 """
 from __future__ import annotations
 
 import argparse
+import http.client
 import json
 import re
+import resource
 import selectors
 import shutil
 import socket
@@ -21,12 +25,13 @@ import sys
 import tempfile
 import threading
 import time
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests"))
-from support.cluster import Agent, Cluster, HearsayAgent, free_port, wait_until  # noqa: E402
-from support.loss import memory_kib  # noqa: E402
+from support.cluster import HEARSAY, Agent, Cluster, HearsayAgent, free_port, wait_until  # noqa: E402
+from support.loss import cpu_seconds, memory_kib  # noqa: E402
 from support.namespaces import Namespace  # noqa: E402
 from support.services import CONSUL_PORT, DNS_PORT, Program, configure  # noqa: E402
 
@@ -218,13 +223,13 @@ def question_bytes() -> bytes:
     return b"\x12\x34\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00" + labels + b"\x00\x00\x01\x00\x01"
 
 
-def answer_times(ip: str, port: int, seconds: float) -> list[float]:
-    """The times of one client's questions, 500 a second, in milliseconds. A lost one counts as a second."""
+def answer_times(ip: str, port: int, seconds: float, timeout: float = 1) -> list[float]:
+    """The times of one client's questions, 500 a second, in milliseconds. A lost one counts as the timeout."""
     times: list[float] = []
     question = question_bytes()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
         client.connect((ip, port))
-        client.settimeout(1)
+        client.settimeout(timeout)
         until = time.monotonic() + seconds
         while time.monotonic() < until:
             began = time.perf_counter()
@@ -311,22 +316,181 @@ def one(cluster: Cluster, seconds: int) -> None:
     waiting_reads(agent, ip)
 
 
+# ---- readers ----
+
+class Http:
+    """A connection to an HTTP port that stays open."""
+
+    def __init__(self, ip: str, port: int) -> None:
+        self.connection = http.client.HTTPConnection(ip, port, timeout=120)
+        self.status = 0
+        self.headers = http.client.HTTPMessage()
+
+    def send(self, method: str, path: str, body: object = None) -> None:
+        self.connection.request(method, path, None if body is None else json.dumps(body).encode())
+
+    def receive(self) -> bytes:
+        answer = self.connection.getresponse()
+        self.status, self.headers = answer.status, answer.headers
+        return answer.read()
+
+    def ask(self, method: str, path: str, body: object = None) -> bytes:
+        self.send(method, path, body)
+        answer = self.receive()
+        if self.status not in (200, 404):
+            raise ValueError(f"{method} {path}: {self.status} {answer!r}")
+        return answer
+
+    def index_of(self, path: str) -> str:
+        """The index with which a blocking read of Consul's API waits for the next change."""
+        self.ask("GET", path)
+        return self.headers["X-Consul-Index"]
+
+
+def add_keys(agent: HearsayAgent, first: int, end: int) -> None:
+    for start in range(first, end, 250):
+        changes = [{"key": f"app/{number // 1000}/key{number}", "value": "0123456789" * 7}
+                   for number in range(start, min(start + 250, end))]
+        agent.api("POST", "/v1/kv", {"changes": changes})
+
+
+def wake_watchers(agent: HearsayAgent, count: int) -> tuple[float, int, int, int]:
+    """Lets watchers of all keys wait, and changes one. Returns DNS's longest wait in milliseconds, the most memory in KiB,
+    and how many answers were cut and refused."""
+    client = Http(agent.ip, CONSUL_PORT)
+    url = f"http://{agent.ip}:{CONSUL_PORT}/v1/kv/app/?recurse&index={client.index_of('/v1/kv/app/?recurse')}"
+    curls = [subprocess.Popen(["curl", "-s", "-m", "100", "-o", "/dev/null", "-w", "%{http_code}", url], stdout=subprocess.PIPE)
+             for _ in range(count)]
+    time.sleep(2)
+    longest, memory, written = 0.0, 0, False
+    with ProcessPoolExecutor(1) as beside:
+        while any(curl.poll() is None for curl in curls):
+            times = beside.submit(answer_times, agent.ip, DNS_PORT, 1, 60)
+            if not written:
+                time.sleep(0.2)
+                client.ask("PUT", "/v1/kv/app/changed", time.time())
+                written = True
+            while not times.done():
+                memory = max(memory, memory_kib(agent))
+                time.sleep(0.01)
+            longest = max(longest, times.result()[-1])
+    refused = sum(curl.communicate()[0] == b"503" for curl in curls)
+    return longest, memory, sum(curl.returncode != 0 for curl in curls), refused
+
+
+def registrations(cluster: Cluster, count: int) -> None:
+    agent = cluster.hearsay(f"r{count}", "--data-dir", f"r{count}").start()
+    client, seconds = Http(agent.ip, 7980), [cpu_seconds(agent)]
+    for method in ("PUT", "DELETE"):
+        for number in range(count):
+            body = {"name": f"s{number}", "port": 8000 + number, "check": {"ttl": "1h", "status": "passing"}}
+            client.ask(method, f"/v1/instances/w{number}", body if method == "PUT" else None)
+        time.sleep(0.5)  # for what is published and saved after the answer
+        seconds.append(cpu_seconds(agent))
+    row(f"CPU time of {count} registrations; of their removal", f"{seconds[1] - seconds[0]:.2f} s; {seconds[2] - seconds[1]:.2f} s")
+    agent.kill()
+
+
+def status_of(client: socket.socket) -> bytes:
+    try:
+        return client.recv(65536)[9:12]
+    except OSError:
+        return b""
+
+
+def many_waiting(agent: HearsayAgent, port: int, count: int) -> None:
+    if port == CONSUL_PORT:
+        path = f"/v1/health/service/web?wait=5m&index={Http(agent.ip, port).index_of('/v1/health/service/web')}"
+    else:
+        path = f"/v1/services/web?timeout=5m&wait_change={agent.api('GET', '/v1/services/web')['version']}"
+    before, clients = memory_kib(agent), []
+    for _ in range(count):
+        clients.append(socket.create_connection((agent.ip, port), 30))
+        clients[-1].sendall(f"GET {path} HTTP/1.1\r\nHost: {agent.ip}\r\n\r\n".encode())
+    time.sleep(2)
+    memory = memory_kib(agent) - before
+    with ProcessPoolExecutor(1) as beside:
+        times = beside.submit(answer_times, agent.ip, DNS_PORT, 3, 60)
+        time.sleep(0.5)
+        began = time.monotonic()
+        agent.api("PUT", "/v1/instances/web", {"name": "web", "port": port, "address": PLACES[0]})
+        answered = sum(status_of(client) == b"200" for client in clients)
+        took = time.monotonic() - began
+        row(f"{count} reads wait on port {port}: answered; within; memory; DNS's longest wait",
+            f"{answered}; {took:.2f} s; {memory / 1024:.0f} MiB; {times.result()[-1]:.0f} ms")
+    for client in clients:
+        client.close()
+    time.sleep(1)
+
+
+def sync_one_key(cluster: Cluster, agent: HearsayAgent, keys: int) -> None:
+    file = cluster.directory / "synced/probe"
+    client = Http(agent.ip, CONSUL_PORT)
+    sync = Program(cluster, "sync", HEARSAY, "kv", "sync", file.parent, "--prefix", "app/", "--http", agent.http)
+
+    def seconds_until_there(value: int) -> float:
+        began = time.monotonic()
+        client.connection.close()  # it may have been idle for too long
+        client.ask("PUT", "/v1/kv/app/probe", value)
+        while not (file.exists() and file.read_text() == str(value)):
+            assert sync.is_running(), sync.log_text()
+            time.sleep(0.005)
+        return time.monotonic() - began
+
+    sync.launch()
+    seconds = []
+    for value in range(3):
+        seconds.append(seconds_until_there(value))
+        time.sleep(1)
+    row(f"kv sync of {keys} keys: the first time; one changed key, twice", "; ".join(f"{each:.2f} s" for each in seconds))
+    sync.kill()
+
+
+def readers(cluster: Cluster, keys: int, waiting: int, services: int) -> None:
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    registrations(cluster, services // 10)
+    registrations(cluster, services)
+    agent = configure(cluster.hearsay("a")).start()
+    agent.api("PUT", "/v1/instances/web", {"name": "web", "port": 80, "address": PLACES[0]})
+    wait_until("it has the service", lambda: agent.api("GET", "/v1/services/web")["instances"])
+    for port in (7980, CONSUL_PORT):
+        many_waiting(agent, port, waiting)
+    if not tool("curl"):
+        return
+    add_keys(agent, 0, keys // 10)
+    _, _, cut, refused = wake_watchers(agent, 20)
+    row(f"20 watchers of {keys // 10} keys: answers that were cut; refused", f"{cut}; {refused}")
+    add_keys(agent, keys // 10, keys // 2)
+    row(f"20 watchers of {keys // 2} keys and one write: DNS's longest wait", f"{wake_watchers(agent, 20)[0]:.0f} ms")
+    add_keys(agent, keys // 2, keys)
+    time.sleep(6)  # the agent returns free memory every five seconds
+    before = memory_kib(agent)
+    peak = wake_watchers(agent, 10)[1]
+    time.sleep(15)
+    row(f"10 watchers of {keys} keys: memory before; at most; 15 s later",
+        "; ".join(f"{kib / 1024:.0f} MiB" for kib in (before, peak, memory_kib(agent))))
+    sync_one_key(cluster, agent, keys)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", nargs="?", choices=["one", "many", "all"], default="all")
+    parser.add_argument("what", nargs="?", choices=["one", "many", "readers", "all"], default="all")
     parser.add_argument("--agents", type=int, default=100, help="how many (100)")
     parser.add_argument("--services", type=int, default=1000, help="how many (1000)")
     parser.add_argument("--seconds", type=int, default=30, help="of each measurement of traffic (30)")
     parser.add_argument("--rounds", type=int, default=10, help="processes that are killed (10)")
+    parser.add_argument("--keys", type=int, default=200_000, help="for `readers` (200000)")
+    parser.add_argument("--waiting", type=int, default=10_000, help="reads that wait, for `readers` (10000)")
     words = parser.parse_args()
-    for what in ("one", "many"):
-        if words.what not in (what, "all"):
-            continue
+    for what in ("one", "many") if words.what == "all" else (words.what,):
         with tempfile.TemporaryDirectory() as directory:
-            cluster = Cluster(directory) if what == "one" else OneNetwork(directory)
+            cluster = OneNetwork(directory) if what == "many" else Cluster(directory)
             try:
                 if isinstance(cluster, OneNetwork):
                     many(cluster, words.agents, words.services, words.seconds, words.rounds)
+                elif what == "readers":
+                    readers(cluster, words.keys, words.waiting, words.services)
                 else:
                     one(cluster, seconds=5)
             finally:
