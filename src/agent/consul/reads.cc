@@ -220,7 +220,8 @@ void Reads::begin_to_wait(std::uint64_t number, Reader& reader) {
   const auto most = static_cast<std::uint64_t>(reader.patience.wait / std::chrono::milliseconds(16)) + 1;
   const auto after = std::chrono::ceil<std::chrono::milliseconds>(reader.patience.wait) +
                      std::chrono::milliseconds(random_() % most);
-  reader.reply->on_late(after, [weak = weak_from_this(), number] {
+  const Reply reply = reader.reply;  // if the server has no room for it, the reader is removed at once
+  reply->on_late(after, [weak = weak_from_this(), number] {
     if (const auto self = weak.lock()) self->end_wait(number);
   });
 }
