@@ -37,6 +37,21 @@ MemoryFigures memory_of_group(const std::string& path, bool v2) {
   return {*limit, *limit - std::min(*limit, *used - std::min(*used, files)), true};
 }
 
+// ZFS gives its cache back when memory is needed, but the kernel does not count it as available.
+std::uint64_t spare_cache_of_zfs(const std::string& root) {
+  std::ifstream file(root + "/proc/spl/kstat/zfs/arcstats");
+  std::uint64_t size = 0;
+  std::uint64_t least = 0;
+  for (std::string line; std::getline(file, line);) {  // "size  4  123456"
+    std::istringstream words(line);
+    std::string name, type;
+    words >> name >> type;
+    if (name == "size") words >> size;
+    if (name == "c_min") words >> least;
+  }
+  return size - std::min(size, least);
+}
+
 double part_left(const MemoryFigures& memory) {
   return static_cast<double>(memory.bytes_available) / static_cast<double>(memory.bytes);
 }
@@ -60,7 +75,7 @@ MemoryFigures read_memory(const std::string& root) {
   const auto all = number_in(file, "MemTotal:");
   const auto available = number_in(file, "MemAvailable:");
   if (!all || !available || *all == 0) return {};
-  MemoryFigures least{*all * 1024, *available * 1024, false};
+  MemoryFigures least{*all * 1024, std::min(*all * 1024, *available * 1024 + spare_cache_of_zfs(root)), false};
   const std::uint64_t machine = least.bytes;
 
   std::ifstream groups(root + "/proc/self/cgroup");

@@ -130,6 +130,11 @@ TEST_F(MachineFigures, without_groups_the_memory_of_the_machine_counts) {
   EXPECT_EQ(memory.bytes_available, 600u * 1024);
 }
 
+TEST_F(MachineFigures, the_cache_of_zfs_is_available) {
+  write("proc/spl/kstat/zfs/arcstats", "name type data\nc_min 4 1024\nsize 4 103424\ndata_size 4 7\n");
+  EXPECT_EQ(read_memory(root_).bytes_available, 700u * 1024);
+}
+
 TEST_F(MachineFigures, the_tightest_group_above_counts) {
   write("proc/self/cgroup", "0::/pod/app\n");
   write("sys/fs/cgroup/pod/app/memory.max", "max\n");
