@@ -118,7 +118,7 @@ void Agent::Impl::on_settings_changed() {
   configure_handlers(cluster->read(ReadLeaders{}));
   elections->configure(config.elections);
   voted_elections->configure(config.elections);
-  services->configure(config.services);
+  services->configure(config.services, config.critical_machine_checks);
   files->configure(config);
   api->set_access(config.access);
   if (consul) consul->set_access(config.access);
@@ -178,7 +178,10 @@ void Agent::Impl::on_notice(const Notice& notice) {
   // An agent that ends leaves events to its next run.
   if (handlers && !(ending && notice.as<UserEvent>() != nullptr)) handlers->on_notice(notice);
   const auto* change = notice.as<MemberChange>();
-  if (change != nullptr && change->member.is_self) publish_own_keys();  // because they contain our address
+  if (change != nullptr && change->member.is_self) {
+    publish_own_keys();  // because they contain our address
+    if (services) services->set_address(host->advertised());
+  }
   if (std::holds_alternative<Defunct>(notice.body)) end(1);
 }
 
@@ -194,9 +197,7 @@ void Agent::Impl::log_notice(const Notice& notice) {
 }
 
 void Agent::Impl::end_drain() {
-  const auto checks = services->member_checks();
-  const auto drains = [](const CheckStatus& check) { return check.output == kDrains; };
-  if (std::ranges::any_of(checks, drains)) static_cast<void>(services->set_maintenance("", std::nullopt));
+  if (services->maintenance("") == kDrains) services->set_maintenance("", std::nullopt, [](const Result<void>&) {});
 }
 
 void Agent::Impl::end(int status) {
@@ -224,7 +225,8 @@ Result<std::unique_ptr<Agent>> Agent::start(asio::io_context& loop, AgentConfig 
     const auto self = weak.lock();
     if (!self || self->ending) return;
     self->watch_load();
-    self->services->configure(self->config.services);
+    self->services->set_address(self->host->advertised());
+    self->services->configure(self->config.services, self->config.critical_machine_checks);
     self->voted_elections->configure(self->config.elections);
   });
   return agent;

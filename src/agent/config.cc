@@ -85,6 +85,7 @@ class Loader {
     warn_of_zones_without_zone();
     check_voters(loaded_);
     warn_of_idle_handlers(loaded_);
+    warn_about_services(loaded_);
     check();
     return std::move(loaded_);
   }

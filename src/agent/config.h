@@ -76,6 +76,7 @@ struct AgentConfig {
   std::uint16_t handlers_waiting_max = 256;
   std::vector<Election> elections;
   std::vector<ServiceDefinition> services;
+  std::vector<std::string> critical_machine_checks;
   std::optional<Address> dns;  // none: off
   std::string dns_domain = "hearsay";
   Duration dns_ttl{};

@@ -95,8 +95,8 @@ TEST(ConfigFile, every_service_with_a_fault_is_named_with_its_line) {
 
 TEST(ConfigFile, too_many_services_are_one_fault) {
   std::string toml;
-  for (int i = 0; i < 1030; ++i) toml += "[[service]]\nname = \"web-" + std::to_string(i) + "\"\n";
-  EXPECT_THAT(faults_of(toml), ElementsAre(AllOf(HasSubstr("too many services"), HasSubstr("at most 1024"))));
+  for (int i = 0; i < 10006; ++i) toml += "[[service]]\nname = \"web-" + std::to_string(i) + "\"\n";
+  EXPECT_THAT(faults_of(toml), ElementsAre(AllOf(HasSubstr("too many services"), HasSubstr("at most 10000"))));
 }
 
 TEST(ConfigFile, a_setting_of_the_agent_below_a_service_is_told_where_it_belongs) {

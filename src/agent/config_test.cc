@@ -343,6 +343,7 @@ TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is
              std::string("sketch"),
              std::string("5MB"),
              std::string("error"),
+             std::string("disk"),
              std::vector<std::string>{"10.0.0.0/8"},
              std::vector<std::string>{R"({"name":"a"})"},
              rule,

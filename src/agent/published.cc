@@ -58,6 +58,10 @@ std::vector<std::string_view> texts_in(const Tags& tags) {
   return texts;
 }
 
+void add_texts(const std::vector<CheckResult>& checks, std::vector<std::string_view>& to) {
+  for (const CheckResult& check : checks) to.insert(to.end(), {check.id, check.name, check.notes});
+}
+
 }  // namespace
 
 std::optional<Error> fault_of_published(const Tags& tags, const Services& node) {
@@ -69,6 +73,11 @@ std::optional<Error> fault_of_published(const std::any& command, const Services&
   if (const auto* service = std::any_cast<RegisterService>(&command)) {
     texts = texts_in(service->instance.meta);
     texts.insert(texts.end(), service->instance.tags.begin(), service->instance.tags.end());
+    for (const auto& [tag, place] : service->instance.tagged_addresses)
+      texts.insert(texts.end(), {tag, place.address});
+    add_texts(service->instance.checks, texts);
+  } else if (const auto* member = std::any_cast<PublishMemberChecks>(&command)) {
+    add_texts(member->checks, texts);
   } else if (const auto* state = std::any_cast<WriteState>(&command)) {
     for (const StateWrite& write : state->writes) {
       if (write.value) texts.insert(texts.end(), {write.key, *write.value});
@@ -110,7 +119,12 @@ void refuse_published_keys(Loaded& loaded) {
   for (const ServiceDefinition& service : config.services) {
     for (const auto& [name, value] : service.instance.meta) look("service", name, value);
     for (const std::string& tag : service.instance.tags) look("service", "", tag);
+    for (const auto& [tag, place] : service.instance.tagged_addresses) look("service", tag, place.address);
+    if (service.maintenance) look("service", "maintenance", *service.maintenance);
     for (const CheckDefinition& check : service.checks) {
+      look("service", "id", check.id);
+      look("service", "name", check.name);
+      look("service", "notes", check.notes);
       for (const auto& [name, value] : check.header) {
         if (find_secret_setting(name) != nullptr) look("service", name, value);  // others may have tokens
       }

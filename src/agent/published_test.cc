@@ -24,6 +24,9 @@ TEST(Published, a_key_in_any_table_is_a_fault_that_does_not_repeat_it) {
   EXPECT_TRUE(refused("[tags]\nencrypt_key = '" + key + "'"));
   EXPECT_TRUE(refused("[tags]\nserf_rpc_auth = 'sesame'"));
   EXPECT_TRUE(refused(line + "[tags]\nnote = 'it is " + key + "'"));
+  for (const std::string& entry : {"maintenance = '" + key + "'", "check = { ttl = '1s', notes = '" + key + "' }",
+                                   "tagged_addresses = { '" + key + "' = { port = 1 } }"})
+    EXPECT_TRUE(refused(line + "[[service]]\nname = 'a'\n" + entry)) << entry;
   EXPECT_TRUE(refused("", {{"tags", "--tag", std::vector{"encrypt=" + key}}}));
   EXPECT_TRUE(refused(line, {{"tags", "--tag", std::vector{key}}}));
   EXPECT_FALSE(refused("[tags]\nchecksum = '" + key + "'"));

@@ -94,6 +94,9 @@ constexpr Meaning kMeanings[] = {
      "table "
      "`[[leader]]`. See docs/configuration.md#elections."},
     {"service", "Services of this machine, each a table `[[service]]` with its checks: docs/services.md."},
+    {"critical_machine_checks",
+     "The checks of this machine that count for the health of the member and of all its services: any of `disk`, "
+     "`memory`, `load`, `clock` and `agent`. The others are only shown and logged. See docs/services.md."},
     {"dns",
      "Where DNS is answered for services and members, UDP and TCP, written like `bind`; `\"127.0.0.1:8600\"` is "
      "Consul's default. Default: off. See docs/services.md."},

@@ -155,6 +155,7 @@ constexpr std::string_view kReloaded[] = {"join",
                                           "on",
                                           "leader",
                                           "service",
+                                          "critical_machine_checks",
                                           "tls_cert_file",
                                           "tls_key_file",
                                           "zones.interval",
@@ -264,6 +265,7 @@ void add_identity(std::vector<Setting>& all) {
 void add_services(std::vector<Setting>& all) {
   all.push_back({"service", "a list of services", read_services, show_services,
                  copies([](auto& c) -> auto& { return c.services; })});
+  all.push_back(critical_machine_checks_setting());
   all.push_back(optional_place(
       "dns", kDnsPort, [](auto& c) -> auto& { return c.dns; }));
   all.push_back(text(

@@ -212,7 +212,10 @@ int run_service_list(const ServiceOptions& options, Terminal& terminal) {
       const std::string found = printable(text_at(checks[i], "health"));
       row.push_back({printable(text_at(checks[i], "id"))});
       row.push_back({found, health_style(found)});
-      row.push_back({short_output(text_at(checks[i], "output"))});
+      const json::value* counts = checks[i].is_object() ? checks[i].get_object().if_contains("counts") : nullptr;
+      const bool is_only_shown = counts != nullptr && *counts == false && found != "passing";
+      row.push_back(
+          {short_output(text_at(checks[i], "output")) + (is_only_shown ? " (does not affect services)" : "")});
       table.add(std::move(row));
     }
   };

@@ -19,7 +19,7 @@ namespace json = boost::json;
 // "tcp://10.0.0.1:80" is {"tcp": "10.0.0.1:80"}, and a URL of HTTP stays whole.
 Result<json::object> check_of(const std::string& url) {
   const std::size_t mark = url.find("://");
-  const std::string kind = mark == std::string::npos ? "" : url.substr(0, mark);
+  const std::string kind = mark == std::string::npos ? "" : base::lower_case(url.substr(0, mark));
   const std::string rest = mark == std::string::npos ? "" : url.substr(mark + 3);
   if (!rest.empty() && (kind == "http" || kind == "https")) return json::object{{"http", http::clean_text(url)}};
   if (!rest.empty() && (kind == "tcp" || kind == "grpc")) return json::object{{kind, http::clean_text(rest)}};

@@ -70,7 +70,7 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30}})"), HasSubstr("not a duration"));
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30000000000}})"), HasSubstr("30s"));
   EXPECT_THAT(in_file(R"({"services":[{"name":"web"},{"name":"web"}]})"), HasSubstr("two services"));
-  EXPECT_EQ(in_file(R"({"name":"web","token":"x","enable_tag_override":true})"), R"({"name":"web","id":"web"})");
+  EXPECT_EQ(in_file(R"({"name":"web","token":"x"})"), R"({"name":"web","id":"web"})");
 }
 
 TEST(ServiceBody, a_check_is_not_lost_because_it_stands_beside_its_service) {

@@ -92,6 +92,37 @@ def test_a_restarted_agent_has_its_registrations(cluster):
     all_find([a, b], {"db"}, "db")
 
 
+def test_health_is_the_same_after_a_restart_of_the_agent(cluster):
+    a, b = cluster.hearsay("a", "--data-dir", cluster.directory / "data"), cluster.hearsay("b")
+    configure(a).start()
+    configure(b).start().join(a)
+    a.flags += ["--join", b.address]
+    good, dead = WebServer(a, "good").start(), WebServer(a, "dead").start()
+    good.register(check={"http": f"{good.url}/health", "interval": "10m", "success_before_passing": 3})
+    dead.register()
+    all_find([b], {"good", "dead"})
+    saved = cluster.directory / "data" / "services.json"
+    wait_until("both ports were seen open", lambda: saved.exists() and saved.read_text().count('"gone"') == 2)
+    a.kill()
+    dead.kill()
+    a.start()
+    assert found(a) == {"good"}
+    all_find([b], {"good"})
+
+
+def test_a_registration_that_does_not_fit_is_refused_but_a_maintenance_works(cluster):
+    agent = cluster.hearsay("a", "--set", "state.node_bytes_max=1024").start()
+    with pytest.raises(urllib.error.HTTPError) as refused:
+        for number in range(100):
+            agent.api("PUT", f"/v1/instances/web{number}", {"name": "web"})
+    assert "node_bytes_max" in refused.value.read().decode()
+    assert len(agent.api("GET", "/v1/instances")["instances"]) == len(found(agent)) == number
+    agent.api("PATCH", "/v1/instances/web0", {"maintenance": "x" * 500})
+    assert "web0" not in found(agent)
+    agent.api("PATCH", "/v1/instances", {"maintenance": "x" * 500})
+    assert not found(agent)
+
+
 def test_the_first_answer_after_a_start_has_the_services_of_others(cluster):
     a = cluster.hearsay("a").start()
     a.api("PUT", "/v1/instances/web", {"name": "web"})

@@ -23,11 +23,6 @@ constexpr const char* kMaintenanceExample = R"(send {"maintenance":"new disk"}, 
 
 std::string text_in(const json::string& text) { return {text.data(), text.size()}; }
 
-const std::string& id_of(const LocalInstance& instance) {
-  const ServiceInstance& it = instance.definition.instance;
-  return it.id.empty() ? it.service : it.id;
-}
-
 // Of each check, other members are told at most this much, so that all fits into one answer.
 constexpr std::size_t kToldBytesMax = 512;
 
@@ -42,6 +37,7 @@ json::array checks_view(const std::vector<CheckStatus>& checks, std::size_t outp
         {"output", http::clean_text(std::string_view(check.output).substr(0, output_max))},
         {"flaps", check.flaps},
         {"checked", check.checked ? json::value(time_text(*check.checked)) : json::value()},
+        {"counts", check.counts},
     });
   }
   return out;
@@ -50,7 +46,7 @@ json::array checks_view(const std::vector<CheckStatus>& checks, std::size_t outp
 json::object local_view(const LocalInstance& instance, std::size_t output_max = SIZE_MAX) {
   const ServiceInstance& it = instance.definition.instance;
   const auto& maintenance = instance.definition.maintenance;
-  return {{"id", http::clean_text(id_of(instance))},
+  return {{"id", http::clean_text(it.id)},
           {"service", http::clean_text(it.service)},
           {"address", http::clean_text(it.address)},
           {"port", it.port},
@@ -81,9 +77,7 @@ Result<json::object> body_with_id(const std::string& body, const std::string& id
 }
 
 void answer_instance(const LocalServices& local, const std::string& id, const Reply& reply) {
-  const auto all = local.instances();
-  const auto found = std::ranges::find(all, id, &id_of);
-  if (found != all.end()) {
+  if (const auto found = local.instance(id)) {
     json::object view = local_view(*found);
     if (const std::string fault = local.saving_fault(); !fault.empty())
       view["warning"] =
@@ -97,7 +91,11 @@ void answer_instance(const LocalServices& local, const std::string& id, const Re
 json::object all_instances(const LocalServices& local, std::size_t output_max = SIZE_MAX) {
   json::array instances;
   for (const LocalInstance& one : local.instances()) instances.push_back(local_view(one, output_max));
-  return {{"instances", std::move(instances)}, {"checks", checks_view(local.member_checks(), output_max)}};
+  std::vector<CheckStatus> checks = local.member_checks();
+  std::erase_if(checks, [](const CheckStatus& check) { return check.kind == "machine"; });
+  const std::vector<CheckStatus> of_machine = local.machine_checks();
+  checks.insert(checks.begin() + (local.maintenance("") ? 1 : 0), of_machine.begin(), of_machine.end());
+  return {{"instances", std::move(instances)}, {"checks", checks_view(checks, output_max)}};
 }
 
 void list_instances(LocalServices& local, const http::Request& /*request*/, const std::string& /*id*/,
@@ -128,10 +126,18 @@ void ask_member(Cluster& cluster, const std::string& member, const Reply& reply)
 
 void show_definition(LocalServices& local, const http::Request& /*request*/, const std::string& id,
                      const Reply& reply) {
-  const auto all = local.instances();
-  const auto found = std::ranges::find(all, id, &id_of);
-  if (found == all.end()) return answer_instance(local, id, reply);
+  const auto found = local.instance(id);
+  if (!found) return answer_instance(local, id, reply);
   reply->respond(http::ok_json(definition_view(found->definition)));
+}
+
+// Answers with the instance; without an id, with all.
+LocalServices::Done show_when_done(const LocalServices& local, const std::string& id, const Reply& reply) {
+  return [&local, id, reply](const Result<void>& done) {
+    if (!done) return reply->respond(http::error_response(local.or_elsewhere(done.error(), id)));
+    if (id.empty()) return reply->respond(http::ok_json(all_instances(local)));
+    answer_instance(local, id, reply);
+  };
 }
 
 void register_instance(LocalServices& local, const http::Request& request, const std::string& id,
@@ -140,15 +146,13 @@ void register_instance(LocalServices& local, const http::Request& request, const
   if (!body) return reply->respond(http::error_response(body.error()));
   auto service = read_service(*body, Source::api);
   if (!service) return reply->respond(http::error_response(service.error()));
-  const auto added = local.add(*std::move(service));
-  if (!added) return reply->respond(http::error_response(added.error()));
-  answer_instance(local, id, reply);
+  local.add(*std::move(service), OtherChecks::keep_added, show_when_done(local, id, reply));
 }
 
 void deregister_instance(LocalServices& local, const http::Request& /*request*/, const std::string& id,
                          const Reply& reply) {
   const auto removed = local.remove(id);
-  if (!removed) return reply->respond(http::error_response(removed.error()));
+  if (!removed) return reply->respond(http::error_response(local.or_elsewhere(removed.error(), id)));
   reply->respond(http::ok_json(json::object{{"id", http::clean_text(id)}, {"deregistered", true}}));
 }
 
@@ -165,10 +169,7 @@ void change_maintenance(LocalServices& local, const http::Request& request, cons
       });
   if (!read) return reply->respond(http::error_response(read.error()));
   if (!given) return reply->respond(bad_request("the body has no \"maintenance\"", kMaintenanceExample));
-  const auto done = local.set_maintenance(id, std::move(reason));
-  if (!done) return reply->respond(http::error_response(done.error()));
-  if (id.empty()) return list_instances(local, request, id, reply);
-  answer_instance(local, id, reply);
+  local.set_maintenance(id, std::move(reason), show_when_done(local, id, reply));
 }
 
 void report_check(LocalServices& local, const http::Request& request, const std::string& id, const Reply& reply) {

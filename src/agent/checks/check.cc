@@ -27,7 +27,9 @@ RunningCheck::RunningCheck(CheckDefinition definition, Health start, double spre
     : definition_(std::move(definition)),
       spread_(std::clamp(spread, 0.0, 1.0)),
       health_(start),
-      critical_since_(start == Health::critical ? now : kNever) {
+      critical_since_(start == Health::critical ? now : kNever),
+      successes_(definition_.success_before_passing),
+      failures_(definition_.failures_before_critical) {
   if (is_probe()) next_ = now;
   if (definition_.kind == CheckKind::ttl) next_ = later(now, definition_.ttl);
 }
@@ -37,7 +39,7 @@ bool RunningCheck::is_probe() const {
          definition_.kind == CheckKind::command || definition_.kind == CheckKind::grpc;
 }
 
-bool RunningCheck::is_awaited() const { return is_probe() && !checked_ && !definition_.initial; }
+bool RunningCheck::is_awaited() const { return is_probe() && !is_known_ && !definition_.initial; }
 
 void RunningCheck::on_start(Time now) {
   is_running_ = true;
@@ -76,6 +78,7 @@ bool RunningCheck::on_result(Health found, std::string_view output, Now now) {
   is_running_ = false;
   const bool is_first = !checked_;
   checked_ = now.wall;
+  is_known_ = true;
   output_ = clean_output(output);
   if (definition_.kind == CheckKind::ttl) next_ = later(now.steady, definition_.ttl);
   return change(judge(found), now.steady) || is_first;
@@ -84,16 +87,23 @@ bool RunningCheck::on_result(Health found, std::string_view output, Now now) {
 bool RunningCheck::maybe_expire(Now now) {
   if (definition_.kind != CheckKind::ttl || next_ > now.steady) return false;
   next_ = kNever;
+  is_known_ = true;
   const std::string last = output_.empty() ? "" : "; the last one: " + output_;
   output_ = clean_output("no report for " + duration_text(definition_.ttl) + last);
   return change(Health::critical, now.steady);
 }
 
-void RunningCheck::restore(Health health, std::string output, Duration left, Time now) {
+void RunningCheck::continue_with(Health health, std::string output, Time now) {
+  is_known_ = true;
   output_ = std::move(output);
-  next_ = left > Duration::zero() ? later(now, std::min(left, definition_.ttl)) : kNever;
   health_ = health;
   critical_since_ = health == Health::critical ? now : kNever;
+}
+
+void RunningCheck::restore(Health health, std::string output, Duration left, Time now) {
+  continue_with(health, std::move(output), now);
+  const bool stays_critical = left <= Duration::zero() && health == Health::critical;
+  next_ = stays_critical ? kNever : later(now, std::clamp(left, Duration::zero(), definition_.ttl));
 }
 
 }  // namespace hearsay::agent

@@ -29,6 +29,8 @@ class RunningCheck {
   std::optional<WallTime> checked() const { return checked_; }
   // kNever: it is not critical.
   Time critical_since() const { return critical_since_; }
+  // Its health was observed, also if that was before a restart or a change of its definition.
+  bool is_known() const { return is_known_; }
   // It must run before its health is known.
   bool is_awaited() const;
   // It is of a kind that this agent runs.
@@ -41,13 +43,15 @@ class RunningCheck {
   void on_start(Time now);
   // Runs again now, or as soon as the present run has ended.
   void run_soon(Time now);
-  // The result of a run, what an application reports, or the health of another instance. True: it is news, because
-  // the health has changed, or was not known before.
+  // The result of a run, what an application reports, or the health of another instance. The first one counts
+  // at once. True: the health has changed, or this was the first result.
   bool on_result(Health found, std::string_view output, Now now);
   // Makes a ttl check critical if its deadline has passed. True: that changed its health.
   bool maybe_expire(Now now);
-  // Continues with what was reported before a restart of this agent, for the rest of its time. What is critical and
-  // has no time left stays critical until the next report. REQUIRES: kind ttl.
+  // Begins with an earlier result, until it has its own.
+  void continue_with(Health health, std::string output, Time now);
+  // Continues with what was reported before a restart of this agent, for the rest of its time. Without any time
+  // left, it is critical until the next report. REQUIRES: kind ttl.
   void restore(Health health, std::string output, Duration left, Time now);
 
  private:
@@ -64,8 +68,9 @@ class RunningCheck {
   Time next_ = kNever;
   bool is_running_ = false;
   bool has_run_ = false;
-  unsigned successes_ = 0;  // in a row
-  unsigned failures_ = 0;   // in a row
+  bool is_known_ = false;
+  unsigned successes_;  // in a row
+  unsigned failures_;   // in a row
 };
 
 }  // namespace hearsay::agent

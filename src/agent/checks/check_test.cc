@@ -39,16 +39,12 @@ TEST(Check, results_in_a_row_make_a_change) {
     const char* results;
     const char* expected;
   } cases[] = {
-      {0, 0, 0, "pcpwc", "pcpwc"},
-      {1, 1, 1, "pcpwc", "pcpwc"},
-      {3, 0, 0, "ppcpppc",
-       "ccccc"
-       "pc"},
-      {0, 0, 3, "pccpccc", "ppppppc"},
-      {0, 1, 3, "pcccc", "pwwcc"},
-      {0, 2, 3, "pccc", "ppwc"},
+      {0, 0, 0, "pcpwc", "pcpwc"},     {1, 1, 1, "pcpwc", "pcpwc"},
+      {3, 0, 0, "ppcpppc", "ppcccpc"},  // the first result counts at once
+      {0, 0, 3, "cp", "cp"},           {0, 0, 3, "pccpccc", "ppppppc"},
+      {0, 1, 3, "pcccc", "pwwcc"},     {0, 2, 3, "pccc", "ppwc"},
       {3, 1, 3, "cpcp", "cccc"},  // a failure never makes it better
-      {2, 0, 0, "pwp", "cwp"},    // warnings are successes
+      {2, 0, 0, "cpwp", "ccwp"},  // warnings are successes
   };
   for (const auto& one : cases) {
     CheckDefinition check = check_of(CheckKind::http);

@@ -5,8 +5,11 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 
+#include "agent/checks/check.h"
 #include "agent/checks/object_reader.h"
+#include "agent/checks/url.h"
 #include "agent/text.h"
+#include "base/ascii.h"
 
 namespace hearsay::agent {
 namespace {
@@ -17,10 +20,11 @@ using namespace std::chrono_literals;
 constexpr std::size_t kChecksMax = 32;
 constexpr std::size_t kCheckTextBytesMax = 4096;  // notes, URLs, arguments and headers
 constexpr std::size_t kBodyBytesMax = std::size_t{16} << 10;
-constexpr std::size_t kTextsMax = 64;  // tags, arguments, headers
+constexpr std::size_t kTextsMax = 64;  // arguments, headers, metadata, tagged addresses
+constexpr std::size_t kTagsMax = 1000;
 constexpr std::uint64_t kInARowMax = 1000;
 constexpr Duration kIntervalMin = 1s;
-constexpr Duration kTimeoutMin = 1ms;
+constexpr Duration kTimeoutMin = 1ms;  // also of a ttl
 constexpr Duration kDeregisterAfterMin = 1min;
 
 // What Consul can do, and this agent cannot. Ignoring one of them would make a service look healthy, or private.
@@ -32,9 +36,58 @@ constexpr std::string_view kServicesNotSupported[] = {"kind", "connect", "proxy"
 constexpr std::string_view kOnlyForConsul[] = {"token",    "namespace",  "partition",
                                                "locality", "service_id", "output_max_size"};
 
-void ignore_keys_of_consul(ObjectReader& from, Source source) {
-  if (source != Source::consul_file) return;
-  for (const std::string_view key : kOnlyForConsul) from.ignore(key);
+// Consul's clients may send these keys, but only empty.
+constexpr std::string_view kEmptyFromConsul[] = {"locality",          "socket_path", "ports",
+                                                 "proxy_destination", "shell",       "h2ping_use_tls",
+                                                 "proxy_http",        "proxy_grpc",  "service_tags"};
+
+void read_keys_of_consul(ObjectReader& from, Source source) {
+  if (source == Source::consul_file) {
+    for (const std::string_view key : kOnlyForConsul) from.ignore(key);
+  }
+  if (source != Source::consul) return;
+  for (const std::string_view key : kEmptyFromConsul) {
+    if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
+  }
+  for (const std::string_view key : {"namespace", "partition"}) {
+    if (from.has(key) && from.text({key}) != "default")
+      from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out, or write \"default\"");
+  }
+  if (from.has("token")) from.refuse("\"token\" is not read from the body", "send it in the header X-Consul-Token");
+}
+
+// Consul ignores these. A timeout beside a ttl is allowed, because Nomad sends one with each of its scripts.
+void refuse_keys_of_other_kinds(ObjectReader& from, const CheckDefinition& check) {
+  const bool is_http = check.kind == CheckKind::http;
+  const bool is_grpc = check.kind == CheckKind::grpc;
+  const bool is_alias = check.kind == CheckKind::alias;
+  const bool runs = !is_alias && check.kind != CheckKind::ttl;
+  const std::pair<const char*, bool> fitting[] = {
+      {"method", is_http || check.method == "GET"},
+      {"header", is_http},
+      {"body", is_http},
+      {"disable_redirects", is_http},
+      {"grpc_use_tls", is_grpc},
+      {"tls_skip_verify", is_http || is_grpc},
+      {"tls_server_name", is_http || is_grpc},
+      {"interval", runs},
+      {"timeout", !is_alias},
+      {"success_before_passing", runs || check.success_before_passing <= 1},
+      {"failures_before_warning", runs || check.failures_before_warning <= 1},
+      {"failures_before_critical", runs || check.failures_before_critical <= 1}};
+  for (const auto& [key, fits] : fitting) {
+    if (!fits && from.has(key) && check.kind != CheckKind::none) {
+      from.refuse("\"" + std::string(key) + "\" has no effect on a check of the kind " + name_of(check.kind),
+                  "leave it out");
+    }
+  }
+  if (check.failures_before_warning > std::max(check.failures_before_critical, 1u))
+    from.refuse("\"failures_before_warning\" is above \"failures_before_critical\"", "lower it");
+  // Consul, too, keeps no more than this.
+  if (from.has("output_max_size") && from.number({"output_max_size"}, 0, 0, UINT32_MAX) < kCheckOutputBytesMax) {
+    from.refuse("\"output_max_size\" is not supported below " + std::to_string(kCheckOutputBytesMax),
+                "leave it out");
+  }
 }
 
 struct TargetKey {
@@ -66,9 +119,10 @@ bool is_http_token(std::string_view text) {
   });
 }
 
-void refuse_target(ObjectReader& from, const CheckDefinition& check) {
+void refuse_target(ObjectReader& from, Source source, const CheckDefinition& check) {
   const std::string_view target = check.target;
-  if (check.kind == CheckKind::http && !is_web_address(target))
+  // One check must not keep the agent from starting with a file that it accepted before. Its output has the reason.
+  if (check.kind == CheckKind::http && !parse_url(target) && !(source == Source::file && is_web_address(target)))
     from.refuse("\"http\" is not a URL", "write it as \"http://127.0.0.1:8080/health\"");
   if (check.kind == CheckKind::tcp && !is_host_with_port(target))
     from.refuse("\"tcp\" is not a host with its port", "write it as \"127.0.0.1:8080\"");
@@ -90,7 +144,7 @@ void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
     }
     check.kind = kind;
   };
-  check.ttl = from.duration({"ttl"}, Duration::zero(), kIntervalMin);
+  check.ttl = from.duration({"ttl"}, Duration::zero(), kTimeoutMin);
   if (check.ttl > Duration::zero()) choose(CheckKind::ttl);
   for (const auto& [kind, key] : kTargetKeys) {
     std::string target = from.text({key}, kCheckTextBytesMax);
@@ -112,7 +166,7 @@ void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
     from.refuse_last("it does not say what to check",
                      "add http, tcp, grpc, ttl or alias_service, or in the configuration run");
   }
-  refuse_target(from, check);
+  refuse_target(from, source, check);
 }
 
 void read_http(ObjectReader& from, CheckDefinition& check) {
@@ -128,8 +182,8 @@ void read_http(ObjectReader& from, CheckDefinition& check) {
   check.body = from.lines({"body"}, kBodyBytesMax);
   check.follow_redirects = !from.flag({"disable_redirects"});
   const bool grpc_tls = from.flag({"grpc_use_tls"});
-  check.tls = check.kind == CheckKind::grpc ? grpc_tls
-                                            : check.kind == CheckKind::http && check.target.starts_with("https:");
+  const auto url = check.kind == CheckKind::http ? parse_url(check.target) : std::nullopt;
+  check.tls = check.kind == CheckKind::grpc ? grpc_tls : url && url->tls;
   check.tls_verify = !from.flag({"tls_skip_verify"});
   check.tls_server_name = from.text({"tls_server_name"});
   if (from.has("tcp_use_tls") && from.flag({"tcp_use_tls"}))
@@ -138,13 +192,13 @@ void read_http(ObjectReader& from, CheckDefinition& check) {
 
 CheckDefinition read_fields(ObjectReader& from, Source source) {
   CheckDefinition check;
-  check.id = from.text({"id", "check_id"});
-  check.name = from.text({"name"});
+  check.id = from.text({"id", "check_id"}, kCheckIdBytesMax);
+  check.name = from.text({"name"}, kCheckIdBytesMax);
   check.notes = from.lines({"notes"}, kCheckTextBytesMax);
-  ignore_keys_of_consul(from, source);
+  read_keys_of_consul(from, source);
   read_kind(from, source, check);
   read_http(from, check);
-  const Duration interval = from.duration({"interval"}, Duration::zero(), kIntervalMin);
+  const Duration interval = from.duration({"interval"}, Duration::zero(), kIntervalMin, true);
   if (interval > Duration::zero()) {
     if (check.kind == CheckKind::ttl)
       from.refuse("it has a ttl and an interval", "keep ttl if the service reports its health itself");
@@ -163,14 +217,17 @@ CheckDefinition read_fields(ObjectReader& from, Source source) {
     if (health) check.initial = *health;
   }
   check.deregister_after = from.duration({"deregister_critical_service_after", "deregister_after"},
-                                         Duration::zero(), kDeregisterAfterMin);
+                                         Duration::zero(), kDeregisterAfterMin, true);
+  if (source == Source::consul) refuse_keys_of_other_kinds(from, check);
   return check;
 }
 
 // Adds the checks in "check" or "checks": one, or a list.
-void read_checks(ObjectReader& from, std::string_view key, Source source, std::vector<CheckDefinition>& to) {
+void read_checks(ObjectReader& from, std::string_view key, Source source, ServiceDefinition& service) {
+  std::vector<CheckDefinition>& to = service.checks;
   const auto* value = from.find({key});
-  if (value == nullptr) return;
+  // Some of Consul's clients send a check with empty fields for none.
+  if (value == nullptr || (source == Source::consul && key == "check" && !from.has(key))) return;
   const auto add = [&](const boost::json::value& entry) {
     const std::string which = "check " + std::to_string(to.size() + 1) + ": ";
     if (to.size() == kChecksMax)
@@ -178,6 +235,10 @@ void read_checks(ObjectReader& from, std::string_view key, Source source, std::v
     if (!entry.is_object()) return from.refuse(which + "it is not a table", "write its keys and values");
     ObjectReader fields(entry.get_object(), source);
     CheckDefinition check = read_fields(fields, source);
+    if (source == Source::consul && fields.has("service_id") &&
+        fields.text({"service_id"}, kInstanceIdBytesMax) != service.instance.id) {
+      fields.refuse("\"service_id\" names another service", "leave it out");
+    }
     if (auto fault = fields.fault()) return from.refuse(which + fault->cause, fault->cure);
     const auto has_its_id = [&](const CheckDefinition& other) { return !check.id.empty() && other.id == check.id; };
     if (std::ranges::any_of(to, has_its_id))
@@ -198,8 +259,44 @@ void read_weights(ObjectReader& from, Source source, ServiceInstance& to) {
     return from.refuse("\"weights\" is not a table", "write it as {\"passing\": 10, \"warning\": 1}");
   ObjectReader weights(value->get_object(), source);
   to.weight = static_cast<std::uint16_t>(weights.number({"passing"}, 1, 1, 65535));
-  to.weight_warning = static_cast<std::uint16_t>(weights.number({"warning"}, 1, 0, 65535));
+  to.weight_warning =
+      static_cast<std::uint16_t>(weights.number({"warning"}, source == Source::consul ? 0 : 1, 0, 65535));
   if (auto fault = weights.fault()) from.refuse("weights: " + fault->cause, fault->cure);
+}
+
+void read_tagged_addresses(ObjectReader& from, Source source, ServiceInstance& to) {
+  const auto* value = from.find({"tagged_addresses"});
+  if (value == nullptr) return;
+  const auto refuse = [&](const std::string& cause, std::string cure) {
+    from.refuse("tagged_addresses: " + cause, std::move(cure));
+  };
+  const char* example = R"(write it as {"wan": {"address": "192.0.2.1", "port": 80}})";
+  if (!value->is_object()) return refuse("it is not a table", example);
+  if (value->get_object().size() > kTextsMax)
+    return refuse("it has too many entries", "use at most " + std::to_string(kTextsMax));
+  for (const auto& [tag, entry] : value->get_object()) {
+    if (!entry.is_object()) return refuse("an entry is not a table", example);
+    ObjectReader fields(entry.get_object(), source);
+    TaggedAddress& place = to.tagged_addresses[tag];
+    place.address = fields.text({"address"});
+    place.port = static_cast<std::uint16_t>(fields.number({"port"}, 0, 0, 65535));
+    auto error = fields.fault();
+    if (!error) error = fault_of(ServiceInstance{.service = to.service, .address = place.address});
+    if (error) return refuse(error->cause, error->cure);
+  }
+}
+
+// Even an empty one asks for a proxy.
+bool wants_sidecar(ObjectReader& from) {
+  if (!from.has_table("connect")) return false;
+  return std::ranges::any_of(from.find({"connect"})->get_object(), [](const auto& entry) {
+    return base::lower_case(entry.key()).starts_with("sidecar") && entry.value().is_object();
+  });
+}
+
+// Whether an address has the form that every release has demanded: no port, no URL.
+bool looks_like_host(std::string_view address) {
+  return address.find_first_of(" =/[]*@?#,") == std::string_view::npos && std::ranges::count(address, ':') != 1;
 }
 
 // A text is the reason; true: there is none.
@@ -247,11 +344,11 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
   }
   instance.service = from.text({"name", "service"});
   if (instance.service.empty()) from.refuse("it has no name", "add name = \"web\"");
-  instance.id = from.text({"id"});
+  instance.id = from.text({"id"}, kInstanceIdBytesMax);
   if (instance.id.empty()) instance.id = instance.service;
   instance.address = from.text({"address"});
   instance.port = static_cast<std::uint16_t>(from.number({"port"}, 0, 0, 65535));
-  instance.tags = from.texts({"tags"}, kTextsMax, kCheckTextBytesMax);
+  instance.tags = from.texts({"tags"}, kTagsMax, kCheckTextBytesMax);
   for (auto& [key, text] : from.table({"meta"}, kTextsMax, kCheckTextBytesMax))
     instance.meta[key] = std::move(text);
   read_weights(from, source, instance);
@@ -259,16 +356,18 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
   for (const std::string_view key : kServicesNotSupported) {
     if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
   }
-  // Nobody but its member changes an instance.
-  if (from.has("enable_tag_override") && source != Source::consul && source != Source::consul_file)
-    from.refuse("\"enable_tag_override\" is Consul's", "leave it out");
-  // Members have one address. Consul, too, gives out the others only if it is told to.
-  from.ignore("tagged_addresses");
-  ignore_keys_of_consul(from, source);
-  read_checks(from, "check", source, service.checks);
-  read_checks(from, "checks", source, service.checks);
+  if (source == Source::consul && wants_sidecar(from)) from.refuse("\"connect\" is not supported", "leave it out");
+  instance.enable_tag_override = from.has("enable_tag_override") && from.flag({"enable_tag_override"});
+  read_tagged_addresses(from, source, instance);
+  read_keys_of_consul(from, source);
+  read_checks(from, "check", source, service);
+  read_checks(from, "checks", source, service);
   auto fault = from.fault();
-  if (!fault) fault = fault_of(instance);
+  if (!fault) {
+    ServiceInstance checked = instance;
+    if (source == Source::file && looks_like_host(checked.address)) checked.address.clear();
+    fault = fault_of(checked);
+  }
   if (!fault) return service;
   const std::string name = instance.service.empty() ? "" : " \"" + printable(instance.id) + "\"";
   return fail(Errc::invalid_argument, "service" + name + ": " + fault->cause, fault->cure);
@@ -276,10 +375,12 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
 
 Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& object, Source source) {
   ObjectReader from(object, source);
-  std::string service = from.text({"service_id"});
+  std::string service = from.text({"service_id"}, kInstanceIdBytesMax);
   CheckDefinition check = read_fields(from, source);
   if (check.id.empty()) check.id = check.name;
   if (check.id.empty()) from.refuse("it has neither id nor name", "add a name");
+  if (source == Source::consul && service.empty() && check.deregister_after != Duration::zero())
+    from.refuse("\"deregister_critical_service_after\" needs a service", "add \"ServiceID\", or leave it out");
   if (const auto fault = from.fault()) return fail(Errc::invalid_argument, "check: " + fault->cause, fault->cure);
   return std::pair(std::move(service), std::move(check));
 }
@@ -341,6 +442,13 @@ boost::json::object definition_view(const ServiceDefinition& service) {
   }
   if (instance.weight != 1 || instance.weight_warning != 1)
     view["weights"] = boost::json::object{{"passing", instance.weight}, {"warning", instance.weight_warning}};
+  if (!instance.tagged_addresses.empty()) {
+    boost::json::object places;
+    for (const auto& [tag, place] : instance.tagged_addresses)
+      places[tag] = boost::json::object{{"address", place.address}, {"port", place.port}};
+    view["tagged_addresses"] = std::move(places);
+  }
+  if (instance.enable_tag_override) view["enable_tag_override"] = true;
   if (service.maintenance) view["maintenance"] = *service.maintenance;
   if (service.maintenance == "") view["maintenance"] = true;
   if (!service.checks.empty()) {

@@ -15,6 +15,11 @@
 
 namespace hearsay::agent {
 
+// Of one agent, wherever they are registered.
+inline constexpr std::size_t kInstancesMax = 10'000;
+inline constexpr std::size_t kAllChecksMax = 40'000;
+inline constexpr std::size_t kCheckIdBytesMax = 2 * kInstanceIdBytesMax;
+
 struct CheckDefinition {
   enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias };
   std::string id;    // empty: "service:ID", with several checks "service:ID:1", ...
@@ -59,11 +64,12 @@ struct ServiceDefinition {
 enum class Source : std::uint8_t {
   file,         // commands are allowed, unknown keys are faults
   api,          // no commands, unknown keys are faults
-  consul,       // no commands, unknown keys are ignored, as Consul does
+  consul,       // no commands; the keys of Consul's clients are honoured or refused, unless they are empty
   consul_file,  // no commands; keys that only Consul needs are ignored, unknown ones are faults
 };
 
-// Errors: invalid_argument, with cause and cure.
+// Errors: invalid_argument, with cause and cure. In a file, an address such as 10.0.0.256 is no error, so that it
+// does not keep the agent from starting: see fault_of(ServiceInstance).
 Result<ServiceDefinition> read_service(const boost::json::object& from, Source source);
 // A check by itself, as Consul's agent/check/register takes it. `service`: the "service_id" in it; empty: none.
 Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& from, Source source);

@@ -128,12 +128,66 @@ TEST(Definition, checks_that_cannot_be_done_are_refused) {
   EXPECT_NE(fault_in(R"({"Name": "web", "Connect": {"SidecarService": {"Port": 1}}})", Source::consul), "");
 }
 
-TEST(Definition, unknown_keys_are_faults_except_for_consul) {
+TEST(Definition, unknown_keys_are_errors) {
   EXPECT_EQ(check_fault(R"({"tcp": "a:1", "intervall": "1s"})"),
             "service \"web\": check 1: there is no key \"intervall\"; did you mean \"interval\"?");
   EXPECT_EQ(fault_in(R"({"name": "web", "prot": 80})", Source::api),
             "service \"web\": there is no key \"prot\"; did you mean \"port\"?");
-  EXPECT_EQ(fault_in(R"({"name": "web", "prot": 80})", Source::consul), "");
+  EXPECT_NE(fault_in(R"({"name": "web", "prot": 80})", Source::consul), "");
+}
+
+TEST(Definition, what_clients_of_consul_send_by_default_is_accepted) {
+  const auto service = service_in(R"({
+    "Kind": "", "Name": "web", "SocketPath": "", "Namespace": "default", "Partition": "", "Locality": null, "Token": "",
+    "Proxy": {"LocalServicePort": 0}, "Connect": {"Native": false, "SidecarService": null}, "Weights": {"Passing": 3},
+    "EnableTagOverride": true, "TaggedAddresses": {"wan": {"Address": "192.0.2.1", "Port": 80}},
+    "Check": {"TTL": "0s", "Interval": 0, "TLSSkipVerify": false},
+    "Checks": [{"TTL": "100ms", "Timeout": "5s", "Interval": "", "Method": "GET", "Shell": "", "ServiceID": "web",
+                "H2PingUseTLS": false, "TCPUseTLS": false, "OutputMaxSize": 0, "SuccessBeforePassing": 0}]})",
+                                  Source::consul);
+  ASSERT_TRUE(service) << describe(service.error());
+  ASSERT_EQ(service->checks.size(), 1u);
+  EXPECT_EQ(service->checks[0].ttl, 100ms);
+  EXPECT_EQ(service->instance.weight_warning, 0);
+  EXPECT_TRUE(service->instance.enable_tag_override);
+  EXPECT_EQ(service->instance.tagged_addresses.at("wan"), (TaggedAddress{"192.0.2.1", 80}));
+  EXPECT_EQ(read_service(definition_view(*service), Source::api).value().instance, service->instance);
+}
+
+TEST(Definition, a_field_of_consul_that_would_have_no_effect_is_refused_by_name) {
+  const std::pair<std::string, const char*> cases[] = {
+      {R"("Namespace": "team")", "namespace"},
+      {R"("Partition": "eu")", "partition"},
+      {R"("SocketPath": "/run/web")", "socket_path"},
+      {R"("Connect": {"SidecarService": {}})", "connect"},
+      {R"("TaggedAddresses": {"wan": {"Address": "10.0.0.256"}})", "tagged_addresses"},
+      {R"("Check": {"TTL": "1s", "OutputMaxSize": 10})", "output_max_size"},
+      {R"("Check": {"TTL": "1s", "FailuresBeforeCritical": 3})", "failures_before_critical"},
+      {R"("Check": {"TTL": "1s", "ServiceID": "db"})", "service_id"},
+      {R"("Check": {"TTL": "1us"})", "ttl"},
+      {R"("Check": {"TCP": "a:1", "Method": "POST"})", "method"},
+      {R"("Check": {"TCP": "a:1", "Shell": "/bin/sh"})", "shell"},
+      {R"("Check": {"HTTP": "http://a:99999/"})", "http"},
+  };
+  for (const auto& [fields, name] : cases)
+    EXPECT_NE(fault_in(R"({"Name": "web", )" + fields + "}", Source::consul).find(name), std::string::npos)
+        << fields;
+}
+
+TEST(Definition, limits_are_above_what_nomad_and_traefik_send) {
+  const std::string id(kInstanceIdBytesMax, 'i');
+  boost::json::object service{{"name", "web"}, {"id", id}, {"tags", boost::json::array(1000, "tag")}};
+  service["check"] = boost::json::object{{"id", "service:" + id}, {"ttl", "1s"}};
+  EXPECT_TRUE(read_service(service, Source::consul));
+  service["tags"].as_array().emplace_back("more");
+  EXPECT_EQ(describe(read_service(service, Source::consul).error()),
+            "service \"" + id + "\": \"tags\" has 1001 entries; use at most 1000");
+}
+
+TEST(Definition, an_address_that_nobody_can_dial_does_not_spoil_a_file) {
+  const char* json = R"({"name": "web", "address": "10.0.0.256"})";
+  EXPECT_EQ(fault_in(json, Source::file), "");
+  EXPECT_NE(fault_in(json, Source::api), "");
 }
 
 TEST(Definition, what_consul_files_usually_have_is_accepted) {
@@ -145,8 +199,6 @@ TEST(Definition, what_consul_files_usually_have_is_accepted) {
               "");
     EXPECT_NE(fault_in(R"({"name": "web", "proxy": {"expose": {"checks": true}}})", source), "");
   }
-  EXPECT_EQ(fault_in(R"({"name": "web", "enable_tag_override": true})", Source::api),
-            "service \"web\": \"enable_tag_override\" is Consul's; leave it out");
   EXPECT_NE(check_fault(R"({"http": "", "tls_skip_verify": false})"), "") << "a check is never left out silently";
 }
 

@@ -1,6 +1,5 @@
-// Tells within a fifth of a second when nobody listens for a local service any more, and when somebody does again.
-// So a service whose process ended is found long before its next check, whatever user it runs as, and without a
-// connection to it.
+// The listening sockets of this machine, and a watch on a few of them. The many instances of the catalogue have
+// their own (port_watch.h).
 #pragma once
 
 #include <boost/asio/io_context.hpp>

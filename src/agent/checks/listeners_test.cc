@@ -5,6 +5,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <sstream>
 
+#include "agent/checks/listening.h"
 #include "agent/checks/proc_sockets.h"
 #include "runtime/net/loop_test.h"
 
@@ -70,6 +71,44 @@ TEST(Listeners, they_can_be_destroyed_by_their_own_call) {
   EXPECT_TRUE(net::run_until(loop, [&] { return listeners == nullptr; }));
 }
 
+TEST(Listening, every_address_and_name_of_the_machine_is_local) {
+  const auto ip = [](const char* text) { return parse_address(text, 80).value(); };
+  const struct {
+    const char *member, *instance, *socket, *expected;
+  } cases[] = {
+      {"10.0.0.1", "", "0.0.0.0", "at the member"},
+      {"10.0.0.1", "10.0.0.1", "10.0.0.1", "at the member"},
+      {"10.0.0.1", "", "127.0.0.1", "listens"},  // behind a proxy
+      {"10.0.0.1", "", "10.0.1.1", "nobody"},
+      {"10.0.0.1", "10.0.1.1", "::", "listens"},
+      {"10.0.0.1", "10.0.1.1", "10.0.0.1", "nobody"},
+      {"10.0.0.1", "fe80::1%eth0", "fe80::1", "listens"},
+      {"10.0.0.1", "10.0.0.2", "0.0.0.0", "elsewhere"},
+      {"10.0.0.1", "N1", "10.0.1.1", "listens"},
+      {"10.0.0.1", "n1.example", "10.0.0.1", "listens"},
+      {"10.0.0.1", "n2.example", "0.0.0.0", "elsewhere"},
+      {"10.0.0.1", "n3.example", "0.0.0.0", "unknown"},
+      // Agents that share a machine do not share listeners.
+      {"127.0.0.2", "", "127.0.0.1", "nobody"},
+      {"127.0.0.2", "localhost", "::1", "listens"},
+  };
+  for (const auto& one : cases) {
+    const MachineNetwork network{ip(one.member),
+                                 "n1",
+                                 {ip("10.0.0.1"), ip("10.0.1.1"), ip("fe80::1")},
+                                 {ip(one.socket)},
+                                 {{"N1", {}}, {"n1.example", {ip("127.0.1.1")}}, {"n2.example", {ip("10.0.0.2")}}}};
+    const auto found = judge_listening(one.instance, 80, network);
+    EXPECT_STREQ(!found             ? "unknown"
+                 : found->at_member ? "at the member"
+                 : found->listens   ? "listens"
+                 : found->is_local  ? "nobody"
+                                    : "elsewhere",
+                 one.expected)
+        << one.instance << " " << one.socket;
+  }
+}
+
 TEST(ProcSockets, only_the_listeners_are_read) {
   std::istringstream v4(
       "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
@@ -78,7 +117,8 @@ TEST(ProcSockets, only_the_listeners_are_read) {
       "   2: 0100007F:0050 0100007F:C000 01 00000000:00000000 00:00000000 00000000     0        0 3 1 0 100\n"
       "   3: 0100007F:0051 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4 1 0 100\n");
   EXPECT_THAT(read_proc_listeners(v4),
-              ElementsAre(parse_address("127.0.0.1:8080").value(), parse_address("0.0.0.0:22").value()));
+              ElementsAre(parse_address("127.0.0.1:8080").value(), parse_address("0.0.0.0:22").value(),
+                          parse_address("127.0.0.1:81").value()));
   std::istringstream v6(
       "  sl  local_address                         remote_address                        st tx_queue rx_queue\n"
       "   0: 00000000000000000000000001000000:0050 00000000000000000000000000000000:0000 0A 00000000:00000000\n");

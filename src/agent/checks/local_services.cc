@@ -1,18 +1,23 @@
 #include "agent/checks/local_services.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
+#include <deque>
+#include <fstream>
 #include <map>
 #include <random>
+#include <set>
 #include <utility>
 
-#include "agent/checks/listeners.h"
 #include "agent/checks/machine.h"
+#include "agent/checks/port_watch.h"
 #include "agent/checks/probe.h"
 #include "agent/checks/saved_services.h"
 #include "agent/checks/service_publisher.h"
 #include "agent/checks/service_table.h"
-#include "agent/published.h"
 #include "base/listed.h"
 #include "hearsay/catalogue.h"
 #include "runtime/net/alarm.h"
@@ -23,10 +28,25 @@ namespace {
 
 constexpr Duration kPublishAgainAfter = std::chrono::seconds(10);
 
+// Empty without a file.
 std::string directory_of(const std::string& file) {
+  if (file.empty()) return "";
   const std::size_t slash = file.rfind('/');
-  if (file.empty() || slash == 0) return "/";
-  return slash == std::string::npos ? "." : file.substr(0, slash);
+  return slash == std::string::npos ? "." : file.substr(0, std::max<std::size_t>(slash, 1));
+}
+
+// The other half is for gossip and for clients.
+std::size_t descriptors_for_checks() {
+  rlimit limit{1024, 1024};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  return static_cast<std::size_t>(std::clamp<rlim_t>(limit.rlim_cur / 2, 1, SIZE_MAX));
+}
+
+// Empty: the system does not say.
+std::string id_of_boot() {
+  std::string id;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> id;
+  return id;
 }
 
 }  // namespace
@@ -36,12 +56,12 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
       : loop(on),
         cluster(to),
         log(lines),
-        table(std::random_device{}()),
-        listeners(on,
-                  [this](const std::string& id, bool listens) {
-                    table.on_listener(id, listens, clock.now());
-                    settle();
-                  }),
+        table(std::random_device{}(), descriptors_for_checks()),
+        ports(on,
+              [this](const std::string& id, Listening found) {
+                table.on_listener(id, found, clock.now());
+                settle();
+              }),
         machine(on, directory_of(path), [this] {
           table.on_machine(machine.checks());
           settle();
@@ -54,82 +74,101 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
       if (const auto self = weak.lock()) self->settle();
     });
     alarm->start();
-    publisher = std::make_shared<ServicePublisher>(cluster, log, [weak = weak_from_this()] {
+    publisher = std::make_shared<ServicePublisher>(cluster, log, [weak = weak_from_this()](const std::string& id) {
       const auto self = weak.lock();
       if (!self) return;
-      self->publish_again = later(self->clock.now().steady, kPublishAgainAfter);
+      self->unpublished.insert(id);
+      self->publish_again = std::min(self->publish_again, later(self->clock.now().steady, kPublishAgainAfter));
       self->alarm->set(Time{});  // settle() finds the next deadline
     });
-    table.on_machine(machine.checks());
   }
 
   void end() {
     alarm->close();
     for (const auto& [number, cancel] : probes) cancel();
     probes.clear();
-    if (file && restored) file->save(table.to_save(clock.now()));
+    if (file && restored) file->save(table.to_save(boot, clock.now()));
   }
 
   // Brings everything up to date after an input.
   void settle() {
     const Now now = clock.now();
-    for (const ServiceTable::Run& run : table.on_time(now)) {
-      probes[run.number] =
-          probe(loop, run.definition, [weak = weak_from_this(), number = run.number](const Probed& found) {
-            const auto self = weak.lock();
-            if (!self || self->probes.erase(number) == 0) return;
-            self->table.on_result(number, found, self->clock.now());
-            self->settle();
-          });
+    if (now.steady >= publish_again) {
+      publish_again = kNever;
+      for (const std::string& id : std::exchange(unpublished, {})) table.mark_changed(id);
+    }
+    for (const std::string& id : table.changed()) watch_port(id, now);
+    for (const ServiceTable::Run& run : table.on_time(now)) start(run);
+    for (const std::uint64_t run : table.take_ended()) {
+      if (const auto cancel = probes.extract(run)) cancel.mapped()();
     }
     for (const auto& [level, text] : table.take_lines()) log.write(level, text);
-    if (table.take_changed() || now.steady >= publish_again) publish();
+    // The member is first, so that none of its instances looks healthier than it is.
+    for (const std::string& id : table.take_changed()) {
+      if (id != on_trial) publish(id);
+    }
     const bool saves = file && restored;
-    if (saves && table.next_save() <= now.steady) file->save(table.to_save(now));
+    if (saves && table.next_save() <= now.steady) file->save(table.to_save(boot, now));
     alarm->set(first_of(table.next_deadline(), publish_again, saves ? table.next_save() : kNever));
   }
 
-  void publish() {
-    publish_again = kNever;
-    // Checks that were deregistered or replaced.
-    for (auto run = probes.begin(); run != probes.end();) {
-      if (table.awaits(run->first)) {
-        ++run;
-      } else {
-        run->second();
-        run = probes.erase(run);
-      }
-    }
-    listeners.watch(table.places());
-    publisher->publish(table.to_publish());
-    publisher->keep([this](const std::string& id) { return table.has(id); });
-    publisher->publish_health(table.member_health());
+  void watch_port(const std::string& id, Now now) {
+    const ServiceEntry* entry = table.find(id);
+    if (entry == nullptr) return;
+    const ServiceInstance& instance = entry->definition.instance;
+    if (const auto found = ports.watch(id, instance.address, instance.port)) table.on_listener(id, *found, now);
   }
 
-  // Instances may name the address of this member, which can change.
-  void learn_address() {
-    cluster.info([weak = weak_from_this()](const NodeInfo& info, const SocketCounters&, Now) {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->table.on_address(info.self.address);
-      self->listeners.watch(self->table.places());
-    });
+  void start(const ServiceTable::Run& run) {
+    probes[run.number] =
+        probe(loop, run.definition, [weak = weak_from_this(), number = run.number](const Probed& found) {
+          const auto self = weak.lock();
+          if (!self || self->probes.erase(number) == 0) return;
+          self->table.on_result(number, found, self->clock.now());
+          self->settle();
+        });
   }
 
-  // A caller that uses an id of another member learns where it is.
-  Result<void> or_elsewhere(Result<void> done, const std::string& id) const {
-    if (done || done.error().code != Errc::not_found) return done;
-    std::vector<std::string> members;
-    for (const ServiceSummary& service : cluster.read(ListServices{}).services) {
-      const auto view = cluster.read(ReadService{service.service});
-      if (!view) continue;
-      for (const FoundInstance& instance : view->instances) {
-        if (instance.id == id) members.push_back(instance.member);
-      }
+  void publish(const std::string& id) {
+    if (table.find(id) == nullptr) {
+      ports.forget(id);
+      publisher->withdraw(id);
+    } else if (const auto instance = table.to_publish(id)) {
+      publisher->publish(*instance);
     }
-    if (members.empty()) return done;
-    return fail(Errc::not_found, done.error().cause + " on this member",
-                "it is on " + base::listed(members) + ": ask the agent there");
+  }
+
+  // A change is published first, and enters the table only if that worked. So a refused one leaves nothing behind.
+  // Changes take turns, because each must be tried with the effects of those before it.
+  void submit(ServiceChange change, Done done) {
+    waiting.emplace_back(std::move(change), std::move(done));
+    try_waiting();
+  }
+
+  void try_waiting() {
+    while (!on_trial && !waiting.empty()) {
+      const auto instance = table.preview(waiting.front().first, clock.now());
+      if (!instance) {
+        answer_first(Failure(instance.error()));
+        continue;
+      }
+      on_trial = instance->id;
+      publisher->try_to_publish(*instance, [weak = weak_from_this()](const Result<void>& published) {
+        if (const auto self = weak.lock()) self->on_tried(published);
+      });
+    }
+  }
+
+  void on_tried(const Result<void>& published) {
+    table.mark_changed(*std::exchange(on_trial, std::nullopt));
+    answer_first(settled(published ? table.apply(std::move(waiting.front().first), clock.now()) : published));
+    try_waiting();
+  }
+
+  void answer_first(const Result<void>& result) {
+    const Done done = std::move(waiting.front().second);
+    waiting.pop_front();
+    done(result);
   }
 
   Result<void> settled(Result<void> done) {
@@ -140,14 +179,18 @@ struct LocalServices::Impl : std::enable_shared_from_this<LocalServices::Impl> {
   boost::asio::io_context& loop;
   Cluster& cluster;
   Log& log;
+  const std::string boot = id_of_boot();
   net::SystemClock clock;
   ServiceTable table;
-  Listeners listeners;
+  PortWatch ports;
   Machine machine;
   std::optional<ServicesFile> file;
   std::shared_ptr<net::Alarm> alarm;
   std::shared_ptr<ServicePublisher> publisher;
   std::map<std::uint64_t, std::function<void()>> probes;  // running ones, and how to end them
+  std::deque<std::pair<ServiceChange, Done>> waiting;
+  std::optional<std::string> on_trial;  // the entry of the first waiting change, while that is being published
+  std::set<std::string> unpublished;
   Time publish_again = kNever;
   bool restored = false;  // before that, the file must not be replaced
 };
@@ -159,48 +202,75 @@ LocalServices::LocalServices(boost::asio::io_context& loop, Cluster& cluster, Lo
 
 LocalServices::~LocalServices() { impl_->end(); }
 
-void LocalServices::configure(const std::vector<ServiceDefinition>& services) {
+void LocalServices::set_address(const Address& advertised) { impl_->ports.set_member(advertised); }
+
+void LocalServices::configure(const std::vector<ServiceDefinition>& services,
+                              std::vector<std::string> critical_machine_checks) {
   const Now now = impl_->clock.now();
+  impl_->table.set_critical_machine_checks(std::move(critical_machine_checks));
   impl_->table.configure(services, now);
-  if (!std::exchange(impl_->restored, true) && impl_->file) impl_->table.restore(impl_->file->load(), now);
-  impl_->learn_address();
+  if (!std::exchange(impl_->restored, true) && impl_->file)
+    impl_->table.restore(impl_->file->load(), impl_->boot, now);
   impl_->settle();
 }
 
-Result<void> LocalServices::add(ServiceDefinition service) {
-  if (auto fault = fault_of_published(RegisterService{service.instance}, impl_->cluster))
-    return Failure(*std::move(fault));
-  auto done = impl_->table.add(std::move(service), impl_->clock.now());
-  if (done) impl_->learn_address();
-  return impl_->settled(std::move(done));
+void LocalServices::add(ServiceDefinition service, OtherChecks others, Done done) {
+  impl_->submit(Registration{std::move(service), others}, std::move(done));
 }
 
-Result<void> LocalServices::add_check(const std::string& service, CheckDefinition check) {
-  return impl_->settled(impl_->table.add_check(service, std::move(check), impl_->clock.now()));
+void LocalServices::add_check(std::string service, CheckDefinition check, Done done) {
+  impl_->submit(AddedCheck{std::move(service), std::move(check)}, std::move(done));
 }
 
-Result<void> LocalServices::remove(const std::string& id) {
-  return impl_->settled(impl_->or_elsewhere(impl_->table.remove(id), id));
+void LocalServices::set_maintenance(const std::string& id, std::optional<std::string> reason, Done done) {
+  if (!reason) return done(impl_->settled(impl_->table.end_maintenance(id)));
+  impl_->submit(Maintenance{id, *std::move(reason)}, std::move(done));
 }
+
+Result<void> LocalServices::remove(const std::string& id) { return impl_->settled(impl_->table.remove(id)); }
 
 Result<void> LocalServices::remove_check(const std::string& id) {
   return impl_->settled(impl_->table.remove_check(id));
-}
-
-Result<void> LocalServices::set_maintenance(const std::string& id, std::optional<std::string> reason) {
-  return impl_->settled(impl_->or_elsewhere(impl_->table.set_maintenance(id, std::move(reason)), id));
 }
 
 Result<void> LocalServices::report(const std::string& check, Health health, std::string output) {
   return impl_->settled(impl_->table.report(check, health, output, impl_->clock.now()));
 }
 
+Error LocalServices::or_elsewhere(const Error& error, const std::string& id) const {
+  if (error.code != Errc::not_found) return error;
+  std::vector<std::string> members;
+  for (const ServiceSummary& service : impl_->cluster.read(ListServices{}).services) {
+    const auto view = impl_->cluster.read(ReadService{service.service});
+    if (!view) continue;
+    for (const FoundInstance& found : view->instances) {
+      if (found.id == id) members.push_back(found.member);
+    }
+  }
+  if (members.empty()) return error;
+  return {Errc::not_found, error.cause + " on this member",
+          "it is on " + base::listed(members) + ": ask the agent there"};
+}
+
 std::string LocalServices::saving_fault() const { return impl_->file ? impl_->file->fault() : ""; }
 
 std::vector<LocalInstance> LocalServices::instances() const { return impl_->table.instances(); }
 
+std::optional<LocalInstance> LocalServices::instance(const std::string& id) const {
+  const ServiceEntry* entry = id.empty() ? nullptr : impl_->table.find(id);
+  if (entry == nullptr) return std::nullopt;
+  return entry->local();
+}
+
+std::optional<std::string> LocalServices::maintenance(const std::string& id) const {
+  const ServiceEntry* entry = impl_->table.find(id);
+  return entry == nullptr ? std::nullopt : entry->maintenance;
+}
+
 std::vector<CheckStatus> LocalServices::member_checks() const { return impl_->table.member_checks(); }
 
-Health LocalServices::member_health() const { return impl_->table.member_health(); }
+std::vector<CheckStatus> LocalServices::machine_checks() const { return impl_->table.machine_checks(); }
+
+Health LocalServices::member_health() const { return worst_of(member_checks()); }
 
 }  // namespace hearsay::agent

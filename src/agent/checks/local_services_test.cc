@@ -33,6 +33,15 @@ class LocalServicesTest : public testing::Test {
     services_.reset();
     cluster_.asked.clear();
     services_.emplace(loop_, cluster_, log_, file());
+    services_->set_address(parse_address("127.0.0.1").value());
+  }
+  LocalServices::Done note_answer() {
+    return [this](const Result<void>& done) { answers_ += done ? "done " : "refused "; };
+  }
+  bool add(ServiceDefinition service) {
+    answers_.clear();
+    services_->add(std::move(service), OtherChecks::keep_added, note_answer());
+    return answers_ == "done ";
   }
   bool is_published_as(Health health) const {
     const auto* sent = cluster_.last<RegisterService>();
@@ -51,6 +60,7 @@ class LocalServicesTest : public testing::Test {
   RecordingCluster cluster_;
   Log log_{LogLevel::error, LogFormat::text};
   std::string directory_;
+  std::string answers_;
   std::optional<LocalServices> services_;
 };
 
@@ -68,17 +78,20 @@ TEST_F(LocalServicesTest, follow_a_server_that_ends_and_begins_again) {
   services_->configure({web});
   EXPECT_EQ(cluster_.last<RegisterService>(), nullptr) << "its check has not run yet";
   EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::passing); }));
-  loop_.poll();  // its port is seen with a listener
+  EXPECT_TRUE(cluster_.last<RegisterService>()->instance.listens);
   server.reset();
   EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::critical); }));
   EXPECT_EQ(cluster_.last<RegisterService>()->instance.checks.at(0).id, "process:web");
+  start();
+  services_->configure({web});
+  EXPECT_TRUE(is_published_as(Health::critical)) << "after a restart";
   server.emplace(loop_, place);
   EXPECT_TRUE(net::run_until(loop_, [&] { return is_published_as(Health::passing); }));
 }
 
 TEST_F(LocalServicesTest, survive_a_restart) {
   services_->configure({});
-  ASSERT_TRUE(services_->add(reporting("web")));
+  ASSERT_TRUE(add(reporting("web")));
   EXPECT_TRUE(is_published_as(Health::critical));
   ASSERT_TRUE(services_->report("service:web", Health::passing, "3 jobs"));
   EXPECT_TRUE(is_published_as(Health::passing));
@@ -95,6 +108,32 @@ TEST_F(LocalServicesTest, survive_a_restart) {
   EXPECT_TRUE(services_->instances().empty());
 }
 
+TEST_F(LocalServicesTest, what_cannot_be_published_is_refused_and_leaves_nothing_behind) {
+  services_->configure({});
+  ASSERT_TRUE(add(reporting("web")));
+  cluster_.refusal = Error{Errc::too_large, "too much", ""};
+  EXPECT_FALSE(add(reporting("db")));
+  CheckDefinition extra = reporting("").checks.at(0);
+  extra.id = "extra";
+  for (const char* id : {"web", ""}) {
+    services_->add_check(id, extra, note_answer());
+    services_->set_maintenance(id, "new disk", note_answer());
+  }
+  EXPECT_EQ(answers_, "refused refused refused refused refused ");
+  ASSERT_EQ(services_->instances().size(), 1u);
+  EXPECT_EQ(services_->instance("web")->checks.size(), 1u);
+  EXPECT_TRUE(services_->member_checks().empty());
+  EXPECT_EQ(cluster_.last<WriteState>(), nullptr);
+}
+
+TEST_F(LocalServicesTest, publish_why_the_member_is_not_healthy) {
+  services_->set_maintenance("", "new disk", note_answer());
+  EXPECT_EQ(answers_, "done ");
+  EXPECT_EQ(cluster_.last<PublishMemberChecks>()->checks.at(0).notes, "new disk");
+  EXPECT_EQ(cluster_.last<WriteState>()->writes.at(0).value, "critical");
+  EXPECT_TRUE(cluster_.last<WriteState>()->urgent);
+}
+
 TEST_F(LocalServicesTest, leave_no_file_without_a_registration) {
   services_->configure({});
   services_.reset();
@@ -107,9 +146,9 @@ TEST_F(LocalServicesTest, say_which_member_has_an_instance) {
   view.instances.emplace_back().id = "nix";
   view.instances[0].member = "bob";
   cluster_.known = std::make_shared<const ServiceView>(view);
-  const auto done = services_->set_maintenance("nix", "x");
+  const auto done = services_->remove("nix");
   ASSERT_FALSE(done);
-  EXPECT_EQ(describe(done.error()),
+  EXPECT_EQ(describe(services_->or_elsewhere(done.error(), "nix")),
             "there is no service with the id \"nix\" on this member; it is on bob: ask the agent there");
 }
 
@@ -126,7 +165,7 @@ TEST_F(LocalServicesTest, leave_a_file_that_cannot_be_read) {
   EXPECT_EQ(saved.load(), SavedServices{});
   EXPECT_NE(saved.fault().find("cannot read " + file()), std::string::npos) << saved.fault();
   services_->configure({});
-  ASSERT_TRUE(services_->add(reporting("web")));
+  ASSERT_TRUE(add(reporting("web")));
   EXPECT_EQ(services_->saving_fault(), saved.fault());
   start();
   EXPECT_TRUE(std::filesystem::is_directory(file()));

@@ -1,5 +1,6 @@
 #include "agent/checks/machine.h"
 
+#include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
@@ -19,6 +20,17 @@ constexpr unsigned kBeatsPerLook = 10;
 constexpr std::chrono::seconds kDiskPatience{10};
 
 }  // namespace
+
+bool is_among(const MachineCheck& check, const std::vector<std::string>& names) {
+  return std::ranges::find(names, std::string_view(check.id).substr(kMachineCheckId.size())) != names.end();
+}
+
+Health health_of(const MachineCheck& check, bool counts) {
+  const Health found = check.found.health;
+  if (!counts) return std::min(found, Health::warning);
+  const bool has_two_levels = check.id == "machine:disk" || check.id == "machine:memory";
+  return has_two_levels || found == Health::passing ? found : Health::critical;
+}
 
 struct Machine::Impl : std::enable_shared_from_this<Machine::Impl> {
   struct SystemFigures {

@@ -29,9 +29,10 @@ bool is_given(const boost::json::value& value) {
   return !value.is_null();
 }
 
-// Whether anything in it, however deep, is neither empty nor false.
+// Whether anything in it, however deep, is neither empty, zero nor false.
 bool says_something(const boost::json::value& value) {
   if (const auto* flag = value.if_bool()) return *flag;
+  if (value == 0 || value == "0s") return false;
   if (const auto* list = value.if_array()) return std::ranges::any_of(*list, says_something);
   if (const auto* table = value.if_object()) {
     return std::ranges::any_of(*table, [](const auto& entry) { return says_something(entry.value()); });
@@ -58,7 +59,7 @@ const boost::json::value* ObjectReader::take(Names names) {
       if (!is_given(*entry.value)) continue;
       if (found == nullptr) {
         found = &entry;
-      } else if (source_ != Source::consul && *found->value != *entry.value) {
+      } else if (*found->value != *entry.value) {
         refuse(key_in_quotes(found->key) + " and " + key_in_quotes(entry.key) + " differ, and mean the same",
                "keep one of them");
       }
@@ -181,7 +182,7 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   return otherwise;
 }
 
-Duration ObjectReader::duration(Names names, Duration otherwise, Duration least) {
+Duration ObjectReader::duration(Names names, Duration otherwise, Duration least, bool consul_raises) {
   const auto* value = find(names);
   if (value == nullptr) return otherwise;
   std::optional<Duration> read;
@@ -200,7 +201,8 @@ Duration ObjectReader::duration(Names names, Duration otherwise, Duration least)
     return otherwise;
   }
   if (*read >= least) return *read;
-  if (source_ == Source::consul) return *read == Duration::zero() ? otherwise : least;
+  if (source_ == Source::consul && *read == Duration::zero()) return otherwise;
+  if (source_ == Source::consul && consul_raises) return least;
   refuse(name + " is " + duration_text(*read), "use " + duration_text(least) + " or more");
   return otherwise;
 }
@@ -211,7 +213,6 @@ void ObjectReader::refuse(std::string cause, std::string cure) {
 
 std::optional<Error> ObjectReader::fault() const {
   if (fault_) return fault_;
-  if (source_ == Source::consul) return last_;
   const auto unknown = std::ranges::find(entries_, false, &Entry::used);
   if (unknown == entries_.end()) return last_;
   const std::string_view near = closest(unknown->key, known_);

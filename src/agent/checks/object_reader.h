@@ -34,8 +34,8 @@ class ObjectReader {
 
   // Null: not given.
   const boost::json::value* find(Names names);
-  // These are for keys that are known, but not supported: they are not suggested. A key that only has empty and
-  // false values, however deep, is not there.
+  // These are for keys that are known, but not supported: they are not suggested. A key that only has empty,
+  // zero and false values, however deep, is not there.
   bool has(std::string_view name);
   bool has_table(std::string_view name);
   void ignore(std::string_view name) { take({name}); }
@@ -50,8 +50,9 @@ class ObjectReader {
   Table table(Names names, std::size_t count_max, std::size_t bytes_max);
   bool flag(Names names);
   std::uint64_t number(Names names, std::uint64_t otherwise, std::uint64_t least, std::uint64_t most);
-  // "10s". Consul's clients also write nanoseconds, and get the least duration instead of a fault, as in Consul.
-  Duration duration(Names names, Duration otherwise, Duration least);
+  // "10s". Consul's clients also write nanoseconds, and zero for none. With `consul_raises`, they get the least
+  // duration instead of an error.
+  Duration duration(Names names, Duration otherwise, Duration least, bool consul_raises = false);
 
   // Notes a fault, unless there is one.
   void refuse(std::string cause, std::string cure);

@@ -36,8 +36,9 @@ std::vector<Address> read_proc_listeners(std::istream& from) {
   std::vector<Address> found;
   std::string line, number, local, remote, state;
   std::getline(from, line);  // the names of the columns
-  while (from >> number >> local >> remote >> state && state == kListens) {
-    if (const Address address = address_of_hex(local); address.valid()) found.push_back(address);
+  while (from >> number >> local >> remote >> state) {
+    const Address address = state == kListens ? address_of_hex(local) : Address{};
+    if (address.valid()) found.push_back(address);
     std::getline(from, line);
   }
   return found;

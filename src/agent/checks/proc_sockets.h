@@ -8,7 +8,7 @@
 
 namespace hearsay::agent {
 
-// Reads only the beginning: the kernel lists listeners before all connections, of which there may be many.
+// Reads all lines: Linux lists listeners before connections, but gVisor does not.
 std::vector<Address> read_proc_listeners(std::istream& from);
 
 }  // namespace hearsay::agent

@@ -42,6 +42,24 @@ std::optional<SavedReport> read_report(const boost::json::value& from) {
                      WallTime(std::chrono::milliseconds(until->get_int64()))};
 }
 
+// Reads the keys that version 0.3 does not write.
+void read_additions(const boost::json::object& all, SavedServices& to) {
+  if (const auto* boot = all.if_contains("boot"); boot != nullptr && boot->is_string())
+    to.boot = std::string_view(boot->get_string());
+  if (const auto* listeners = all.if_contains("listeners"); listeners != nullptr && listeners->is_object()) {
+    for (const auto& [id, entry] : listeners->get_object()) {
+      if (!entry.is_object()) continue;
+      ObjectReader from(entry.get_object(), Source::api);
+      const auto port = static_cast<std::uint16_t>(from.number({"port"}, 0, 1, 65535));
+      if (port != 0) to.listeners[id] = {port, from.flag({"gone"})};
+    }
+  }
+  if (const auto* ids = all.if_contains("enable_tag_override"); ids != nullptr && ids->is_object()) {
+    for (ServiceDefinition& service : to.services)
+      service.instance.enable_tag_override = ids->get_object().contains(service.instance.id);
+  }
+}
+
 // The whole file: with many services it is longer than those that people write.
 Result<std::string> read_saved(const std::string& path) {
   auto text = disk::read_file(path);
@@ -65,7 +83,12 @@ std::string cure_for_unreadable(const std::string& path, const Error& error) {
 
 std::string encode_services(const SavedServices& saved) {
   boost::json::array services;
-  for (const ServiceDefinition& service : saved.services) services.emplace_back(definition_view(service));
+  boost::json::object tag_overrides;
+  for (const ServiceDefinition& service : saved.services) {
+    boost::json::object view = definition_view(service);
+    if (view.erase("enable_tag_override") != 0) tag_overrides[service.instance.id] = true;
+    services.emplace_back(std::move(view));
+  }
   boost::json::array checks;
   for (const auto& [service, check] : saved.checks) {
     boost::json::object view = definition_view(check);
@@ -79,11 +102,17 @@ std::string encode_services(const SavedServices& saved) {
     reports[id] = boost::json::object{
         {"health", name_of(report.health)}, {"output", report.output}, {"until", unix_ms(report.until)}};
   }
-  const boost::json::object all{{"version", kServicesFormat},
-                                {"services", std::move(services)},
-                                {"checks", std::move(checks)},
-                                {"maintenance", std::move(maintenance)},
-                                {"reports", std::move(reports)}};
+  boost::json::object listeners;
+  for (const auto& [id, listener] : saved.listeners)
+    listeners[id] = boost::json::object{{"port", listener.port}, {"gone", listener.is_gone}};
+  boost::json::object all{{"version", kServicesFormat},
+                          {"services", std::move(services)},
+                          {"checks", std::move(checks)},
+                          {"maintenance", std::move(maintenance)},
+                          {"reports", std::move(reports)}};
+  if (!listeners.empty()) all["listeners"] = std::move(listeners);
+  if (!saved.boot.empty()) all["boot"] = saved.boot;
+  if (!tag_overrides.empty()) all["enable_tag_override"] = std::move(tag_overrides);
   return disk::pretty(all) + "\n";
 }
 
@@ -111,7 +140,7 @@ Result<SavedServices> decode_services(std::string_view text, std::vector<std::st
     if (one) {
       to.push_back(*std::move(one));
     } else {
-      faults.push_back(one.error().cause);
+      faults.push_back(describe(one.error()));
     }
   };
   for (const auto& entry : services->get_array()) take(entry, read_service, saved.services);
@@ -122,6 +151,7 @@ Result<SavedServices> decode_services(std::string_view text, std::vector<std::st
   for (const auto& [id, entry] : reports->get_object()) {
     if (auto report = read_report(entry)) saved.reports[id] = *std::move(report);
   }
+  read_additions(*all, saved);
   return saved;
 }
 
@@ -170,14 +200,11 @@ std::string ServicesFile::fault() const {
   return fault_;
 }
 
-void ServicesFile::save(const SavedServices& services) {
+void ServicesFile::save(SavedServices services) {
   if (keeps_file_) return;
-  std::string text = encode_services(services);
-  if (text == latest_) return;
-  latest_ = text;
   {
     const std::lock_guard lock(mutex_);
-    waiting_ = std::move(text);
+    waiting_ = std::move(services);
   }
   wake_.notify_one();
   if (thread_.joinable()) return;
@@ -185,7 +212,6 @@ void ServicesFile::save(const SavedServices& services) {
     thread_ = net::start_thread("hearsay save", [this] { run(); });
   } catch (const std::system_error& error) {
     log_.error(std::string("the registered services are not saved: no thread: ") + error.what());
-    latest_.clear();  // the next change tries again
   }
 }
 
@@ -199,10 +225,13 @@ void ServicesFile::run() {
     } else {
       wake_.wait(lock, has_work);
     }
-    if (waiting_) text = std::exchange(waiting_, std::nullopt);
+    const std::optional<SavedServices> services = std::exchange(waiting_, std::nullopt);
     const bool last = ending_;
     std::string fault = fault_;
     lock.unlock();
+    if (services) {
+      if (std::string encoded = encode_services(*services); encoded != latest_) text = latest_ = std::move(encoded);
+    }
     if (text) {
       const auto written = disk::replace_file(path_, *text, "--data-dir");
       if (!written && fault.empty())

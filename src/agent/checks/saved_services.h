@@ -1,8 +1,10 @@
-// What an agent keeps of its services across restarts: registrations over HTTP, maintenance, and what applications
-// reported. It is a JSON file that is replaced, never changed.
+// What an agent keeps of its services across restarts: registrations over HTTP, maintenance, and the last known
+// health. It is a JSON file that is replaced, never changed. Releases ignore top-level keys that they do not know,
+// but refuse registrations with unknown keys, so new facts go to the top level.
 #pragma once
 
 #include <condition_variable>
+#include <cstdint>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -18,12 +20,19 @@
 
 namespace hearsay::agent {
 
-// The last report for a check of the kind ttl.
+// The last result of a check.
 struct SavedReport {
   Health health = Health::critical;
   std::string output{};
-  WallTime until{};
+  WallTime until{};  // for the kind ttl
   bool operator==(const SavedReport&) const = default;
+};
+
+// A port on which the process of an instance has listened.
+struct SavedListener {
+  std::uint16_t port = 0;
+  bool is_gone = false;
+  bool operator==(const SavedListener&) const = default;
 };
 
 struct SavedServices {
@@ -32,6 +41,8 @@ struct SavedServices {
       checks;                                      // added by themselves, with the id of their instance
   std::map<std::string, std::string> maintenance;  // the reason by instance; "": the whole member
   std::map<std::string, SavedReport> reports;      // by check
+  std::map<std::string, SavedListener> listeners;  // by instance
+  std::string boot;                                // the run of the machine in which the results were found
   bool operator==(const SavedServices&) const = default;
 };
 
@@ -40,8 +51,8 @@ std::string encode_services(const SavedServices& services);
 // the text as a whole is damaged.
 Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& faults);
 
-// Writes in its own thread, because a disk may take seconds. Only the latest text is written. If that fails, it is
-// tried again every 10 s, and at the end.
+// Encodes and writes in its own thread, because a disk may take seconds. Only the latest text is written. If that
+// fails, it is tried again every 10 s, and at the end.
 class ServicesFile {
  public:
   ServicesFile(std::string path, Log& log) : path_(std::move(path)), log_(log) {}
@@ -54,7 +65,7 @@ class ServicesFile {
   // cannot be read stays as it is: from then on, save() does nothing.
   SavedServices load();
   // Does nothing if this is what the file has.
-  void save(const SavedServices& services);
+  void save(SavedServices services);
   // Why the latest services are not saved, with the cure; empty: they are, or nobody has tried yet.
   std::string fault() const;
 
@@ -63,12 +74,12 @@ class ServicesFile {
 
   const std::string path_;
   Log& log_;
-  std::string latest_ = encode_services({});
+  std::string latest_ = encode_services({});  // after load(), only the thread uses it
   bool keeps_file_ = false;
   mutable std::mutex mutex_;
   std::string fault_;
   std::condition_variable wake_;
-  std::optional<std::string> waiting_;
+  std::optional<SavedServices> waiting_;
   bool ending_ = false;
   std::thread thread_;  // begins with the first save
 };

@@ -6,56 +6,82 @@
 
 namespace hearsay::agent {
 
-void ServicePublisher::publish(const std::vector<ServiceInstance>& instances) {
-  for (const ServiceInstance& instance : instances) {
-    const std::string& id = instance.id;
-    if (const auto told = told_.find(id);
-        told != told_.end() && !told->second.was_refused && told->second.instance == instance) {
-      continue;
-    }
-    const std::uint64_t number = ++numbers_;
-    told_[id] = {instance, number};
-    cluster_.ask(RegisterService{instance}, [weak = weak_from_this(), id, number](const Result<NodeState>& done) {
-      const auto self = weak.lock();
-      if (!self || done) return;
-      // A later one may have been sent meanwhile.
-      const auto told = self->told_.find(id);
-      if (told == self->told_.end() || told->second.number != number) return;
-      told->second.was_refused = true;
-      self->log_refused("the service \"" + id + "\"", done.error());
-      self->failed_();
+void ServicePublisher::publish(const ServiceInstance& instance) {
+  const auto told = told_.find(instance.id);
+  const bool is_told =
+      told != told_.end() && !told->second.was_refused &&
+      (instance.id.empty() ? told->second.instance.checks == instance.checks : told->second.instance == instance);
+  if (!is_told) {
+    send(instance, [this, id = instance.id, health = instance.health](const Result<void>& done) {
+      if (done) return;
+      // A later one may have been accepted meanwhile.
+      const auto latest = told_.find(id);
+      if (latest == told_.end() || !latest->second.was_refused) return;
+      log_refused(id.empty() ? "the list of this member's checks" : "the service \"" + id + "\"", done.error());
+      // An earlier description must not say that it is still healthy.
+      if (!id.empty() && health == Health::critical) deregister(id);
+      failed_(id);
     });
   }
-}
-
-void ServicePublisher::keep(const std::function<bool(const std::string& id)>& is_there) {
-  for (auto told = told_.begin(); told != told_.end();) {
-    if (is_there(told->first)) {
-      ++told;
-      continue;
-    }
-    // not_found: it was never accepted.
-    cluster_.ask(DeregisterService{told->first}, [weak = weak_from_this()](const Result<NodeState>& done) {
-      const auto self = weak.lock();
-      if (self && !done && done.error().code != Errc::not_found)
-        self->log_refused("the end of a service", done.error());
-    });
-    told = told_.erase(told);
-  }
-}
-
-void ServicePublisher::publish_health(Health health) {
-  health_ = health;
+  if (!instance.id.empty()) return;
+  health_ = instance.health;
   write_health();
+}
+
+void ServicePublisher::try_to_publish(const ServiceInstance& instance, Done done) {
+  if (!instance.id.empty()) return send(instance, std::move(done));
+  send(instance, [this, health = instance.health, done = std::move(done)](const Result<void>& sent) {
+    if (!sent) return done(sent);
+    health_ = health;
+    health_done_ = done;
+    write_health();
+  });
+}
+
+// `done` is not called after this object is gone.
+void ServicePublisher::send(const ServiceInstance& instance, Done done) {
+  const std::uint64_t number = ++numbers_;
+  told_[instance.id] = {instance, number};
+  auto answered = [weak = weak_from_this(), id = instance.id, number,
+                   done = std::move(done)](const Result<NodeState>& answer) {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (answer) return done({});
+    if (const auto told = self->told_.find(id); told != self->told_.end() && told->second.number == number)
+      told->second.was_refused = true;
+    done(Failure(answer.error()));
+  };
+  if (instance.id.empty()) {
+    cluster_.ask(PublishMemberChecks{instance.checks}, std::move(answered));
+  } else {
+    cluster_.ask(RegisterService{instance, true}, std::move(answered));
+  }
+}
+
+void ServicePublisher::withdraw(const std::string& id) {
+  if (told_.erase(id) != 0) deregister(id);
+}
+
+void ServicePublisher::deregister(const std::string& id) {
+  cluster_.ask(DeregisterService{id, true}, [weak = weak_from_this()](const Result<NodeState>& done) {
+    const auto self = weak.lock();
+    // not_found: it was never accepted.
+    if (self && !done && done.error().code != Errc::not_found)
+      self->log_refused("the end of a service", done.error());
+  });
 }
 
 // One write at a time, so that the answer tells whether the key is ours.
 void ServicePublisher::write_health() {
-  if (writes_health_ || health_ == told_health_.value_or(Health::passing)) return;
+  if (writes_health_) return;
+  if (health_ == told_health_.value_or(Health::passing)) {
+    if (const Done waiting = std::exchange(health_done_, nullptr)) waiting({});
+    return;
+  }
   StateWrite write{std::string(state_keys::kHealth), name_of(health_)};
   if (!told_health_) write.if_version = 0;
   writes_health_ = true;
-  cluster_.ask(WriteState{{std::move(write)}},
+  cluster_.ask(WriteState{.writes = {std::move(write)}, .brief = true, .urgent = true},
                [weak = weak_from_this(), health = health_](const Result<NodeState>& done) {
                  const auto self = weak.lock();
                  if (!self) return;
@@ -64,10 +90,17 @@ void ServicePublisher::write_health() {
                    self->told_health_ = health;
                    return self->write_health();
                  }
-                 if (!self->told_health_ && done.error().code == Errc::wrong_state)
-                   return;  // somebody else has set it
+                 const bool is_foreign = !self->told_health_ && done.error().code == Errc::wrong_state;
+                 if (const Done waiting = std::exchange(self->health_done_, nullptr)) {
+                   if (!is_foreign) return waiting(Failure(done.error()));
+                   return waiting(fail(Errc::wrong_state,
+                                       "the value \"health\" of this member was set by hand, so its checks and "
+                                       "its maintenance have no effect",
+                                       "delete that value, also from [state] in the configuration"));
+                 }
+                 if (is_foreign) return;
                  self->log_refused("the health of this member", done.error());
-                 self->failed_();
+                 self->failed_("");
                });
 }
 

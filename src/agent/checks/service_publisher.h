@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "agent/cluster.h"
 #include "agent/log.h"
@@ -16,19 +15,26 @@
 
 namespace hearsay::agent {
 
+// The id "" stands for the whole member, of which only the checks and the health are published. The latter is the
+// state key "health". If somebody else has set that key, such as [state] in the configuration, it stays as it is.
+// Passing is published only after something worse.
+//
 // Belongs to the loop's thread. The cluster and the log must outlive its answers.
 class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
  public:
-  // `failed` is called when something was not accepted, so that the caller tries again in a while.
-  ServicePublisher(Cluster& cluster, Log& log, std::function<void()> failed)
-      : cluster_(cluster), log_(log), failed_(std::move(failed)) {}
+  using Done = std::function<void(const Result<void>&)>;
 
-  void publish(const std::vector<ServiceInstance>& instances);
-  // Deregisters all instances for which this is false.
-  void keep(const std::function<bool(const std::string& id)>& is_there);
-  // Publishes the state key "health". If somebody else has set it, such as [state] in the configuration, it stays
-  // as it is. Passing is published only after something worse.
-  void publish_health(Health health);
+  // `failed` is called when publish() did not succeed, so that the caller tries again in a while.
+  ServicePublisher(Cluster& cluster, Log& log, std::function<void(const std::string& id)> failed)
+      : cluster_(cluster), log_(log), failed_(std::move(failed)) {
+    told_.try_emplace("");
+  }
+
+  void publish(const ServiceInstance& instance);
+  // The same, but the caller learns the result, and an error is not logged. REQUIRES: nothing else is published
+  // with this id until `done` is called.
+  void try_to_publish(const ServiceInstance& instance, Done done);
+  void withdraw(const std::string& id);
 
  private:
   struct Told {
@@ -36,17 +42,20 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
     std::uint64_t number = 0;
     bool was_refused = false;
   };
+  void send(const ServiceInstance& instance, Done done);
+  void deregister(const std::string& id);
   void write_health();
   void log_refused(const std::string& what, const Error& error);
 
   Cluster& cluster_;
   Log& log_;
-  std::function<void()> failed_;
+  std::function<void(const std::string& id)> failed_;
   std::map<std::string, Told> told_;
   std::uint64_t numbers_ = 0;
   Health health_ = Health::passing;
   std::optional<Health> told_health_;  // none: the key is not ours
   bool writes_health_ = false;
+  Done health_done_;  // null: nobody waits for it
   std::string logged_;
 };
 

@@ -1,7 +1,8 @@
 // The instances and checks of this agent, and what follows from them: the health of each instance, the next run of
 // each check, the lines for the log. Has no timer, network or file; LocalServices has these.
 //
-// After any input, call on_time(). It brings everything up to date, and returns the checks to run.
+// After any input, call on_time(). It brings everything up to date, and returns the checks to run. An input costs
+// time only for the entries that it concerns. The id "" stands for the whole member.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "agent/checks/check.h"
-#include "agent/checks/local_services.h"
 #include "agent/checks/machine.h"
 #include "agent/checks/probe.h"
 #include "agent/checks/saved_services.h"
-#include "hearsay/address.h"
+#include "agent/checks/service_entry.h"
 #include "hearsay/host.h"
 
 namespace hearsay::agent {
-
-// So many checks run at the same time; others wait.
-inline constexpr std::size_t kRunningChecksMax = 100;
 
 class ServiceTable {
  public:
@@ -37,90 +33,105 @@ class ServiceTable {
     std::string text;
   };
 
-  // `seed` spreads the runs of checks.
-  explicit ServiceTable(std::uint64_t seed) : random_(static_cast<std::minstd_rand::result_type>(seed)) {}
+  // `seed` spreads the runs of checks. Running checks may use this many file descriptors; others wait.
+  ServiceTable(std::uint64_t seed, std::size_t descriptors);
 
   // As in LocalServices.
   void configure(const std::vector<ServiceDefinition>& services, Now now);
-  Result<void> add(ServiceDefinition service, Now now) { return put(std::move(service), false, now); }
-  Result<void> add_check(const std::string& service, CheckDefinition check, Now now);
+  void set_critical_machine_checks(std::vector<std::string> names);
   Result<void> remove(const std::string& id);
   Result<void> remove_check(const std::string& id);
-  Result<void> set_maintenance(const std::string& id, std::optional<std::string> reason);
+  Result<void> end_maintenance(const std::string& id);
   Result<void> report(const std::string& check, Health health, std::string_view output, Now now);
   std::vector<LocalInstance> instances() const;
-  std::vector<CheckStatus> member_checks() const;
+  std::vector<CheckStatus> member_checks() const { return checks_of(entries_.at("")); }
+  std::vector<CheckStatus> machine_checks() const;
+  // Null: there is none.
+  const ServiceEntry* find(const std::string& id) const;
+
+  // What to_publish() would return after this change. Errors: those of apply().
+  Result<ServiceInstance> preview(ServiceChange change, Now now) const;
+  Result<void> apply(ServiceChange change, Now now);
 
   void on_result(std::uint64_t run, const Probed& found, Now now);
-  void on_listener(const std::string& id, bool listens, Now now);
-  void on_machine(std::vector<MachineCheck> checks);
-  // The address of this member.
-  void on_address(const Address& own) { own_ = own; }
+  void on_listener(const std::string& id, Listening found, Now now);
+  void on_machine(const std::vector<MachineCheck>& checks);
   std::vector<Run> on_time(Now now);
   Time next_deadline() const;
 
-  // For each instance that serves on this machine, where its process may listen. Empty before on_address().
-  std::map<std::string, std::vector<Address>> places() const;
-  // The result of this run is still needed.
-  bool awaits(std::uint64_t run) const;
-  bool has(const std::string& id) const { return instances_.contains(id); }
-  // What to tell the cluster. A new instance is left out until its checks have run, for at most a second: it would
-  // otherwise be critical for a moment, after each restart of the agent.
-  std::vector<ServiceInstance> to_publish() const;
-  Health member_health() const;
+  // What to tell the cluster; of the member, only its health and checks. None: nothing yet. An instance from the
+  // configuration or the file waits for the first results of its new checks, for at most a second, so that it is
+  // not critical for a moment. REQUIRES: find(id).
+  std::optional<ServiceInstance> to_publish(const std::string& id) const;
 
-  // Whether to_publish() or places() may have changed since the last call.
-  bool take_changed() { return std::exchange(changed_, false); }
+  // The entries that have appeared, changed or disappeared since take_changed().
+  const std::set<std::string>& changed() const { return changed_; }
+  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  void mark_changed(const std::string& id) { changed_.insert(id); }
+  // The runs whose results are not needed any more.
+  std::set<std::uint64_t> take_ended() { return std::exchange(ended_, {}); }
   std::vector<LogLine> take_lines() { return std::exchange(lines_, {}); }
 
-  // Whether to_save() has something that must survive a crash.
-  bool must_save() const { return unsaved_; }
-  // When to call to_save(): at most once a second, because it describes everything anew. kNever: nothing has
-  // changed.
+  // When to call to_save(): at most once a second, because it describes everything. kNever: nothing has changed
+  // that must survive a crash.
   Time next_save() const { return unsaved_ ? save_from_ : kNever; }
-  SavedServices to_save(Now now);
+  // `boot` identifies the present run of this machine.
+  SavedServices to_save(const std::string& boot, Now now);
   // Continues with what was saved. Instances that are there already win.
-  void restore(const SavedServices& saved, Now now);
+  void restore(const SavedServices& saved, const std::string& boot, Now now);
 
  private:
-  struct Instance {
-    ServiceDefinition definition;
-    bool configured = false;
-    std::optional<std::string> maintenance;
-    bool is_deserted = false;           // nobody listens on its port any more
-    std::optional<Time> waits_until{};  // for the first results of its checks
-  };
-  struct Check {
-    std::string service;
-    bool was_added = false;  // by itself, so it stays when its instance is registered again
-    std::uint64_t number = 0;
-    RunningCheck check;
-    Time saved_until{};  // what the file has is valid until then
-  };
+  using Check = ServiceEntry::Check;
+  using Deadlines = std::set<std::pair<Time, std::string>>;
 
-  Result<void> put(ServiceDefinition service, bool configured, Now now);
-  void put_check(const std::string& service, const CheckDefinition& definition, bool was_added, Now now);
+  std::optional<Error> refusal_of(const ServiceChange& change, const std::string& id) const;
+  std::optional<Error> refusal_of(const CheckDefinition& check, const std::string& service) const;
+  Result<void> apply_quietly(ServiceChange change, Now now);
+  void set_wait(ServiceEntry& entry, Time until);
   void erase(const std::string& id);
-  std::optional<Error> fault_of_check(const CheckDefinition& check, const std::string& service) const;
-  std::vector<Address> places_of(const ServiceInstance& instance) const;
-  std::size_t running() const;
-  std::vector<Run> start_due(Time now);
-  void deregister_critical(Time now);
+  std::vector<CheckStatus> checks_of(const ServiceEntry& entry) const;
+  ServiceInstance published(const ServiceEntry& entry) const;
+
+  // A check is taken out of the indexes before it changes, and put in again afterwards.
+  void index(const ServiceEntry& entry, const Check& check);
+  void unindex(const ServiceEntry& entry, const Check& check);
+  // Calls `change(check)` in this way. If it returns true, the check has a new health. REQUIRES: it exists.
+  template <class Change>
+  void update(const std::string& id, const Change& change) {
+    ServiceEntry& entry = entries_.at(owners_.at(id));
+    Check& check = entry.checks.at(id);
+    unindex(entry, check);
+    const bool has_new_health = change(check);
+    index(entry, check);
+    if (has_new_health) note(entry, check);
+  }
+
+  void on_timer(const std::string& id, Now now);
   void follow_aliases(Now now);
-  std::string title(const std::string& service) const;
-  void log_replaced(const std::string& id);
+  void restore_report(const std::string& id, const SavedReport& report, bool has_rebooted, Now now);
+  void log_replaced(const ServiceEntry& entry);
   void log(Health health, std::string text);
-  void note(const Check& check);
+  void note(const ServiceEntry& entry, const Check& check);
 
   std::minstd_rand random_;
-  std::map<std::string, Instance> instances_;
-  std::map<std::string, Check> checks_;  // by id
-  std::vector<MachineCheck> machine_;
-  std::optional<std::string> maintenance_;  // of the whole member
-  Address own_{};
+  std::map<std::string, ServiceEntry> entries_;
+  std::map<std::string, MachineCheck> machine_;
+  std::vector<std::string> critical_machine_checks_;
+
+  // Indexes, with the ids of checks.
+  std::map<std::string, std::string> owners_;                // the entry of each check
+  std::set<std::pair<std::string, std::string>> followers_;  // aliases, after the instance that they follow
+  std::map<std::uint64_t, std::string> runs_;
+  Deadlines due_;     // of runs
+  Deadlines timers_;  // of reports, and of deregistrations
+  Deadlines waits_;   // ServiceEntry::waits_until, with the ids of entries
+
+  std::size_t descriptors_max_;
+  std::size_t descriptors_ = 0;
   std::uint64_t numbers_ = 0;
+  std::set<std::uint64_t> ended_;
   std::vector<LogLine> lines_;
-  bool changed_ = false;
+  std::set<std::string> changed_;
   bool unsaved_ = false;
   Time save_from_{};
 };

@@ -1,6 +1,7 @@
 // /v1/agent/service and /v1/agent/check: registers services and checks of this agent, and takes reports about them.
 #include "agent/checks/definition.h"
 #include "agent/checks/local_services.h"
+#include "agent/checks/object_reader.h"
 #include "agent/consul/endpoint.h"
 #include "http/json.h"
 
@@ -17,6 +18,10 @@ http::Response registration_answer(const Result<void>& done) {
   return response;
 }
 
+LocalServices::Done answer_when_published(const Reply& reply) {
+  return [reply](const Result<void>& done) { reply->respond(registration_answer(done)); };
+}
+
 // Answers with the error if the body is no object.
 std::optional<json::object> read_object(const Call& call, const Reply& reply) {
   auto body = http::parse_body(call.request.body);
@@ -28,9 +33,13 @@ std::optional<json::object> read_object(const Call& call, const Reply& reply) {
 void register_service(const Context& context, const Call& call, const Reply& reply) {
   const auto body = read_object(call, reply);
   if (!body) return;
+  const auto replaces = read_switch(call.request, "replace-existing-checks");
+  if (!replaces)
+    return reply->respond(text_answer(400, "Invalid value for replace-existing-checks: it is true or false"));
   auto service = read_service(*body, Source::consul);
   if (!service) return reply->respond(error_answer(service.error()));
-  reply->respond(registration_answer(context.services.add(*std::move(service))));
+  context.services.add(*std::move(service), *replaces ? OtherChecks::remove : OtherChecks::keep,
+                       answer_when_published(reply));
 }
 
 void register_check(const Context& context, const Call& call, const Reply& reply) {
@@ -38,7 +47,7 @@ void register_check(const Context& context, const Call& call, const Reply& reply
   if (!body) return;
   auto check = read_check(*body, Source::consul);
   if (!check) return reply->respond(error_answer(check.error()));
-  reply->respond(registration_answer(context.services.add_check(check->first, std::move(check->second))));
+  context.services.add_check(check->first, std::move(check->second), answer_when_published(reply));
 }
 
 void deregister_service(const Context& context, const Call& call, const Reply& reply) {
@@ -69,16 +78,13 @@ void report_note(const Context& context, const Call& call, const Reply& reply) {
 void update_check(const Context& context, const Call& call, const Reply& reply) {
   const auto body = read_object(call, reply);
   if (!body) return;
-  std::string status;
-  std::string output;
-  for (const auto& entry : *body) {
-    std::string key(entry.key().data(), entry.key().size());
-    for (char& c : key) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    if (!entry.value().is_string()) continue;
-    const std::string value(entry.value().get_string().data(), entry.value().get_string().size());
-    if (key == "status") status = value;
-    if (key == "output") output = value;
-  }
+  ObjectReader from(*body, Source::consul);
+  const std::string status = from.text({"status"});
+  // An output may have any length and any characters, because it is cut and cleaned.
+  const json::value* given = from.find({"output"});
+  if (given != nullptr && !given->is_string()) from.refuse("\"output\" is not a text", "put it into quotes");
+  if (const auto error = from.fault()) return reply->respond(error_answer(*error));
+  std::string output(given == nullptr ? std::string_view() : std::string_view(given->get_string()));
   const auto health = read_health(status);
   if (!health) {
     return reply->respond(text_answer(
@@ -92,8 +98,10 @@ void set_maintenance(const Context& context, const Call& call, const Reply& repl
   if (value_of(call.request, "enable").empty())
     return reply->respond(text_answer(400, "Missing value for enable: it is true or false"));
   if (!enable) return reply->respond(text_answer(400, "Invalid value for enable: it is true or false"));
-  const auto reason = *enable ? std::optional(value_of(call.request, "reason")) : std::nullopt;
-  reply->respond(registration_answer(context.services.set_maintenance(id, reason)));
+  // As in Consul, a maintenance keeps its first reason.
+  const std::string reason = context.services.maintenance(id).value_or(value_of(call.request, "reason"));
+  context.services.set_maintenance(id, *enable ? std::optional(reason) : std::nullopt,
+                                   answer_when_published(reply));
 }
 
 void maintain_service(const Context& context, const Call& call, const Reply& reply) {
