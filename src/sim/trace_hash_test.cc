@@ -32,7 +32,7 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
   EXPECT_EQ(hash_of(swarm_plan(2)), 17367066658304419465u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 499874040055317358u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 12295478275169621005u);
   EXPECT_EQ(hash_of(swarm_plan(27)), 10844043384290748586u);
 }
 

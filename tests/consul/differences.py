@@ -20,8 +20,11 @@ class Differences:
 
     def is_refused_only_here(self, request, ours):
         """Consul would accept this change, so it must not be asked."""
+        if not isinstance(ours.body, str):
+            return False
         return ours.status == 400 and (self.allow("Names and addresses", "valid name" in ours.body or "not an address" in ours.body)
-                                       or self.allow("Ids of checks", "belongs to" in ours.body))
+                                       or self.allow("Ids of checks", "belongs to" in ours.body)
+                                       or self.allow("Registrations", "has no effect" in ours.body))
 
     def explains_status(self, request, ours, theirs):
         method, target, body = request

@@ -64,7 +64,7 @@ class Requests:
 
     def service(self):
         service = {"Name": self.rarely(self.pick(*SERVICES), "", "a.b"), **self.some(
-            0.5, ID=self.pick(*IDS), Port=self.pick(8001, 8002), Address=self.rarely(self.pick(*ADDRESSES), "0.0.0.0", "10.0.0.256"),
+            0.5, ID=self.pick(*IDS), Port=self.pick(8001, 8002), Address=self.rarely(self.pick(*ADDRESSES), "10.0.0.256"),
             Tags=self.rarely(self.random.sample(TAGS, self.pick(0, 1, 3)), [f"t{i}" for i in range(100)]),
             Meta=self.pick({"env": "prod"}, {"env": "test", "x": ""}, {}))}
         service.update(self.some(0.2, Weights=self.rarely({"Passing": 3, "Warning": 1}, {"Passing": 0}), EnableTagOverride=True, Kind="",

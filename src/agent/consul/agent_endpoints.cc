@@ -46,17 +46,16 @@ Found read_members(const Context& context, const Call& call) {
 // Clients wait for a change of it with its hash in place of an index.
 Found read_own_service(const Context& context, const Call& call) {
   return {[&](Rows& out) {
-    for (const LocalInstance& local : context.services.instances()) {
-      if (local.definition.instance.id != call.name) continue;
-      json::object service = context.objects.own_service(local.definition.instance, *call.nodes);
-      out.index = base::quick_hash(as_bytes(json::serialize(service)));
-      const std::string hash = fmt::format("{:x}", *out.index);
-      service["ContentHash"] = hash;
-      http::Response response = json_answer(call.request, service);
-      response.fields.emplace_back("X-Consul-ContentHash", hash);
-      return out.answer(std::move(response));
-    }
-    out.answer(text_answer(404, "unknown service ID: " + http::clean_text(call.name)));
+    const auto local = context.services.instance(call.name);
+    if (!local) return out.answer(text_answer(404, "unknown service ID: " + http::clean_text(call.name)));
+    json::object service = context.objects.own_service(local->definition.instance, *call.nodes);
+    const std::uint64_t content = base::quick_hash(as_bytes(json::serialize(service)));
+    const std::string hash = fmt::format("{:x}", content);
+    service["ContentHash"] = hash;
+    http::Response response = json_answer(call.request, service);
+    response.fields.emplace_back("X-Consul-ContentHash", hash);
+    out.index = content;
+    out.answer(std::move(response));
   }};
 }
 
@@ -70,21 +69,10 @@ Found read_own_services(const Context& context, const Call& call) {
   }};
 }
 
-// Nobody has registered the checks of the machine, and nobody can remove them. So they are only listed while they
-// explain why this member is not healthy.
-std::vector<CheckStatus> listed_member_checks(const Context& context) {
-  std::vector<CheckStatus> checks = context.services.member_checks();
-  const Health worst = context.services.member_health();
-  std::erase_if(checks, [&](const CheckStatus& check) {
-    return check.kind == "machine" && (check.health == Health::passing || check.health > worst);
-  });
-  return checks;
-}
-
 Found read_own_checks(const Context& context, const Call&) {
   return {[&](Rows& out) {
     out.begin_map(Shape::check);
-    for (const CheckStatus& check : listed_member_checks(context))
+    for (const CheckStatus& check : context.services.member_checks())
       out.add(check.definition.id, context.objects.own_check(check, nullptr));
     out.each(context.services.instances(), [&](const LocalInstance& local) {
       for (const CheckStatus& check : local.checks)
@@ -99,12 +87,18 @@ Found read_own_health(const Context& context, const Call& call) {
   const std::string format = value_of(call.request, "format");
   if (!format.empty() && format != "text" && format != "json")
     return found(text_answer(400, "?format is text or json"));
-  const std::vector<CheckStatus> of_member = listed_member_checks(context);
+  const std::vector<CheckStatus> of_member = context.services.member_checks();
   const Health member_health = context.services.member_health();
   Health worst = Health::passing;
   bool any_maintenance = false;
   json::array rows;
-  for (const LocalInstance& local : context.services.instances()) {
+  std::vector<LocalInstance> candidates;
+  if (!by_id) {
+    candidates = context.services.instances();
+  } else if (auto one = context.services.instance(call.name)) {
+    candidates.push_back(*std::move(one));
+  }
+  for (const LocalInstance& local : candidates) {
     const ServiceInstance& instance = local.definition.instance;
     if ((by_id ? instance.id : instance.service) != call.name) continue;
     json::array checks;
