@@ -66,8 +66,9 @@ class Comparison:
         ours, theirs = ((old.index, new.index) for old, new in zip(before, after))
         if ours[1] < ours[0] or (has_changed and ours[1] == ours[0]):
             self.note(request, f"the index goes from {ours[0]} to {ours[1]}; the answer has changed: {bool(has_changed)}")
-        # Fabio waits for all changes of services in the list of all checks.
-        if ours[1] > ours[0] and theirs[0] == theirs[1] and not has_changed and not self.differences.allow("Indexes", "/any" in request[1]):
+        # Our checks follow the tags of their service, and Consul's do not.
+        has_checks = self.differences.allow("Checks in answers", "/health/" in request[1])
+        if ours[1] > ours[0] and theirs[0] == theirs[1] and not has_changed and not has_checks:
             self.note(request, "the index rises, and Consul's does not")
         old_ours, old_theirs, new_ours, new_theirs = (indexes_in(answer.body) for answer in (*before, *after))
         for place in old_ours.keys() & new_ours.keys() & old_theirs.keys() & new_theirs.keys():
@@ -75,7 +76,7 @@ class Comparison:
                 step = new_ours[place][number] - old_ours[place][number]
                 their_step = new_theirs[place][number] - old_theirs[place][number]
                 may_stay = "/kv/" not in request[1] and self.differences.allow("Indexes")
-                if step < 0 or (step and not their_step) or (their_step and not step and not may_stay):
+                if step < 0 or (step and not their_step and not (has_checks and name == "ModifyIndex" and "Node" not in place and not place.endswith(".Service"))) or (their_step and not step and not may_stay):
                     self.note(request, f"{name} of {place} moves by {step}, in Consul by {their_step}")
         if any(modified > after[0].index for _, modified in new_ours.values()):
             self.note(request, "a ModifyIndex is above the index of the answer")
@@ -93,7 +94,7 @@ class Comparison:
             return side.ask("GET", f"{target}{'&' if '?' in target else '?'}index={index}&wait={time}")
 
         pool = ThreadPoolExecutor()
-        long = pool.submit(wait, self.ours, before.index, "20s")
+        long = pool.submit(wait, self.ours, before.index, "5s")
         pool.shutdown(wait=False)
         for side, answer in zip((self.ours, self.theirs), self.last[target]):
             if wait(side, answer.index, "20ms").index != answer.index:

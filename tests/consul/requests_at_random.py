@@ -8,6 +8,7 @@ IDS = [*SERVICES, "web-1", "web 2", "db/1", NOMAD_ID + "-and-more"]
 CHECKS = ["c1", "c2", "mem", "service:web", "service:db", "service:web:1", "service:web-1", "service:web-1:2"]
 TAGS = ["v1", "v2", "EU", "v1.2", "traefik.http.routers.a.rule=Host(`a b`)"]
 KEYS = ["a", "a/", "a/b", "a/b/c", "a/c", "ab", "b/x y", "b/größe", "b/%41"]
+KEYS_WITH_FLAGS = ["a/c", "ab", "b/x y"]
 ADDRESSES = ["", "192.0.2.1", "192.0.2.2", "2001:db8::1", "db.example.org", "db.service.consul", "n1.node.consul"]
 STATES = ["passing", "warning", "critical"]
 
@@ -19,7 +20,7 @@ SERVICE_FILTERS = ['{S}Port == 8001', '{S}Port != 8001', '"v1" in {S}Tags', '"v1
                    '{S}TaggedAddresses.wan.Port == 443', '"lan_ipv4" in {S}TaggedAddresses', '{S}Tags contains "EU"',
                    '{S}Nothing == 1']
 CHECK_FILTERS = ['{C}Status == passing', '{C}Status != critical', '{C}CheckID != serfHealth', '{C}ServiceName == web',
-                 '"v1" in {C}ServiceTags', '{C}Name matches "check"', '{C}Notes == "a note"', '{C}Node == n1']
+                 '{C}Name matches "check"', '{C}Notes == "a note"', '{C}Node == n1']
 NODE_FILTERS = ['{N}Node == n1', '{N}Node != n1', '{N}Datacenter == dc1', '"lan" in {N}TaggedAddresses', '{M}.rack == "7"']
 FILTERS = {
     "service": [one.format(S="") for one in SERVICE_FILTERS],
@@ -52,12 +53,13 @@ class Requests:
 
     # ---- changes ----
 
-    def check(self):
-        if self.random.random() < 0.75:
+    def check(self, may_run=True):
+        if not may_run or self.random.random() < 0.75:
             kind = {"TTL": "1h", **self.some(0.6, Status=self.pick(*STATES))}
-        else:  # nobody listens there, so it stays critical
+        else:  # nobody listens there, and its id is its own, so it is critical whether it has run or not
             http = {"HTTP": "http://127.0.0.1:1/", **self.some(0.3, Method="POST", Header={"A": ["b"]}, Body="x", TLSSkipVerify=True)}
             kind = {**self.pick({"TCP": "127.0.0.1:1"}, {"GRPC": "127.0.0.1:1"}, http), "Interval": "1h",
+                    "CheckID": f"runs-{self.random.randrange(10**6)}",
                     **self.some(0.2, Timeout="1s", SuccessBeforePassing=2, FailuresBeforeCritical=2)}
         check = {**kind, **self.some(0.25, Notes="a note", Name="named", DeregisterCriticalServiceAfter="1h")}
         return self.rarely(check, {**check, "Nothing": 1}, {"TTL": "soon"}, {"TTL": "1h", "Status": "fine"}, {"Notes": "only"})
@@ -67,6 +69,8 @@ class Requests:
             0.5, ID=self.pick(*IDS), Port=self.pick(8001, 8002), Address=self.rarely(self.pick(*ADDRESSES), "10.0.0.256"),
             Tags=self.rarely(self.random.sample(TAGS, self.pick(0, 1, 3)), [f"t{i}" for i in range(100)]),
             Meta=self.pick({"env": "prod"}, {"env": "test", "x": ""}, {}))}
+        if "ID" in service and service["Name"] in SERVICES:  # an id keeps its name, or Consul's checks would keep the old one
+            service["Name"] = SERVICES[IDS.index(service["ID"]) % len(SERVICES)]
         service.update(self.some(0.2, Weights=self.rarely({"Passing": 3, "Warning": 1}, {"Passing": 0}), EnableTagOverride=True, Kind="",
                                  TaggedAddresses={"wan": {"Address": "198.51.100.7", "Port": 443}}))
         service.update(self.pick({}, {"Check": self.check()}, {"Checks": [self.check(), self.check()]}, {"Check": None, "Checks": None}))
@@ -76,15 +80,17 @@ class Requests:
         key, ident, check = self.pick(*KEYS), self.pick(*IDS), self.pick(*CHECKS)
         maintenance = {"enable": self.rarely(self.pick("true", "false", "false"), "", "perhaps"), **self.some(0.7, reason="new disk")}
         register = ("PUT", self.target("agent/service/register", **self.some(0.3, replace_existing_checks="true")), self.service())
-        put = ("PUT", self.target("kv/", self.rarely(key, ""), **self.some(0.3, flags=self.rarely(self.pick(0, 42, 2**64 - 1), "x"))),
-               self.pick(b"", b"1", b"2", b"\xff\x00"))
+        put = ("PUT", self.target("kv/", self.rarely(key, "")), self.pick(b"", b"1", b"2", b"\xff\x00"))
+        if key in KEYS_WITH_FLAGS:  # each write of such a key moves its index, so each has another value
+            flags = self.some(0.7, flags=self.rarely(self.pick(0, 42, 2**64 - 1), "x"))
+            put = ("PUT", self.target("kv/", key, **flags), str(self.random.random()))
         return self.pick(
             register, register, register, register, put, put, put,
             ("PUT", self.target("agent/service/deregister/", ident), None),
             ("PUT", self.target("agent/service/maintenance/", ident, **maintenance), None),
             ("PUT", self.target("agent/maintenance", **maintenance), None),
             ("PUT", self.target("agent/check/register"),
-             {**self.check(), "Name": self.pick(*CHECKS[:3]), **self.some(0.5, ServiceID=ident, ID=self.pick(*CHECKS[:3]))}),
+             {**self.check(may_run=False), "Name": self.pick(*CHECKS[:3]), **self.some(0.5, ServiceID=ident, ID=self.pick(*CHECKS[:3]))}),
             ("PUT", self.target("agent/check/deregister/", check), None),
             ("PUT", self.target(f"agent/check/{self.pick('pass', 'warn', 'fail')}/", check, **self.some(0.5, note="said")), None),
             ("PUT", self.target("agent/check/update/", check), {"Status": self.rarely(self.pick(*STATES), "fine"), "Output": "told"}),

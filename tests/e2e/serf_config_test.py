@@ -127,7 +127,7 @@ def test_a_filter_becomes_tables(tmp_path: Path, line: str, tables: dict) -> Non
     (b'["key"]', "serf.json: it holds a list, not an object"),
     (b'{"start_join": "a"}', "serf.json:1: start_join: it is a text, not a list"),
     (b'{"enable_syslog": "true"}', "serf.json:1: enable_syslog: it is a text, not true or false"),
-    (b'{"tags": {"rack": 7}}', "serf.json:1: tags.rack: it is a number, not a string"),
+    (b'{"tags": {"rack": 7}}', "serf.json:1: tags.rack: it is a number, not a text"),
     (b'{"retry_interval": "5"}', 'serf.json:1: retry_interval: "5" is not a duration'),
     (b'{"encrypt_key": "?"}', "serf.json:1: encrypt_key: the key is not base64"),
     (b'{"event_handlers": ["member-jion=a"]}', 'event_handlers: "member-jion" is not a filter; did you mean member-join?'),

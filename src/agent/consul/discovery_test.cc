@@ -137,6 +137,7 @@ TEST_F(ConsulTest, a_node_in_maintenance_does_not_look_dead) {
   EXPECT_THAT(checks.each("", "CheckID"), ElementsAre("serfHealth", "_node_maintenance", "service:web-1"));
   EXPECT_THAT(checks.each("", "Status"), ElementsAre("passing", "critical", "passing"));
   EXPECT_EQ(checks.body.at(1).at("Notes").as_string(), "new disk");
+  EXPECT_EQ(get("/v1/health/service/web?passing").text, "[]");  // its instance does not know that yet
   EXPECT_THAT(get("/v1/health/node/n2").each("", "Status"), ElementsAre("passing", "warning", "warning"));
 }
 

@@ -6,8 +6,14 @@ namespace hearsay::agent::consul {
 namespace {
 
 void write_health_row(const Context& context, const Call& call, const FoundInstance& instance, Rows& out) {
-  if (read_switch(call.request, "passing") == true && instance.overall() != Health::passing) return;
-  out.add(context.objects.health_row(instance, call.nodes->find(instance.member)));
+  const bool only_passing = read_switch(call.request, "passing") == true;
+  if (only_passing && instance.overall() != Health::passing) return;
+  const boost::json::value row = context.objects.health_row(instance, call.nodes->find(instance.member));
+  // A member's checks may arrive a moment before its health.
+  for (const auto& check : row.at("Checks").get_array()) {
+    if (only_passing && check.at("Status").get_string() != "passing") return;
+  }
+  out.add(row);
 }
 
 Found read_healthy_rows(const Context& context, const Call& call) {

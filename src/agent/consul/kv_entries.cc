@@ -9,7 +9,11 @@
 namespace hearsay::agent::consul {
 
 std::uint64_t index_of_key(const KvEntry& entry, const std::optional<KvEntry>& flags) {
-  return std::max(entry.changed, flags ? flags->changed : 0);
+  if (!flags) return entry.changed;
+  // Writing the same value again does not raise `changed`, but it may set or clear the flags.
+  const std::uint64_t time = entry.version.time;
+  const std::uint64_t written = (time >> 16) * 1024 + std::min<std::uint64_t>(time & 0xffff, 1023);
+  return std::max({entry.changed, flags->changed, written});
 }
 
 boost::json::object kv_view(const KvEntry& entry, const std::optional<KvEntry>& flags) {

@@ -258,8 +258,9 @@ TEST_F(ConsulTest, flags_stay_with_their_value) {
   ask("PUT", "/v1/kv/a", "1");
   EXPECT_EQ(waits->answer().body.at(0).at("Flags"), 0);
   ask("PUT", "/v1/kv/a?flags=7", "1");
-  write_keys({{"a", "2"}});
-  EXPECT_EQ(get("/v1/kv/a").body.at(0).at("Flags"), 0);
+  const auto cleared = begin_to_wait("/v1/kv/a");
+  write_keys({{"a", "1"}});
+  EXPECT_EQ(cleared->answer().body.at(0).at("Flags"), 0);
   ask("DELETE", "/v1/kv/a");
   EXPECT_TRUE(stored().empty());
   EXPECT_EQ(ask("PUT", "/v1/kv/a?flags=-1").status, 400u);
