@@ -151,6 +151,7 @@ std::optional<Loaded> with_other_value(const Setting& setting) {
                                            "'debug'",
                                            "'json'",
                                            "'push'",
+                                           "['disk']",
                                            "'timeout'",
                                            "'phi'",
                                            "'exponential'",

@@ -199,8 +199,9 @@ TEST_F(KvApiTest, a_stream_begins_with_what_is_there_and_a_slow_reader_gets_the_
           slow = true;
           // The reader pauses, while a key changes more often than the socket buffers can hold.
           for (int i = 0; i < 100; ++i) put("app/large", std::string(200'000, static_cast<char>('a' + i % 26)));
-          put("app/a", "2");
-          on_loop([&] { return cluster_.ask(WriteKv{{{"app/large", std::nullopt, {}, {}}}}), true; });
+          // In one write, because the stream may have caught up by now.
+          const std::vector<KvChange> changes{{"app/a", "2"}, {"app/large"}};
+          on_loop([&] { return cluster_.ask(WriteKv{changes}), true; });
           return true;
         }
         const auto& object = change.as_object();
@@ -213,8 +214,9 @@ TEST_F(KvApiTest, a_stream_begins_with_what_is_there_and_a_slow_reader_gets_the_
   EXPECT_EQ(seen[0], "app/a");
   EXPECT_EQ(seen[1], "current");
   EXPECT_LT(seen.size(), 90u) << "not each of the hundred was sent";
-  const std::vector<std::string> last(seen.end() - 4, seen.end());
-  EXPECT_EQ(last, (std::vector<std::string>{"app/a", "skipped", "app/large deleted", "current"}));
+  EXPECT_GT(std::erase(seen, "skipped"), 0u);
+  const std::vector<std::string> last(seen.end() - 3, seen.end());
+  EXPECT_EQ(last, (std::vector<std::string>{"app/a", "app/large deleted", "current"}));
   EXPECT_TRUE(eventually([&] { return watches_.empty(); })) << "it ends with its reader";
 }
 
