@@ -263,8 +263,8 @@ TEST_F(CliTest, why_says_no_zeros) {
 TEST_F(CliTest, members_and_info_show_who_stands_still_and_whether_the_agent_is_cut_off) {
   will_answer(200, R"({"members":[{"name":"a","status":"suspect","excuse":{"reason":"stands_still"}},
     {"name":"b","status":"suspect","excuse":{"reason":"restarts"}},{"name":"c","status":"suspect"}]})");
-  EXPECT_THAT(ask({"members"}).out, AllOf(HasSubstr("suspect (paused)  "), HasSubstr("suspect (restarts)  "),
-                                          HasSubstr("suspect  ")));
+  EXPECT_THAT(ask({"members"}).out,
+              AllOf(HasSubstr("suspect (paused)  "), HasSubstr("suspect (restarts)  "), HasSubstr("suspect  ")));
   will_answer(200, R"({"node":{"lifelines":3,"watchers":2,"cut_off":{"line":"60 members have failed"}}})");
   EXPECT_THAT(ask({"info"}).out,
               AllOf(HasSubstr("3 members"), HasSubstr("cut off"), HasSubstr("60 members have failed")));

@@ -36,7 +36,7 @@ void Reads::add(const std::string& request, const std::function<Subject()>& subj
   GroupPointer& place = groups_[request];
   if (!place) {
     place = std::make_shared<Group>(Group{request, subject()});
-    by_subject_[place->subject.topic][place->subject.name].insert(place);
+    by_topic_[place->subject.topic][place->subject.name].insert(place);
   }
   const std::uint64_t number = ++last_;
   readers_.emplace(number, Reader{place, reply, patience});
@@ -49,7 +49,7 @@ void Reads::add(const std::string& request, const std::function<Subject()>& subj
 }
 
 void Reads::on_change(Topic topic, std::string_view name) {
-  const auto& by_name = by_subject_[topic];
+  const auto& by_name = by_topic_[topic];
   // Goes backwards from the name, and jumps over all that cannot be a beginning of it.
   for (auto at = by_name.upper_bound(name); at != by_name.begin();) {
     --at;
@@ -63,7 +63,7 @@ void Reads::on_change(Topic topic, std::string_view name) {
 }
 
 void Reads::on_change(Topic topic) {
-  for (const auto& [name, groups] : by_subject_[topic]) {
+  for (const auto& [name, groups] : by_topic_[topic]) {
     for (const GroupPointer& group : groups) note_change(group, name);
   }
 }
@@ -230,7 +230,7 @@ void Reads::begin_to_wait(std::uint64_t number, Reader& reader) {
 
 void Reads::forget(const GroupPointer& group) {
   release(*group);
-  auto& by_name = by_subject_[group->subject.topic];
+  auto& by_name = by_topic_[group->subject.topic];
   const auto named = by_name.find(group->subject.name);
   named->second.erase(group);
   if (named->second.empty()) by_name.erase(named);

@@ -126,7 +126,7 @@ class Reads : public std::enable_shared_from_this<Reads> {
   const Limits limits_;
   const Prepare prepare_;
   std::map<std::string, GroupPointer> groups_;  // by request
-  std::map<Topic, std::map<std::string, std::set<GroupPointer>, std::less<>>> by_subject_;
+  std::map<Topic, std::map<std::string, std::set<GroupPointer>, std::less<>>> by_topic_;
   std::map<std::uint64_t, Reader> readers_;
   std::deque<GroupPointer> queue_;
   std::deque<std::pair<Reply, AnswerPointer>> to_send_;

@@ -16,9 +16,9 @@ TEST(Explain, what_was_found_out_of_a_member_is_said_in_words) {
     return explain(evidence, there);
   };
   EXPECT_EQ(words(Source::restarts), "it said that it restarts, says n2");
-  EXPECT_EQ(
-      words(Source::stands_still),
-      "its process hangs or is paused: its machine accepts connections to port 7946, but it does not answer, says n2");
+  EXPECT_EQ(words(Source::stands_still),
+            "its process hangs or is paused: its machine accepts connections to port 7946, but it does not answer, "
+            "says n2");
   evidence.confirmers = {"n5"};
   EXPECT_EQ(words(Source::unreachable),
             "nothing comes back from its machine: it is down or cut off, say n2 and n5");
