@@ -43,7 +43,7 @@ Indexes::Seen& Indexes::see(Memory& memory, std::string_view name, const Seen& n
 
 void Indexes::stamp(boost::json::object& object, std::string_view name, std::uint64_t created,
                     std::uint64_t changed) {
-  const Seen& seen = see(objects_, name, {hash_of_text(boost::json::serialize(object)), created, changed}, kAgents);
+  const Seen seen = see(objects_, name, {hash_of_text(boost::json::serialize(object)), created, changed}, kAgents);
   object["CreateIndex"] = seen.created;
   object["ModifyIndex"] = seen.changed;
 }
@@ -55,7 +55,8 @@ std::uint64_t Indexes::of_answer(std::string_view request, std::uint64_t hash, s
 }
 
 std::uint64_t Indexes::of_keys(std::string_view request, std::uint64_t hash, std::uint64_t least) {
-  Seen& seen = see(answers_, request, {hash, 0, kNone}, 1);
+  const Seen now{hash, 0, kNone};
+  Seen& seen = see(answers_, request, now, 1);
   return seen.changed = std::max(seen.changed, least);
 }
 
