@@ -2,3 +2,4 @@
 s|\(\.\./include/hearsay/(\w+)\.h\)|(\1_8h.html)|g
 s|\(\.\./examples/|(../../examples/|g
 s|\[([^]]+)\]\(([a-z-]+\.md)\)|<a href="../../docs/\2">\1</a>|g
+s|\[([^]]+)\]\(#[a-z0-9-]+\)|"\1"|g
