@@ -42,6 +42,8 @@ class ServiceRegistry {
   // These published values of a member have changed. All services hear of it.
   virtual void on_published(component::Context& /*context*/, std::string_view /*member*/,
                             const std::vector<std::string>& /*keys*/) {}
+  // This peer has none of a member's published values, and is about to be sent some. All services hear of it.
+  virtual void on_first_values(component::Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // What another service knows (Node::read).
   virtual std::any read(const std::any& question, Time now) const = 0;
 };
@@ -83,6 +85,8 @@ class Service {
   // These published values of a member, or of this node, have changed (hearsay/state.h).
   virtual void on_published(Context& /*context*/, std::string_view /*member*/,
                             const std::vector<std::string>& /*keys*/) {}
+  // This peer is about to get the first published values of a member, so it may have missed the rumors about it.
+  virtual void on_first_values(Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // One of our probes has ended. Only with the swim protocol.
   virtual void on_probe(Context& /*context*/, const component::ProbeReport& /*report*/) {}
   // This node is a gateway, and this member of another zone answers it. A service that compares its data with

@@ -81,6 +81,11 @@ ServiceRegistry::Reply Services::on_own_query(Context& context, std::string_view
   return Reply::none;
 }
 
+void Services::on_first_values(Context& context, std::string_view member, MemberId peer) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.on_first_values(context, member, peer); });
+}
+
 void Services::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
   for (std::size_t i = 0; i < slots_.size(); ++i)
     let(context, i, [&](Service& service) { service.on_published(context, member, keys); });

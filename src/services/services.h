@@ -30,6 +30,7 @@ class Services final : public ServiceRegistry {
   void on_command(Context& context, const Withdraw& withdraw);
   Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket, std::string_view name,
                      ByteView payload) override;
+  void on_first_values(Context& context, std::string_view member, MemberId peer) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   std::any read(const std::any& question, Time now) const override;
   // False: no service here has this type of message. `done`: the result of Service::on_message.

@@ -81,27 +81,28 @@ void ServicePublisher::write_health() {
   StateWrite write{std::string(state_keys::kHealth), name_of(health_)};
   if (!told_health_) write.if_version = 0;
   writes_health_ = true;
-  cluster_.ask(WriteState{.writes = {std::move(write)}, .brief = true, .urgent = true},
-               [weak = weak_from_this(), health = health_](const Result<NodeState>& done) {
-                 const auto self = weak.lock();
-                 if (!self) return;
-                 self->writes_health_ = false;
-                 if (done) {
-                   self->told_health_ = health;
-                   return self->write_health();
-                 }
-                 const bool is_foreign = !self->told_health_ && done.error().code == Errc::wrong_state;
-                 if (const Done waiting = std::exchange(self->health_done_, nullptr)) {
-                   if (!is_foreign) return waiting(Failure(done.error()));
-                   return waiting(fail(Errc::wrong_state,
-                                       "the value \"health\" of this member was set by hand, so its checks and "
-                                       "its maintenance have no effect",
-                                       "delete that value, also from [state] in the configuration"));
-                 }
-                 if (is_foreign) return;
-                 self->log_refused("the health of this member", done.error());
-                 self->failed_("");
-               });
+  cluster_.ask(
+      WriteState{.writes = {std::move(write)}, .brief = true, .urgent = true},
+      [weak = weak_from_this(), health = health_](const Result<NodeState>& done) {
+        const auto self = weak.lock();
+        if (!self) return;
+        self->writes_health_ = false;
+        if (done) {
+          self->told_health_ = health;
+          return self->write_health();
+        }
+        const bool is_foreign = !self->told_health_ && done.error().code == Errc::wrong_state;
+        if (const Done waiting = std::exchange(self->health_done_, nullptr)) {
+          if (!is_foreign) return waiting(Failure(done.error()));
+          return waiting(fail(Errc::wrong_state,
+                              "the value \"health\" of this member was set by hand, and the agent needs it "
+                              "for its checks and its maintenance",
+                              "delete that value, also from [state.keys] in the configuration"));
+        }
+        if (is_foreign) return;
+        self->log_refused("the health of this member", done.error());
+        self->failed_("");
+      });
 }
 
 // The same reason for many services, or again and again, is one line.

@@ -266,7 +266,7 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::De
 
 // In SWIM, a member that returns has a higher incarnation than its death. With heartbeats, the same generation may
 // fail and return. Then the news of its death would circulate for ever between nodes that believe it again and
-// others.
+// others. That is over when the member begins its next generation.
 bool Detector::has_returned(const Context& context, std::string_view name) {
   std::erase_if(returns_, [&](const Return& one) { return context.now.steady - one.at > kOldNews; });
   return std::ranges::find(returns_, context.members.find(name), &Return::member) != returns_.end();
@@ -278,6 +278,7 @@ void Detector::on_outcome(Context& context, const Outcome& outcome) {
   restarts_.on_outcome(context, outcome);
   tell_on(context, outcome);
   const MemberId member = outcome.member;
+  if (outcome.raised) std::erase_if(returns_, [&](const Return& one) { return one.member == member; });
   switch (change_in(context, outcome)) {
     case Change::recalled:
       return plan_review(context, kReviewPause);
@@ -296,7 +297,7 @@ void Detector::on_outcome(Context& context, const Outcome& outcome) {
         plan_review(context, kReviewPause);
       return;
     case Change::came:
-      if (outcome.before == Status::failed && context.config.family == Family::heartbeat &&
+      if (outcome.before == Status::failed && context.config.family == Family::heartbeat && !outcome.raised &&
           returns_.size() < kReturnsMax)
         returns_.push_back({member, context.now.steady});
       confirmations_.end(member);

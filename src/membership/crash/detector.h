@@ -121,7 +121,7 @@ class Detector {
       archive(member, at);
     }
   };
-  std::vector<Return> returns_;  // heartbeat protocol: members that had failed and returned
+  std::vector<Return> returns_;  // heartbeat protocol: members that failed and returned in one generation
   struct Paused {
     MemberId member;
     Incarnation incarnation;

@@ -339,6 +339,7 @@ void HeartbeatTable::take_counter(Context& context, MemberId id, const wire::Hea
       add_arrival(beat.arrivals, context.now.steady - beat.last, context.config.heartbeat.phi_window);
     beat.heartbeat = entry.heartbeat;
     beat.last = context.now.steady;
+    context.members.counter_rose(id);
   }
   if (row.verdict == Verdict::alive) return;
   claim.body = table::AliveClaim{context.members.name(id), Incarnation{row.incarnation},
@@ -365,6 +366,11 @@ void HeartbeatTable::take_facts(Context& context, const Origin& origin, MemberId
     beat.last = context.now.steady;
   }
   beat.facts = entry.facts;
+}
+
+void HeartbeatTable::refute_stop(Context& context) {
+  const Incarnation own{context.members.self_row().incarnation};
+  hear_of_self(context, Origin{}, {context.config.name, own, 0, 0, true});
 }
 
 void HeartbeatTable::hear_of_self(Context& context, const Origin& origin, const wire::HeartbeatEntry& entry) {

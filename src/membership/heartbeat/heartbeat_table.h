@@ -123,6 +123,8 @@ class HeartbeatTable {
   // The cluster is told that the member died in this generation. If it is alive, it must begin the next one, which
   // that news is not about.
   void on_called_dead(MemberId id, Incarnation generation) { at(id).called_dead = generation.value; }
+  // Others believe that this node's present run has stopped, so it begins its next generation.
+  void refute_stop(component::Context& context);
   const SilenceDetector& detector() const { return detector_; }
   void configure(const Config& config) { detector_ = SilenceDetector(config.heartbeat, detector_.news()); }
   // How old news may be in the cluster as we know it. The detector allows for that from now on.

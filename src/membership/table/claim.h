@@ -121,6 +121,7 @@ struct Outcome {
   bool appeared = false;  // the row is new
   bool absurd = false;    // refused, because its incarnation is higher than this source is believed
   bool new_run = false;   // a far member that was up has restarted (component/zone_rules.h)
+  bool raised = false;    // an AliveClaim has raised the incarnation of a known member
   std::uint8_t accusers = 0;
   std::optional<MemberChange::What> what;  // set if users should be told
 

@@ -181,6 +181,7 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   }
 
   Outcome result = outcome(Kind::accepted, claim, known);
+  result.raised = alive.incarnation.value > row.incarnation;
   const Verdict before = row.verdict;
   drop_accusers(known);
   view_hash_ -= view_share(row);
@@ -325,6 +326,16 @@ Time MemberTable::excused_until(MemberId id) const {
 bool MemberTable::is_excused(Time now, MemberId id) const {
   const auto found = contains(id) ? excuses_.find(id.index) : excuses_.end();
   return excused_until(id) > now || (found != excuses_.end() && now - found->second.heard < pause_max_);
+}
+
+bool MemberTable::is_paused(Time now, MemberId id) const {
+  if (!is_excused(now, id)) return false;
+  const HeldExcuse& excuse = excuses_.find(id.index)->second;
+  return !excuse.restarts && (!excuse.counter_rose || rows_[id.index].verdict == Verdict::suspect);
+}
+
+void MemberTable::counter_rose(MemberId id) {
+  if (const auto found = excuses_.find(id.index); found != excuses_.end()) found->second.counter_rose = true;
 }
 
 Outcome MemberTable::apply(Now now, const Claim& claim, const DoubtClaim& doubt) {

@@ -116,6 +116,10 @@ class MemberTable {
   Time excused_until(MemberId id) const;
   // The same, or a reason was reported lately and nobody suspects the member yet.
   bool is_excused(Time now, MemberId id) const;
+  // It was found paused, and has given no sign of life since.
+  bool is_paused(Time now, MemberId id) const;
+  // In the heartbeat protocol, that is a sign of life. The excuse stays, because the counter may have arrived late.
+  void counter_rose(MemberId id);
   void end_excuse(MemberId id) { excuses_.erase(id.index); }
   // The last facts of a forgotten member. REQUIRES: one call for each accepted ForgetClaim.
   Member take_forgotten(std::string_view name);
@@ -238,6 +242,7 @@ class MemberTable {
   struct HeldExcuse {
     Time heard{};  // latest
     bool restarts = false;
+    bool counter_rose = false;
   };
   boost::unordered_flat_map<std::uint32_t, HeldExcuse> excuses_;  // by row, while it is up
   boost::unordered_flat_map<std::uint32_t, Time> doubted_;        // by row: the latest doubt

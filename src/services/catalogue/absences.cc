@@ -37,6 +37,10 @@ bool Absences::is_out(std::string_view member) const {
   return entry != absences_.end() && entry->second.is_out;
 }
 
+bool Absences::is_overdue(std::string_view member) const {
+  return is_out(member) && !absences_.find(member)->second.is_back;
+}
+
 bool Absences::is_refused(std::string_view member, std::uint16_t port) const {
   const auto entry = absences_.find(member);
   return entry != absences_.end() && entry->second.refused.contains(port);
@@ -127,7 +131,9 @@ void Absences::on_published(const Context& context, std::string_view member) {
   const auto entry = absences_.find(member);
   if (entry == absences_.end()) return;
   const std::uint64_t run = run_of(context, entry->first);
-  if (std::exchange(entry->second.run, run) == run) return;
+  const std::uint64_t before = std::exchange(entry->second.run, run);
+  // A node that has just started hears of the absence first, and then gets the values of the run that has ended.
+  if (before == run || (before == 0 && !entry->second.is_back)) return;
   entry->second.has_published = true;
   put_back(context, *entry);
 }

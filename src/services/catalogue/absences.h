@@ -46,6 +46,8 @@ class Absences {
 
   // Whether all instances of this member are out.
   bool is_out(std::string_view member) const;
+  // Whether they are out, and the member has not been heard of since it stopped.
+  bool is_overdue(std::string_view member) const;
   bool is_refused(std::string_view member, std::uint16_t port) const;
   // The members for which these answers may have changed since the last call.
   std::set<std::string> take_changed() { return std::exchange(changed_, {}); }

@@ -6,6 +6,7 @@
 #include "hearsay/coordinates.h"
 #include "membership/component/zone_rules.h"
 #include "services/catalogue/codec.h"
+#include "wire/crash.h"
 
 namespace hearsay::services {
 
@@ -35,6 +36,8 @@ MemberFacts facts_in(const NodeState& state) {
   ServiceInstance whole;
   if (const std::string* checks = value_of(state, kHealthPrefix)) catalogue::decode_health(*checks, whole);
   facts.checks = std::move(whole.checks);
+  // Applications may overwrite the value "health", but that must not end a maintenance.
+  for (const CheckResult& check : facts.checks) facts.health = std::max(facts.health, check.health);
   return facts;
 }
 
@@ -141,11 +144,24 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
   const auto concerns = [](const std::string& key) {
     return key.starts_with(kFactsPrefix) || key.starts_with(kHealthPrefix) || is_about_member(key);
   };
-  const bool has_returned = returned_.erase(std::string(member)) > 0;
-  if (has_returned) doubts_.erase(std::string(member));
+  const auto doubt = doubts_.find(member);
+  const bool has_returned = doubt != doubts_.end() && doubt->second.cause == Doubt::Cause::returned;
+  if (has_returned) doubts_.erase(doubt);
   absences_.on_published(context, member);
   if (has_returned || std::ranges::any_of(keys, concerns)) update(context, std::string(member), keys);
   review_absences(context);
+}
+
+void Catalogue::on_first_values(Context& context, std::string_view member, MemberId peer) {
+  const table::MemberTable& members = context.members;
+  const MemberId id = members.find(member);
+  if (!id.valid() || id == peer || !index_.has_instances(member)) return;
+  const Incarnation incarnation{members.row(id).incarnation};
+  if (absences_.is_overdue(member)) {
+    context.out.send_bare(component::peer_of(members, peer), wire::Doubt{self_, member, incarnation, true});
+  } else if (doubts_.contains(member) && members.is_paused(context.now.steady, id)) {
+    context.out.send_bare(component::peer_of(members, peer), wire::Excuse{self_, member, incarnation, false});
+  }
 }
 
 void Catalogue::update(Context& context, const std::string& member, const std::vector<std::string>& keys) {
@@ -165,6 +181,8 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     wanted.push_back(facts_key(one));
     wanted.push_back(health_key(one));
   }
+  if (!ids.empty() && !index_.has_instances(member) && context.members.is_paused(context.now.steady, id))
+    begin_doubt(context, member, Doubt::Cause::paused);
   const auto state = answer_in<ReadState>(registry_->read(ReadState{member, wanted}, context.now.steady));
   index_.set_standing(context.now.wall, member, standing_of(context, id, state ? facts_in(*state) : MemberFacts{}));
   for (const std::string& one : ids) {
@@ -203,7 +221,6 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
     index_.forget(context.now.wall, forget->name);
     doubts_.erase(forget->name);
-    returned_.erase(forget->name);
     return spread(context);
   }
   if (!context.members.contains(outcome.member)) return;
@@ -212,16 +229,34 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   const auto& body = outcome.claim->body;
   const bool is_alive =
       std::holds_alternative<table::AliveClaim>(body) || std::holds_alternative<table::NewLifeClaim>(body);
-  if (std::holds_alternative<table::DoubtClaim>(body) || shows_pause(context, outcome)) {
-    doubts_[std::string(member)] = context.after(kDoubted);
-    returned_.erase(std::string(member));
+  if (std::holds_alternative<table::DoubtClaim>(body)) {
+    begin_doubt(context, member, Doubt::Cause::refused);
+  } else if (shows_pause(context, outcome)) {
+    begin_doubt(context, member, Doubt::Cause::paused);
   } else if (outcome.what == MemberChange::What::joined && member != self_) {
-    doubts_[std::string(member)] = context.after(kDoubted);
-    returned_.emplace(member);
-  } else if (is_alive && !returned_.contains(member)) {
-    if (const auto doubt = doubts_.find(member); doubt != doubts_.end()) doubts_.erase(doubt);
+    begin_doubt(context, member, Doubt::Cause::returned);
+  } else if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) {
+    if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
   }
   review(context, outcome.member);
+}
+
+void Catalogue::begin_doubt(const Context& context, std::string_view member, Doubt::Cause cause) {
+  doubts_[std::string(member)] = {cause, context.now.steady, context.after(kDoubted)};
+}
+
+bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
+  const table::MemberTable& members = context.members;
+  const Time now = context.now.steady;
+  const table::Row& row = members.row(id);
+  if (!table::is_up(row.verdict)) return false;
+  // A suspect stays out until it is heard again, or has failed. Only its own zone suspects it.
+  if (members.is_far(id) ? members.is_excused(now, id) : row.verdict == table::Verdict::suspect) return true;
+  // With heartbeats, the suspicion comes seconds after the excuse.
+  if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
+  // Nobody confirms a crash in a cluster of two, or if the whole zone has gone.
+  return doubt.cause == Doubt::Cause::refused && now - doubt.since < kUnconfirmedMax &&
+         (row.refuses || members.is_far(id));
 }
 
 void Catalogue::on_zone_changed(Context& context) {
@@ -257,19 +292,16 @@ void Catalogue::on_time(Context& context) {
   absences_.on_time(context);
   review_absences(context);
   for (auto doubt = doubts_.begin(); doubt != doubts_.end();) {
-    if (context.now.steady < doubt->second) {
+    if (context.now.steady < doubt->second.review) {
       ++doubt;
       continue;
     }
     const MemberId id = context.members.find(doubt->first);
-    // A suspect stays out until it is heard again, or has failed. Only its own zone suspects it.
-    if (id.valid() && (context.members.is_far(id) ? context.members.is_excused(context.now.steady, id)
-                                                  : context.members.row(id).verdict == table::Verdict::suspect)) {
-      doubt->second = context.after(kDoubted);
+    if (id.valid() && lasts(context, id, doubt->second)) {
+      doubt->second.review = context.after(kDoubted);
       ++doubt;
       continue;
     }
-    returned_.erase(doubt->first);
     doubt = doubts_.erase(doubt);
     if (id.valid()) review(context, id);
   }
@@ -279,7 +311,7 @@ void Catalogue::on_time(Context& context) {
 
 Time Catalogue::next_deadline() const {
   Time next = first_of(tell_, notice_, absences_.next_deadline());
-  for (const auto& [member, until] : doubts_) next = first_of(next, until);
+  for (const auto& [member, doubt] : doubts_) next = first_of(next, doubt.review);
   return next;
 }
 

@@ -5,7 +5,8 @@
 // know within milliseconds. When the machine of a member refuses the first connection, its instances are left out
 // for a moment, although the membership still waits for a quick restart. A member that returns after a failure
 // may no longer have its instances, so they stay out until its values arrive, at most for the same moment.
-// catalogue/absences decides about the instances of a member that restarts in order.
+// catalogue/absences decides about the instances of a member that restarts in order. A node that
+// hands a member's values to a newcomer also tells it if that member is paused or has stopped.
 #pragma once
 
 #include <map>
@@ -28,6 +29,8 @@ inline constexpr Duration kLossPause = std::chrono::milliseconds(25);
 inline constexpr Duration kChangesPause = std::chrono::milliseconds(50);
 // How long the instances of a member are left out after the first refusal. By then it has failed, or is back.
 inline constexpr Duration kDoubted = std::chrono::seconds(2);
+// The same where too few members may be left to confirm the crash.
+inline constexpr Duration kUnconfirmedMax = std::chrono::seconds(12);
 
 class Catalogue final : public Service {
  public:
@@ -53,6 +56,7 @@ class Catalogue final : public Service {
   }
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
                                       std::string_view name, ByteView payload) override;
+  void on_first_values(Context& context, std::string_view member, MemberId peer) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_zone_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -60,9 +64,27 @@ class Catalogue final : public Service {
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
-  void hash(component::HashArchive& archive) override { archive(index_, absences_, rng_, doubts_, tell_, notice_); }
+  void hash(component::HashArchive& archive) override {
+    archive(index_, absences_, rng_, tell_, notice_);
+    for (auto& doubt : doubts_) archive(doubt);
+  }
 
  private:
+  // Why the instances of a member are left out although it has not failed.
+  struct Doubt {
+    enum class Cause : std::uint8_t { refused, paused, returned };
+    Cause cause = Cause::refused;
+    Time since{};
+    Time review{};
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(cause, since, review);
+    }
+  };
+
+  void begin_doubt(const Context& context, std::string_view member, Doubt::Cause cause);
+  // Whether the member is still silent, so that its instances stay out after Doubt::review.
+  static bool lasts(const Context& context, MemberId id, const Doubt& doubt);
   void on_accepted(Context& context, const component::Outcome& outcome);
   // Reads these keys again, of a member in the table.
   void update(Context& context, const std::string& member, const std::vector<std::string>& keys);
@@ -81,9 +103,8 @@ class Catalogue final : public Service {
   ServiceRegistry* registry_ = nullptr;
   catalogue::Index index_;
   catalogue::Absences absences_{index_};
-  std::map<std::string, Time, std::less<>> doubts_;  // members that are left out until this time
-  std::set<std::string, std::less<>> returned_;      // ... or until their values arrive
-  std::set<std::string> changed_;                    // services, not yet reported
+  std::map<std::string, Doubt, std::less<>> doubts_;  // by member
+  std::set<std::string> changed_;                     // services, not yet reported
   std::uint64_t changes_ = 0;
   Time told_{};
   Time tell_ = kNever;

@@ -293,6 +293,7 @@ void StateSync::tell(Context& context, MemberId peer, const std::vector<wire::St
     }
     packet.more = packet.more || !fit || delta.to < owner->state.version();
     if (!fit) continue;
+    note_sent(context, owner->name, known, peer);
     used += wire::encoded_bytes(delta);
     packet.deltas.push_back(std::move(delta));
   }
@@ -460,6 +461,7 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
+  const MemberId peer = context.members.find(theirs.sender);
   wire::StateDeltas answer;
   const std::size_t bytes_max = std::min<std::size_t>(kBulkBytesMax, context.config.limits.stream_bytes_max / 2);
   std::size_t used = 0;
@@ -476,6 +478,7 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
           owner->state.delta_bytes(fit ? wire::StateDigest{mine.owner, delta.epoch, delta.to, delta.floor} : known);
     }
     if (!fit) return;
+    note_sent(context, owner->name, known, peer);
     used += std::min(bytes_max - used, wire::encoded_bytes(delta));
     answer.deltas.push_back(std::move(delta));
   });
@@ -529,6 +532,10 @@ void StateSync::note(Context& context, std::string_view owner, const std::vector
     if (!changed.keys.add(key)) changed.more = true;
   }
   if (notice_ == kNever) notice_ = context.after(kNoticePause);
+}
+
+void StateSync::note_sent(Context& context, std::string_view owner, const wire::StateDigest& known, MemberId peer) {
+  if (registry_ != nullptr && known.version == 0 && peer.valid()) registry_->on_first_values(context, owner, peer);
 }
 
 void StateSync::tell_application(Context& context) {

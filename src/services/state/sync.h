@@ -120,6 +120,9 @@ class StateSync {
   // Tells an owner why its values are refused.
   void tell_refused(component::Context& context, MemberId owner, std::uint32_t generation);
   void note(component::Context& context, std::string_view owner, const std::vector<std::string>& keys);
+  // Values of `owner` are sent to a peer that has `known` of them.
+  void note_sent(component::Context& context, std::string_view owner, const wire::StateDigest& known,
+                 MemberId peer);
   void tell_application(component::Context& context);
   std::size_t digests_max(const component::Context& context) const;
 

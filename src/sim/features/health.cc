@@ -2,6 +2,7 @@
 // "Guarantees and limits" of docs/services.md, and measures for how long dead instances are handed out.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "hearsay/catalogue.h"
@@ -28,22 +29,39 @@ bool is_disturbed(const ClusterPlan& plan, Duration at, Place one, Place other) 
   });
 }
 
-// Whether the stop of `owner` at `since` is the only fault that may affect lifelines and rumors until `at`.
-bool is_only_stop(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
+// The faults that may affect lifelines and rumors between `since` and `at`. None: the network itself does.
+std::optional<std::vector<Fault>> faults_between(const ClusterPlan& plan, Duration since, Duration at) {
   using What = Fault::What;
   const Network::Options& network = plan.network;
-  if (network.loss + network.corrupt + network.refuse + network.reset + network.stall > 0) return false;
+  if (network.loss + network.corrupt + network.refuse + network.reset + network.stall > 0) return std::nullopt;
   const auto is_harmless = [&](const Fault& fault) {
     const What what = fault.what;
     const bool is_over = fault.at + fault.lasts + fault.amount + kAftermath < since;
     return fault.at > at ||
            (is_over && (fault.lasts > Duration{} || kind_of(what).lasts == FaultKind::Lasts::no)) ||
            what == What::health || what == What::write || what == What::event || what == What::query ||
-           what == What::kv || what == What::file ||
-           (what == What::stop && fault.place == owner && fault.at <= since && since - fault.at < kAftermath &&
-            fault.at + fault.lasts > at);
+           what == What::kv || what == What::file;
   };
-  return std::ranges::all_of(plan.faults, is_harmless);
+  std::vector<Fault> faults = plan.faults;
+  std::erase_if(faults, is_harmless);
+  return faults;
+}
+
+// Whether the stop of `owner` at `since` is the only such fault.
+bool is_only_stop(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
+  const auto faults = faults_between(plan, since, at);
+  return faults && std::ranges::all_of(*faults, [&](const Fault& fault) {
+           return fault.what == Fault::What::stop && fault.place == owner && fault.at <= since &&
+                  since - fault.at < kAftermath && fault.at + fault.lasts > at;
+         });
+}
+
+// Whether all such faults happen to `owner`, so that the others can tell each other what they find.
+bool is_only_victim(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
+  const auto faults = faults_between(plan, since, at);
+  return faults && std::ranges::all_of(*faults, [&](const Fault& fault) {
+           return kind_of(fault.what).subject == FaultKind::Subject::node && fault.place == owner;
+         });
 }
 
 class ServiceHealth final : public Feature {
@@ -54,6 +72,7 @@ class ServiceHealth final : public Feature {
     std::erase_if(handed_out_, [&](const auto& entry) { return entry.first.second == place; });
     if (place >= health_.size()) return;
     stops_.erase(place);
+    std::erase_if(silent_, [&](const auto& entry) { return entry.first.second == place; });
     std::erase_if(unchecked_, [&](const auto& entry) { return entry.first.second == place; });
     agents_.cluster().set_listening(place, port_of(place), true);
     offer(place);
@@ -194,6 +213,18 @@ class ServiceHealth final : public Feature {
     }
   }
 
+  // Only a sign of life brings an instance back; a timer does not.
+  void check_silence(Place place, Place owner, bool is_out) {
+    if (agents_.runs(owner)) {
+      silent_.erase({place, owner});
+    } else if (is_out) {
+      silent_.try_emplace({place, owner}, agents_.clock());
+    } else if (const auto since = silent_.extract({place, owner});
+               since && is_only_victim(agents_.plan(), owner, since.mapped(), agents_.clock())) {
+      agents_.found(place, "an instance stays out while its member is silent", name_of(owner));
+    }
+  }
+
   void check_instances(Place place) {
     const Node& node = agents_.node(place);
     const auto view = node.read(ReadService{kOffered});
@@ -204,6 +235,7 @@ class ServiceHealth final : public Feature {
       if (!member || one.member != name_of(owner))
         return agents_.found(place, "an instance belongs to the member that registered it", one.member);
       const bool is_out = one.member_health == Health::critical;
+      check_silence(place, owner, is_out);
       if (!is_out && (member->status == Status::failed || member->unreachable_since))
         agents_.found(place, "instances of failed and unreachable members are critical", one.member);
       if (!is_out || member->status != Status::alive || member->unreachable_since || !agents_.runs(owner) ||
@@ -220,6 +252,7 @@ class ServiceHealth final : public Feature {
   std::map<std::pair<Place, Place>, Duration> handed_out_;
   std::map<std::pair<Place, Place>, Duration> left_out_;
   std::map<std::pair<Place, Place>, Duration> unchecked_;  // for how long the observer has known of the restart
+  std::map<std::pair<Place, Place>, Duration> silent_;     // since when it leaves out a member that does not run
   std::optional<Duration> dead_max_;
   std::map<Place, Stop> stops_;  // members that were watched when they were told to end
   unsigned stop_count_ = 0;

@@ -170,6 +170,13 @@ TEST_F(ServicesInACluster, instances_have_the_datacenter_and_the_checks_of_their
   EXPECT_EQ(cluster["n101"].read(ReadMemberFacts{"n102"}).checks, checks);
 }
 
+TEST_F(ServicesInACluster, a_published_health_does_not_end_a_maintenance) {
+  cluster["n102"].ask(PublishMemberChecks{{{"_node_maintenance", "", "maintenance", Health::critical, ""}}});
+  cluster["n102"].ask(WriteState{{"health", "passing"}});
+  cluster.run_for(5s);
+  EXPECT_EQ(still_there(), 0u);
+}
+
 TEST(ServicesOfAFullMember, bad_health_is_published_and_new_instances_are_refused) {
   VirtualCluster cluster{names(2)};
   cluster.run_for(5s);
@@ -243,7 +250,7 @@ struct ServicesOfARestartingMember : testing::TestWithParam<RestartLayout> {
   std::string handed_out() {
     std::set<std::string> answers;
     for (sim::Place place = 0; place < cluster.size(); ++place) {
-      if (place == kOwner) continue;
+      if (place == kOwner || !cluster.is_up(place)) continue;
       std::string answer;
       for (const FoundInstance& one : cluster.node(place).read(ReadInstances{sim::name_of(kOwner)})) {
         if (one.overall() != Health::critical) answer += (answer.empty() ? "" : " ") + one.service;
@@ -269,6 +276,7 @@ INSTANTIATE_TEST_SUITE_P(Layouts, ServicesOfARestartingMember,
                          testing::Values(RestartLayout{"swim", Family::swim, 12, false},
                                          RestartLayout{"two", Family::swim, 2, false},
                                          RestartLayout{"heartbeat", Family::heartbeat, 8, false},
+                                         RestartLayout{"two_with_heartbeat", Family::heartbeat, 2, false},
                                          RestartLayout{"zones", Family::swim, 10, true}),
                          testing::PrintToStringParamName());
 
@@ -338,7 +346,48 @@ TEST_P(ServicesOfARestartingMember, are_out_for_a_member_that_joins_meanwhile) {
   stop();
   cluster.run_for(8s);
   add();
+  EXPECT_TRUE(stays("", 35s));
+}
+
+TEST_P(ServicesOfARestartingMember, are_out_for_a_member_that_joins_while_it_is_paused) {
+  cluster.pause(kOwner);
+  cluster.run_for(10s);
+  add();
+  EXPECT_TRUE(stays("", 15s));
+  cluster.go_on(kOwner);
   cluster.run_for(5s);
+  EXPECT_TRUE(stays("batch db web", 10s));
+}
+
+TEST_P(ServicesOfARestartingMember, do_not_return_before_a_pause_is_over) {
+  for (const Duration longer : {1s, 15s}) {
+    cluster.pause(kOwner);
+    for (int i = 0; i < 100 && !handed_out().empty(); ++i) cluster.run_for(100ms);
+    EXPECT_TRUE(stays("", longer));
+    cluster.go_on(kOwner);
+    cluster.run_for(5s);
+    EXPECT_TRUE(stays("batch db web", 40s));
+  }
+}
+
+TEST_P(ServicesOfARestartingMember, stay_out_after_a_second_crash) {
+  cluster.crash(kOwner);
+  cluster.run_for(2s);
+  start();
+  offer();
+  cluster.run_for(6s);
+  ASSERT_EQ(handed_out(), "batch db web");
+  cluster.crash(kOwner);
+  cluster.run_for(200ms);
+  EXPECT_TRUE(stays("", 30s));
+}
+
+TEST_P(ServicesOfARestartingMember, stay_out_if_its_half_of_the_cluster_crashes_just_after_it) {
+  cluster.crash(kOwner);
+  cluster.run_for(200ms);
+  for (sim::Place place = 0; place < cluster.size() / 2 && cluster.size() > 2; ++place) {
+    if (place != kOwner) cluster.crash(place);
+  }
   EXPECT_TRUE(stays("", 30s));
 }
 
