@@ -132,6 +132,9 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {15779, "the simulated operator gave all members the keys of one that was left out"},
       {16830, "a prune was about an earlier generation, which is allowed"},
       {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
+      {215, "the instance of a member that was still silent came back after two seconds"},
+      {3495, "with heartbeats, a farewell that a partition had delayed took the instances of the next run out"},
+      {3897, "the same"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

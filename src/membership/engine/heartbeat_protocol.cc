@@ -233,6 +233,10 @@ void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& o
   former_.on_outcome(context, outcome);
   if (outcome.accepted() && outcome.claim->kind == table::Claim::Kind::missed)
     heartbeats_.begin_life(context, outcome.member);
+  // A partition can delay the farewell of the previous run until the watcher knows this one.
+  if (outcome.kind == component::Outcome::Kind::about_self &&
+      outcome.claim->evidence.source == Evidence::Source::restarts)
+    heartbeats_.refute_stop(context);
   // A verdict from silence is only our own opinion.
   if (outcome.accepted() && outcome.verdict == table::Verdict::dead &&
       std::holds_alternative<table::DeadClaim>(outcome.claim->body) &&
