@@ -196,10 +196,6 @@ void Agent::Impl::log_notice(const Notice& notice) {
   });
 }
 
-void Agent::Impl::end_drain() {
-  if (services->maintenance("") == kDrains) services->set_maintenance("", std::nullopt, [](const Result<void>&) {});
-}
-
 void Agent::Impl::end(int status) {
   if (on_end) asio::post(loop, [done = std::exchange(on_end, nullptr), status] { done(status); });
 }

@@ -70,8 +70,6 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   void check_own_admission();
   void on_notice(const Notice& notice);
   void log_notice(const Notice& notice);
-  // `hearsay leave --drain` took the services out of all answers. They are to be there again after the next start.
-  void end_drain();
   void end(int status);
 
   boost::asio::io_context& loop;

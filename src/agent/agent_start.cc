@@ -77,10 +77,7 @@ Result<void> Agent::Impl::start_host() {
 
 Result<void> Agent::Impl::start_http() {
   api = std::make_unique<Api>(*cluster, live, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->end_drain();
-    self->end(0);
+    if (const auto self = weak.lock()) self->end(0);
   });
   api->set_reload([weak = weak_from_this()](const auto& done) {
     if (const auto self = weak.lock()) self->reload(done);

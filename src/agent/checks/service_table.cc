@@ -242,7 +242,7 @@ Result<void> ServiceTable::report(const std::string& id, Health health, std::str
   }
   update(id, [&](Check& check) {
     // A disk should not be written to with each report. At least half of the time to live survives a crash.
-    if (check.saved_until < later(now.steady, definition.ttl / 2)) unsaved_ = true;
+    if (check.saved_until < later(now.steady, definition.ttl / 2)) renewed_ = true;
     return check.state.on_result(health, output, now);
   });
   return {};

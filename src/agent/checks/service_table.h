@@ -72,9 +72,9 @@ class ServiceTable {
   std::set<std::uint64_t> take_ended() { return std::exchange(ended_, {}); }
   std::vector<LogLine> take_lines() { return std::exchange(lines_, {}); }
 
-  // When to call to_save(): at most once a second, because it describes everything. kNever: nothing has changed
-  // that must survive a crash.
-  Time next_save() const { return unsaved_ ? save_from_ : kNever; }
+  // When to call to_save(). It describes everything, so the pause after it grows with the number of instances, up
+  // to a second. kNever: nothing has changed that must survive a crash.
+  Time next_save() const;
   // `boot` identifies the present run of this machine.
   SavedServices to_save(const std::string& boot, Now now);
   // Continues with what was saved. Instances that are there already win.
@@ -133,7 +133,8 @@ class ServiceTable {
   std::vector<LogLine> lines_;
   std::set<std::string> changed_;
   bool unsaved_ = false;
-  Time save_from_{};
+  bool renewed_ = false;  // a report lasts much longer than the saved one
+  Time saved_{};
 };
 
 }  // namespace hearsay::agent

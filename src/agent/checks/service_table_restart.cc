@@ -1,4 +1,5 @@
 // The part of ServiceTable that carries registrations and their health across a restart of the agent.
+#include <algorithm>
 #include <chrono>
 
 #include "agent/checks/service_table.h"
@@ -6,7 +7,8 @@
 namespace hearsay::agent {
 namespace {
 
-constexpr Duration kBetweenSaves = std::chrono::seconds(1);
+constexpr Duration kSavePausePerEntry = std::chrono::milliseconds(1);
+constexpr Duration kSavePauseMax = std::chrono::seconds(1);
 
 // None: there is nothing to remember. An alias follows from other checks.
 std::optional<SavedReport> report_to_save(ServiceEntry::Check& check, Now now) {
@@ -22,11 +24,17 @@ std::optional<SavedReport> report_to_save(ServiceEntry::Check& check, Now now) {
 
 }  // namespace
 
+Time ServiceTable::next_save() const {
+  if (unsaved_) return later(saved_, std::min<Duration>(std::ssize(entries_) * kSavePausePerEntry, kSavePauseMax));
+  return renewed_ ? later(saved_, kSavePauseMax) : kNever;
+}
+
 SavedServices ServiceTable::to_save(const std::string& boot, Now now) {
   SavedServices saved;
   for (auto& [id, entry] : entries_) {
     const bool is_in_configuration = entry.configured && entry.maintenance == entry.definition.maintenance;
-    if (entry.maintenance && !is_in_configuration) saved.maintenance[id] = *entry.maintenance;
+    const bool is_drain = id.empty() && entry.maintenance == kDrains;  // it ends with the agent
+    if (entry.maintenance && !is_in_configuration && !is_drain) saved.maintenance[id] = *entry.maintenance;
     if (entry.had_listener) saved.listeners[id] = {entry.definition.instance.port, entry.is_deserted};
     for (auto& [check_id, check] : entry.checks) {
       if (check.was_added) saved.checks.emplace_back(id, check.state.definition());
@@ -41,8 +49,8 @@ SavedServices ServiceTable::to_save(const std::string& boot, Now now) {
       saved.reports[id] = {check.found.health, check.found.output};
   }
   if (!saved.reports.empty() || !saved.listeners.empty()) saved.boot = boot;
-  unsaved_ = false;
-  save_from_ = later(now.steady, kBetweenSaves);
+  unsaved_ = renewed_ = false;
+  saved_ = now.steady;
   return saved;
 }
 

@@ -484,18 +484,23 @@ TEST_F(ServiceTableTest, a_restart_does_not_revive_a_silent_service) {
   }
 }
 
-TEST_F(ServiceTableTest, many_registrations_are_saved_once_a_second) {
+TEST_F(ServiceTableTest, a_few_instances_are_saved_at_once_and_many_once_a_second) {
   EXPECT_EQ(table_.next_save(), kNever);
   add(service_with("a"));
   EXPECT_LE(table_.next_save(), now_.steady);
   table_.to_save("boot", now_);
   EXPECT_EQ(table_.next_save(), kNever);
   const Time next = now_.steady + 1s;
-  add(service_with("b"));
-  pass(300ms);
-  add(service_with("c"));
+  ASSERT_TRUE(table_.remove("a"));
+  EXPECT_LE(table_.next_save(), now_.steady + 1ms);
+  for (int i = 0; i < 1500; ++i) add(service_with("b" + std::to_string(i)));
   EXPECT_EQ(table_.next_save(), next);
-  EXPECT_EQ(table_.to_save("boot", now_).services.size(), 3u);
+  EXPECT_EQ(table_.to_save("boot", now_).services.size(), 1500u);
+}
+
+TEST_F(ServiceTableTest, a_drain_does_not_outlast_a_crash_of_the_agent) {
+  ASSERT_TRUE(table_.apply(Maintenance{"", std::string(kDrains)}, now_));
+  EXPECT_TRUE(table_.to_save("boot", now_).maintenance.empty());
 }
 
 TEST_F(ServiceTableTest, reports_are_saved_when_half_of_their_time_is_over) {
