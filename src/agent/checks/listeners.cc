@@ -16,6 +16,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "agent/checks/proc_sockets.h"
@@ -42,6 +43,21 @@ bool ask_for_listeners(int socket, int family) {
   return ::send(socket, &request, sizeof request, 0) == static_cast<ssize_t>(sizeof request);
 }
 
+bool is_ipv6_only(std::string_view attributes) {
+  for (nlattr head{}; attributes.size() > sizeof head;) {
+    std::memcpy(&head, attributes.data(), sizeof head);
+    if (head.nla_len < sizeof head) break;
+    if (head.nla_type == INET_DIAG_SKV6ONLY) return attributes[sizeof head] != 0;
+    attributes.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head.nla_len), attributes.size()));
+  }
+  return false;
+}
+
+void add_listener(const Address& socket, bool ipv6_only, std::vector<Address>& to) {
+  to.push_back(socket);
+  if (!socket.is_v4() && socket.is_unspecified() && !ipv6_only) to.push_back(Address{4, {}, socket.port});
+}
+
 // Reads the answers to one request. The kernel writes them while we read, so this never waits.
 bool take_listeners(int socket, std::vector<Address>& to) {
   alignas(nlmsghdr) std::array<char, 32768> buffer;
@@ -58,8 +74,10 @@ bool take_listeners(int socket, std::vector<Address>& to) {
       if (head.nlmsg_len >= NLMSG_HDRLEN + sizeof found) {
         std::memcpy(&found, buffer.data() + at + NLMSG_HDRLEN, sizeof found);
         const std::size_t bytes = found.idiag_family == AF_INET ? 4 : 16;
-        to.push_back(Address::from_ip({reinterpret_cast<const std::uint8_t*>(found.id.idiag_src), bytes},
-                                      ntohs(found.id.idiag_sport)));
+        const std::string_view message(buffer.data() + at, head.nlmsg_len);
+        add_listener(Address::from_ip({reinterpret_cast<const std::uint8_t*>(found.id.idiag_src), bytes},
+                                      ntohs(found.id.idiag_sport)),
+                     is_ipv6_only(message.substr(NLMSG_HDRLEN + sizeof found)), to);
       }
       at += NLMSG_ALIGN(head.nlmsg_len);
     }
@@ -85,8 +103,7 @@ std::optional<std::vector<Address>> listening_sockets() {
   std::ifstream v6("/proc/net/tcp6");  // missing without IPv6
   if (!v4) return std::nullopt;
   std::vector<Address> found = read_proc_listeners(v4);
-  const std::vector<Address> more = read_proc_listeners(v6);
-  found.insert(found.end(), more.begin(), more.end());
+  for (const Address& socket : read_proc_listeners(v6)) add_listener(socket, false, found);
   return found;
 }
 

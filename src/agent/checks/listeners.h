@@ -14,8 +14,8 @@
 
 namespace hearsay::agent {
 
-// All sockets of this machine (of this network namespace) that listen for TCP connections. None: the kernel does
-// not say.
+// All sockets of this machine (of this network namespace) that listen for TCP connections. One at :: that accepts
+// IPv4, too, is also listed as 0.0.0.0. None: the kernel does not say.
 std::optional<std::vector<Address>> listening_sockets();
 
 // Belongs to the loop's thread.

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ip/v6_only.hpp>
 #include <sstream>
 
 #include "agent/checks/listening.h"
@@ -26,6 +27,19 @@ TEST(Listeners, all_listening_sockets_are_found) {
   client.connect(server.local_endpoint());
   server.close();
   EXPECT_THAT(listening_sockets().value(), Not(Contains(at))) << "a connection is no listener";
+}
+
+TEST(Listeners, an_ipv6_socket_counts_for_ipv4_only_if_it_accepts_that) {
+  boost::asio::io_context loop;
+  for (const bool only : {false, true}) {
+    tcp::acceptor server(loop, tcp::v6());
+    server.set_option(boost::asio::ip::v6_only(only));
+    server.bind({tcp::v6(), 0});
+    server.listen();
+    const auto sockets = listening_sockets().value();
+    EXPECT_THAT(sockets, Contains(parse_address("::", server.local_endpoint().port()).value()));
+    EXPECT_EQ(std::ranges::count(sockets, parse_address("0.0.0.0", server.local_endpoint().port()).value()), !only);
+  }
 }
 
 Address address_of(const tcp::endpoint& at) { return parse_address(at.address().to_string(), at.port()).value(); }
@@ -80,7 +94,10 @@ TEST(Listening, every_address_and_name_of_the_machine_is_local) {
       {"10.0.0.1", "10.0.0.1", "10.0.0.1", "at the member"},
       {"10.0.0.1", "", "127.0.0.1", "listens"},  // behind a proxy
       {"10.0.0.1", "", "10.0.1.1", "nobody"},
-      {"10.0.0.1", "10.0.1.1", "::", "listens"},
+      {"10.0.0.1", "10.0.1.1", "0.0.0.0", "listens"},
+      {"10.0.0.1", "10.0.1.1", "::", "nobody"},
+      {"10.0.0.1", "fe80::1%eth0", "::", "listens"},
+      {"10.0.0.1", "fe80::1%eth0", "0.0.0.0", "nobody"},
       {"10.0.0.1", "10.0.1.1", "10.0.0.1", "nobody"},
       {"10.0.0.1", "fe80::1%eth0", "fe80::1", "listens"},
       {"10.0.0.1", "10.0.0.2", "0.0.0.0", "elsewhere"},

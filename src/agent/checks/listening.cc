@@ -27,7 +27,7 @@ bool has_ip(const std::vector<Address>& all, const Address& ip) {
 // The addresses of this machine for which `address` stands. None: not known yet.
 std::optional<std::vector<Address>> local_ips_of(const std::string& address, const MachineNetwork& network) {
   if (address.empty()) return std::vector{network.member};
-  if (is_same_name(address, "localhost")) return std::vector{kLocalV4};
+  if (is_same_name(address, "localhost")) return std::vector{kLocalV4, kLocalV6};
   std::vector<Address> ips;
   const bool is_name = needs_lookup(address);
   if (is_name) {
@@ -64,16 +64,17 @@ std::optional<Listening> judge_listening(const std::string& address, std::uint16
   const auto listens_at = [&](const Address& ip) {
     return std::ranges::binary_search(network.sockets, Address{ip.ip_bytes, ip.ip, port});
   };
+  const auto accepts = [&](const Address& ip) {
+    return listens_at(ip) || listens_at(ip.is_v4() ? kAnyV4 : kAnyV6);
+  };
   // Several agents may share a machine, each with an address such as 127.0.0.2. They must not take the listeners of
   // each other for their own. A real address may be that of a proxy in front of localhost.
   const auto listens_for = [&](const Address& ip) {
     const bool counts_localhost = !ip.is_loopback() || same_ip(ip, kLocalV4) || same_ip(ip, kLocalV6);
-    return listens_at(ip) || (counts_localhost && (listens_at(kLocalV4) || listens_at(kLocalV6)));
+    return accepts(ip) || (counts_localhost && (listens_at(kLocalV4) || listens_at(kLocalV6)));
   };
-  const bool everywhere = listens_at(kAnyV4) || listens_at(kAnyV6);
   const bool has_address_of_member = !needs_lookup(address) && has_ip(*ips, network.member);
-  return Listening{true, everywhere || std::ranges::any_of(*ips, listens_for),
-                   has_address_of_member && (everywhere || listens_at(network.member))};
+  return Listening{true, std::ranges::any_of(*ips, listens_for), has_address_of_member && accepts(network.member)};
 }
 
 }  // namespace hearsay::agent
