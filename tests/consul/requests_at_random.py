@@ -115,7 +115,7 @@ class Requests:
         service, ident, node = self.pick(*SERVICES, "WEB", "none"), self.pick(*IDS), self.pick("n1", "n1", "N1", "none")
         key = self.pick(*KEYS, "", "b/", "none")
         places = self.some(0.15, near=self.pick("_agent", "n1"), node_meta=self.pick("rack:7", "rack:8"))
-        tags = self.some(0.3, tag=self.random.sample(["v1", "V2", "eu"], self.pick(1, 1, 2)))
+        tags = self.some(0.3, tag=self.random.sample(["v1", "V2", "eu", ""], self.pick(1, 1, 2)))
         text = self.some(0.3, format="text")
         path, name, kind, parameters = self.pick(
             ("health/service/", service, "health", {**places, **tags, **self.some(0.4, passing=self.pick("", "1", "false", "x"))}),

@@ -1,9 +1,12 @@
 """Services of real agents: how soon all members know who is healthy, and what survives crashes and partitions."""
+import json
 import os
 import signal
+import socket
 import threading
 import time
 import urllib.error
+import urllib.request
 
 import pytest
 
@@ -67,6 +70,28 @@ def test_each_side_of_a_partition_finds_what_it_reaches_and_nothing_returns_from
     time.sleep(5)
     for agent in agents:
         assert {i["member"] for i in agent.json("services", "web")["instances"]} == {"n1", "n2", "n3"}
+
+
+def put_to_consul(agent, path, body):
+    url = f"http://{agent.api_ip}:{CONSUL_PORT}/v1/agent/{path}"
+    fetch(urllib.request.Request(url, json.dumps(body).encode(), method="PUT"), ANSWER_SECONDS)
+
+
+def test_a_report_with_a_long_output_counts_and_an_empty_tag_matches_nothing(cluster):
+    agent = configure(cluster.hearsay("a")).start()
+    put_to_consul(agent, "service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}})
+    all_find([agent], {"web"})
+    for query, count in (("", 1), ("?tag=", 0), ("?node-meta=", 0)):
+        assert len(json.loads(fetch(f"http://{agent.api_ip}:{CONSUL_PORT}/v1/health/service/web{query}"))) == count, query
+    put_to_consul(agent, "check/update/service:web", {"Status": "critical", "Output": "x" * 70_000})
+    all_find([agent], set())
+
+
+def test_a_tcp_check_without_a_host_connects_to_its_own_machine(cluster):
+    agent = configure(cluster.hearsay("a")).start()
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        put_to_consul(agent, "service/register", {"Name": "web", "Check": {"TCP": f":{server.getsockname()[1]}"}})
+        all_find([agent], {"web"})
 
 
 def test_a_restarted_agent_has_its_registrations(cluster):

@@ -150,7 +150,9 @@ void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
     std::string target = from.text({key}, kCheckTextBytesMax);
     if (target.empty()) continue;
     choose(kind);
-    check.target = std::move(target);
+    // In Go, ":8080" is that port of this machine.
+    const bool is_port = (kind == CheckKind::tcp || kind == CheckKind::grpc) && target.rfind(':') == 0;
+    check.target = is_port ? "localhost" + target : std::move(target);
   }
   check.run = from.texts({"run", "args", "script_args"}, kTextsMax, kCheckTextBytesMax);
   if (!check.run.empty()) {

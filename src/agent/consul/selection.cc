@@ -12,7 +12,7 @@ namespace {
 
 bool has_wanted_tags(const http::Request& request, const ServiceInstance& instance) {
   return std::ranges::all_of(request.query, [&](const auto& parameter) {
-    if (parameter.first != "tag" || parameter.second.empty()) return true;
+    if (parameter.first != "tag") return true;
     const std::string wanted = base::lower_case(parameter.second);
     return std::ranges::any_of(instance.tags, [&](const auto& tag) { return base::lower_case(tag) == wanted; });
   });
@@ -21,7 +21,7 @@ bool has_wanted_tags(const http::Request& request, const ServiceInstance& instan
 // Whether a node has everything that ?node-meta=KEY:VALUE wants. `node` may be null.
 bool has_wanted_meta(const http::Request& request, const Member* node) {
   return std::ranges::all_of(request.query, [&](const auto& parameter) {
-    if (parameter.first != "node-meta" || parameter.second.empty()) return true;
+    if (parameter.first != "node-meta") return true;
     if (node == nullptr) return false;
     const std::size_t colon = std::min(parameter.second.find(':'), parameter.second.size());
     const auto tag = node->tags.find(parameter.second.substr(0, colon));

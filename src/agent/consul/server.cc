@@ -140,8 +140,7 @@ Result<void> Server::Impl::open() {
   of_server.names = options.names;
   of_server.larger_body = [weak](const http::Request& head, const Access::FindUser& find_user) -> std::size_t {
     const auto self = weak.lock();
-    const bool is_value = head.method == "PUT" && head.target.starts_with(kKeysPath);
-    return self && is_value && !self->guard_of(head)(find_user) ? kKvValueBytesMax : 0;
+    return self && head.method == "PUT" && !self->guard_of(head)(find_user) ? kKvValueBytesMax : 0;
   };
   server = std::make_unique<http::Server>(loop, std::move(of_server),
                                           [weak](const http::Request& request, const Reply& reply) {
