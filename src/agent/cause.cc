@@ -136,7 +136,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
         const std::string until = time_text(now.wall - (now.steady - row->excuse->until));
         return because((" is silent, and nobody calls it failed before " + until).c_str(), {What::excused});
       }
-      return because(" is suspected, and may still object", {What::suspected});
+      return because(" is suspected, and may still refute that", {What::suspected});
     case Status::alive:
       break;
   }

@@ -60,7 +60,7 @@ TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
 TEST_F(Cause, silence_alone_names_those_who_met_it) {
   is(Status::suspect);
   happened(What::suspected, Source::gossip, {"n2"});
-  EXPECT_EQ(said(), "n7 is suspected, and may still object: it did not answer n2");
+  EXPECT_EQ(said(), "n7 is suspected, and may still refute that: it did not answer n2");
   is(Status::failed);
   happened(What::failed, Source::own_timer, {"n2", "n3"});
   EXPECT_EQ(said(), "n7 has failed: it did not answer n2 and n3, and it has not objected in time");

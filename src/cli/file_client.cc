@@ -56,7 +56,7 @@ Result<Awaited> wait_for_members(const ApiClient& client, const std::string& nam
                                  Terminal& terminal) {
   const auto holders = parse_holders(wanted);
   if (!holders) return Failure(holders.error());
-  const std::string goes_on = "the members continue; `hearsay file status " + name + "` shows how far they are";
+  const std::string goes_on = "the transfer continues; `hearsay file status " + name + "` shows its progress";
   console::Progress progress(terminal);
   TransferPatience patience(timeout);
   for (std::string id;;) {

@@ -144,7 +144,7 @@ int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
     const Wanted wanted = read_wanted(*client, options.prefix);
     if (!wanted.waits_for.empty()) {
       const std::string text =
-          "waits for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);
+          "waiting for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);
       const std::string without_numbers = text.substr(0, text.find_first_of("0123456789", text.find(": ")));
       if (std::exchange(told, without_numbers) != without_numbers) say(text);
       if (options.once && patience.is_over(wanted.bytes_here, !wanted.trouble.empty())) return kFailed;

@@ -132,7 +132,7 @@ bool wait_until_complete(const SyncOptions& options, const console::Interrupts& 
     seeks = members < 2 && !client->call("GET", "/v1/ready");
     if (!seeks && number_at(holders, "held") >= std::min<std::int64_t>(2, members)) return true;
     if (!std::exchange(told, true))
-      terminal.err("hearsay kv sync: waits until the agent has the whole configuration\n");
+      terminal.err("hearsay kv sync: waiting until the agent has the whole configuration\n");
     if (interrupts.wait(kLookAgainMs)) return false;
   }
   return true;

@@ -28,10 +28,10 @@ int run_reload(const ClientOptions& options, Terminal& terminal) {
     return all;
   };
   const auto changed = texts("changed");
-  terminal.out(changed.empty() ? "nothing changed\n" : "changed: " + listed(changed) + "\n");
-  if (const auto restart = texts("needs_restart"); !restart.empty()) {
-    terminal.out("these changes need a restart: " + listed(restart) + "\n");
-  }
+  const auto restart = texts("needs_restart");
+  if (changed.empty() && restart.empty()) terminal.out("nothing changed\n");
+  if (!changed.empty()) terminal.out("changed: " + listed(changed) + "\n");
+  if (!restart.empty()) terminal.out("these changes need a restart: " + listed(restart) + "\n");
   for (const auto& warning : texts("warnings")) terminal.err("warning: " + warning + "\n");
   return kDone;
 }

@@ -210,8 +210,8 @@ TEST_F(CliTest, why_tells_each_verdict_with_its_evidence) {
             "\n"
             "This agent's last probes of it:\n"
             "  2026-11-21T01:02:00.000Z  answered in 0.5 ms\n"
-            "  2026-11-21T01:02:01.000Z  no answer to us, but to n3 in 0.6 s\n"
-            "  2026-11-21T01:02:02.000Z  no answer within 1.0 s, nor to 3 helpers (2 said so)\n");
+            "  2026-11-21T01:02:01.000Z  no direct answer, but one through n3 in 0.6 s\n"
+            "  2026-11-21T01:02:02.000Z  no answer within 1.0 s, and none through 3 helpers (2 reported back)\n");
   EXPECT_EQ(asked_, "GET /v1/why/n7 ");
 }
 
@@ -255,7 +255,7 @@ TEST_F(CliTest, why_says_no_zeros) {
   for (const char* part :
        {"our own probe got no answer; there was nobody else to ask; we were healthy\n",
         "; 2 probes in a row, 1 helper asked, who said nothing;", "; 2 helpers asked, who got no answer either;",
-        "failed just now, ", "no answer within 0.5 s, nor to 2 helpers (who said nothing)"}) {
+        "failed just now, ", "no answer within 0.5 s, and none through 2 helpers (none reported back)"}) {
     EXPECT_THAT(said, HasSubstr(part));
   }
 }

@@ -82,6 +82,10 @@ void print_registered(const json::value& instance, Terminal& terminal) {
     if (text_at(check, "kind") == "ttl")
       terminal.out("report its health with: hearsay service report " + printable(text_at(check, "id")) +
                    " passing\n");
+    const bool is_probe =
+        text_at(check, "kind") == "http" || text_at(check, "kind") == "tcp" || text_at(check, "kind") == "grpc";
+    if (is_probe && at(check, "checked").is_null())
+      terminal.out("the first result of the check " + printable(text_at(check, "id")) + " is still pending\n");
   }
   if (const std::string warning = text_at(instance, "warning"); !warning.empty())
     terminal.err("warning: " + printable(warning) + "\n");
@@ -138,7 +142,7 @@ void declare_service_maintenance(CLI::App& app, ServiceOptions& options) {
 
 int run_service_maintenance(const ServiceOptions& options, Terminal& terminal) {
   if (options.end == options.reason.has_value()) {
-    return wrong_usage(terminal, "service maintenance", "does it begin or end?",
+    return wrong_usage(terminal, "service maintenance", "it needs either --reason or --end",
                        "write --reason \"new disk\" to begin it, and --end to end it");
   }
   const auto client = ApiClient::create(options);
@@ -149,7 +153,7 @@ int run_service_maintenance(const ServiceOptions& options, Terminal& terminal) {
   if (!answer) return report(terminal, "service maintenance", answer.error());
   const std::string what = options.id.empty() ? "this member" : printable(options.id);
   terminal.out(options.json ? http::pretty(*answer) + "\n"
-                            : what + (options.end ? " is no longer" : " is") + " in maintenance\n");
+                            : what + (options.end ? " is not" : " is") + " in maintenance\n");
   return kDone;
 }
 

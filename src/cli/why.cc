@@ -126,14 +126,14 @@ std::string probe_text(const json::value& probe) {
                                         : seconds_text(us / 1000);
   if (answer == "direct") return "answered in " + took;
   const std::string through = printable(text_at(probe, "through"));
-  std::string text = answer == "none" ? "no answer within " + took : "no answer to us";
-  if (answer == "relayed") text += ", but to " + (through.empty() ? "a helper" : through) + " in " + took;
-  if (answer == "stream") text += ", but over TCP";
+  std::string text = answer == "none" ? "no answer within " + took : "no direct answer";
+  if (answer == "relayed") text += ", but one through " + (through.empty() ? "a helper" : through) + " in " + took;
+  if (answer == "stream") text += ", but one over TCP";
   const std::int64_t helpers = number_at(probe, "helpers");
   if (answer != "relayed" && helpers > 0) {
     const std::int64_t nacks = number_at(probe, "nacks");
-    text += ", nor to " + counted(helpers, "helper", "helpers") + " (" +
-            (nacks == 0 ? "who said nothing" : std::to_string(nacks) + " said so") + ")";
+    text += ", and none through " + counted(helpers, "helper", "helpers") + " (" +
+            (nacks == 0 ? "none reported back" : std::to_string(nacks) + " reported back") + ")";
   }
   return text;
 }

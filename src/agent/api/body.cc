@@ -16,7 +16,7 @@ Result<void> read_entries(const std::string& body, const std::string& cure, cons
     const std::string_view key(entry.key().data(), entry.key().size());
     const auto taken = take(key, entry.value());
     if (!taken) return wrong(taken.error().cause);
-    if (!*taken) return wrong("the body has no use for " + in_quotes(key));
+    if (!*taken) return wrong(in_quotes(key) + " in the body is unknown, or has the wrong type");
   }
   return {};
 }

@@ -149,7 +149,8 @@ ObjectReader::Table ObjectReader::table(Names names, std::size_t count_max, std:
     return out;
   }
   const auto add = [&](std::string_view key, const boost::json::value& entry) {
-    if (auto text = text_of(entry, key, bytes_max, false)) out.emplace_back(key, *std::move(text));
+    if (auto text = text_of(entry, std::string(name) + "." + std::string(key), bytes_max, false))
+      out.emplace_back(key, *std::move(text));
   };
   for (const auto& [key, entry] : *table) {
     if (const auto* list = entry.if_array()) {
@@ -177,8 +178,9 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   boost::system::error_code error;
   const auto number = value->to_number<std::uint64_t>(error);
   if (!error && number >= least && number <= most) return number;
-  refuse(key_in_quotes(*names.begin()) + (error ? " is not a whole number" : " is out of range"),
-         "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes");
+  refuse(
+      key_in_quotes(*names.begin()) + (error && !value->is_int64() ? " is not a whole number" : " is out of range"),
+      "write a number from " + std::to_string(least) + " to " + std::to_string(most) + ", without quotes");
   return otherwise;
 }
 
