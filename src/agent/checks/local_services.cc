@@ -224,6 +224,8 @@ void LocalServices::add_check(std::string service, CheckDefinition check, Done d
 
 void LocalServices::set_maintenance(const std::string& id, std::optional<std::string> reason, Done done) {
   if (!reason) return done(impl_->settled(impl_->table.end_maintenance(id)));
+  // A drain is not saved, so it must not replace a maintenance.
+  if (*reason == kDrains) reason = maintenance(id).value_or(*reason);
   impl_->submit(Maintenance{id, *std::move(reason)}, std::move(done));
 }
 

@@ -134,6 +134,15 @@ TEST_F(LocalServicesTest, publish_why_the_member_is_not_healthy) {
   EXPECT_TRUE(cluster_.last<WriteState>()->urgent);
 }
 
+TEST_F(LocalServicesTest, keep_a_maintenance_through_a_drain_and_a_restart) {
+  services_->configure({});
+  services_->set_maintenance("", "new disk", note_answer());
+  services_->set_maintenance("", std::string(kDrains), note_answer());
+  start();
+  services_->configure({});
+  EXPECT_EQ(services_->maintenance(""), "new disk");
+}
+
 TEST_F(LocalServicesTest, leave_no_file_without_a_registration) {
   services_->configure({});
   services_.reset();
