@@ -31,6 +31,40 @@ Flag flag_of(const CLI::App& command, std::string_view word) {
 
 bool may_be_empty(const CLI::Option& option) { return option.get_description().find("\"\"") != std::string::npos; }
 
+bool takes_number(const CLI::Option& option) {
+  const std::string type = option.get_type_name().substr(0, option.get_type_name().find(':'));
+  return type.size() == 1 || type == "SEED" || type == "PORT";
+}
+
+std::string without_leading_zeros(std::string_view number) {
+  const std::size_t first = std::min(number.find_first_not_of(" +"), number.size());
+  const std::string_view digits = number.substr(first);
+  if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos)
+    return std::string(number);
+  return std::string(digits.substr(std::min(digits.find_first_not_of('0'), digits.size() - 1)));
+}
+
+// `--tag role=web,dc=eu` is one tag, because a value may contain a comma.
+bool looks_like_several(const CLI::Option& option, std::string_view value) {
+  const std::string type = option.get_type_name();
+  const std::size_t separator = value.find_first_of(",;");
+  if (separator == std::string_view::npos || option.get_delimiter() != '\0') return false;
+  if (type == "TAG") return value.find('=') == std::string_view::npos;
+  const bool is_table = value.find("={") != std::string_view::npos;
+  return type.starts_with("KEY=") && type.find(',') == std::string::npos && !is_table &&
+         value.find('=', separator) != std::string_view::npos;
+}
+
+std::string value_for_parser(const Flag& flag, std::string_view value, CommandLine& line) {
+  // The warning does not repeat the value, which may be secret.
+  if (looks_like_several(*flag.option, value)) {
+    line.warnings.push_back("the value of " + flag.name +
+                            " is one entry, including its comma or semicolon; repeat " + flag.name +
+                            " if you mean several");
+  }
+  return takes_number(*flag.option) ? without_leading_zeros(value) : std::string(value);
+}
+
 }  // namespace
 
 CommandLine read_command_line(const CLI::App& program, int count, const char* const* words) {
@@ -55,7 +89,7 @@ CommandLine read_command_line(const CLI::App& program, int count, const char* co
         line.fault = flag.name + "= is neither true nor false" + kUnset;
         return line;
       }
-      line.words.push_back(flag.name + (flag.has_value ? "=" + std::string(flag.value) : ""));
+      line.words.push_back(flag.name + (flag.has_value ? "=" + value_for_parser(flag, flag.value, line) : ""));
       continue;
     }
     const std::string_view value = flag.has_value  ? flag.value
@@ -70,7 +104,7 @@ CommandLine read_command_line(const CLI::App& program, int count, const char* co
       line.fault = flag.name + " is empty" + kUnset;
       return line;
     }
-    line.words.insert(line.words.end(), {flag.name, std::string(value)});
+    line.words.insert(line.words.end(), {flag.name, value_for_parser(flag, value, line)});
   }
   return line;
 }

@@ -89,5 +89,20 @@ TEST(CommandLine, commands_of_serf_and_consul_are_led_to_ours) {
   EXPECT_THAT(say({"membres"}).err, AllOf(HasSubstr("did you mean members?"), Not(HasSubstr("hearsay kv"))));
 }
 
+TEST(CommandLine, a_number_with_leading_zeros_is_decimal) {
+  EXPECT_EQ(say({"keygen", "--bytes", "016"}).out.size(), 25u);
+  EXPECT_EQ(say({"keygen", "--bytes=0024"}).out.size(), 33u);
+  refused({"keygen", "--bytes", "020"}, "20");
+  EXPECT_THAT(say({"agent", "--name", "007", "--print-config"}).out, HasSubstr("name = \"007\""));
+}
+
+TEST(CommandLine, several_pairs_in_one_value_stay_one_and_get_a_warning) {
+  const Said said = say({"agent", "--tag", "role=web,dc=eu", "--print-config"});
+  EXPECT_THAT(said.out, HasSubstr("\"web,dc=eu\""));
+  EXPECT_THAT(said.err, HasSubstr("repeat --tag"));
+  EXPECT_THAT(say({"agent", "--set=state.keys=rack=7;row=2", "--print-config"}).err, HasSubstr("repeat --set"));
+  EXPECT_EQ(say({"agent", "--tag", "roles=web,db", "--print-config"}).err, "");
+}
+
 }  // namespace
 }  // namespace hearsay::cli

@@ -198,6 +198,8 @@ int run_kv_put(const KvOptions& options, Terminal& terminal) {
     std::error_code ignored;
     if (std::filesystem::exists(value.substr(1), ignored)) {
       file = value.substr(1);
+      terminal.err("note: the value is read from the file " + printable(file) + "; to store the text " +
+                   printable(value) + ", send it to standard input\n");
     } else {
       terminal.err("note: there is no file " + printable(value.substr(1)) + ", so the value is the text " +
                    printable(value) + "\n");

@@ -98,6 +98,7 @@ int run(int count, const char* const* words, Terminal& terminal) {
     return refuse(where, what.empty() ? error.what() : what);
   }
   if (const std::string fault = empty_word_of(*chosen); !fault.empty()) return refuse(chosen, fault);
+  for (const std::string& warning : line.warnings) terminal.err("warning: " + warning + "\n");
   const CLI::Option* no_color = chosen->get_option_no_throw("--no-color");
   if (no_color != nullptr && no_color->count() > 0 && no_color->as<bool>()) terminal.colour = false;
   terminal.typed = "hearsay";
