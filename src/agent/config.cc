@@ -65,6 +65,7 @@ class Loader {
   }
 
   Loaded finish(const std::vector<Given>& flags) {
+    for (Given& given : given_) split_entries(given);
     for (const Given& flag : flags) take_flag(flag);
     AgentConfig& config = loaded_.config;
     // The last profile counts. It comes first, because other settings override it.
@@ -83,7 +84,7 @@ class Loader {
     check_settings_from_serf(loaded_);
     refuse_published_keys(loaded_);
     warn_of_zones_without_zone();
-    check_voters(loaded_);
+    check_elections(loaded_);
     warn_of_idle_handlers(loaded_);
     warn_about_services(loaded_);
     check();
@@ -110,19 +111,42 @@ class Loader {
                                "contact.reconnect_interval; remove it");
   }
 
-  // --set KEY=ENTRY adds one entry to a list.
+  // Turns the value of a list setting into a list, however its entries were separated.
+  void split_entries(Given& given) {
+    const Setting* setting = find_setting(given.key);
+    if (setting == nullptr || !is_list(*setting)) return;
+    const auto* one = std::get_if<std::string>(&given.value);
+    const auto* many = std::get_if<std::vector<std::string>>(&given.value);
+    // Unlike names and addresses, the prefix of a key may contain separators.
+    const bool are_prefixes = given.key == "kv.siblings";
+    if (one == nullptr && (many == nullptr || are_prefixes)) return;
+    std::vector<std::string> entries;
+    for (const std::string& text : one != nullptr ? std::vector{*one} : *many) {
+      std::vector<std::string> parts = split_list(text);
+      const bool is_unclear =
+          are_prefixes && !std::ranges::all_of(parts, [](const auto& part) { return part.ends_with('/'); });
+      if (!is_written_list(text) && (parts.empty() || is_unclear)) {
+        if (parts.size() > 1) {
+          loaded_.warnings.push_back(given.where + ": " + toml_text(text) +
+                                     " is read as one prefix; for several, write a list such as [\"a\", \"b\"]");
+        }
+        parts = {text};
+      }
+      std::ranges::move(parts, std::back_inserter(entries));
+    }
+    given.value = std::move(entries);
+  }
+
+  // --set KEY=ENTRY adds to the entries of the same flag before it.
   void take_flag(Given flag) {
-    const Setting* setting = find_setting(flag.key);
-    const auto* text = std::get_if<std::string>(&flag.value);
-    if (text != nullptr && setting != nullptr && is_list(*setting)) {
-      auto entries = is_written_list(*text) ? split_list(*text) : std::vector{*text};
+    split_entries(flag);
+    if (auto* entries = std::get_if<std::vector<std::string>>(&flag.value)) {
       for (Given& before : given_) {
         auto* list = std::get_if<std::vector<std::string>>(&before.value);
         if (list == nullptr || before.key != flag.key || before.where != flag.where) continue;
-        std::ranges::move(entries, std::back_inserter(*list));
+        std::ranges::move(*entries, std::back_inserter(*list));
         return;
       }
-      flag.value = std::move(entries);
     }
     given_.push_back(std::move(flag));
   }
@@ -183,11 +207,10 @@ class Loader {
     }
   }
 
-  // An environment variable has all peers in one text: "10.0.0.1, 10.0.0.2".
   void split_join() {
     std::vector<std::string> peers;
     for (const std::string& text : std::exchange(loaded_.config.join, {})) {
-      auto some = split_list(text);
+      auto some = split_peers(text);
       if (some.empty()) add_fault(places_["join"], "join", "\"" + text + "\" names no peer", std::string(kUnset));
       std::ranges::move(some, std::back_inserter(peers));
     }
@@ -205,6 +228,9 @@ class Loader {
       if (peer.find("://") != std::string::npos) {
         add_fault(places_["join"], "join", "\"" + public_url(peer) + "\" is a URL",
                   "write HOST or HOST:PORT, without http://");
+      } else if (peer.starts_with("dnssrv+") || peer.starts_with("dnssrvnoa+")) {
+        add_fault(places_["join"], "join", "\"" + peer + "\" asks for SRV records, which are not looked up",
+                  "write HOST:PORT, which stands for all addresses of that name");
       } else if (const auto split = split_host_port(peer, kGossipPort); !split) {
         add_fault(places_["join"], "join", split.error().cause, "write for example \"10.0.0.1:7946\" or \"node1\"");
       }

@@ -157,6 +157,8 @@ class TomlReader {
           refuse_setting_below("[[" + path + "]]", name, value);
         } else if (auto texts = texts_of(value)) {
           entry[name] = std::move(*texts);
+        } else if (path == "leader" && value.is_integer()) {
+          entry[name] = {std::to_string(value.as_integer()->get())};
         } else {
           add_fault(value, path, "\"" + name + "\" is not a string", "put it in quotes");
         }

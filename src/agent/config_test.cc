@@ -287,7 +287,7 @@ reason = "the lab stays outside"
 
 TEST(AgentConfig, faults_of_admission_are_named) {
   EXPECT_THAT(faults(load("allow = [\"10.1.2.3/8\"]")), ElementsAre(HasSubstr("write \"10.0.0.0/8\"")));
-  EXPECT_THAT(faults(load("allow = \"10.0.0.0/8\"")), ElementsAre(HasSubstr("is not a list of networks")));
+  EXPECT_THAT(faults(load("allow = 10")), ElementsAre(HasSubstr("is not a list of networks")));
   EXPECT_THAT(faults(load("[[admit]]\nname = \"x\"")),
               ElementsAre(HasSubstr("rule 1: a rule does not say what to do")));
   EXPECT_THAT(faults(load("[[admit]]\naction = \"deny\"")), ElementsAre(HasSubstr("neither admit nor refuse")));
@@ -343,7 +343,7 @@ TEST(AgentConfig, every_key_changes_its_knob) {  // that every knob has a key is
              std::string("sketch"),
              std::string("5MB"),
              std::string("error"),
-             std::string("disk"),
+             std::vector<std::string>{"disk"},
              std::vector<std::string>{"10.0.0.0/8"},
              std::vector<std::string>{R"({"name":"a"})"},
              rule,

@@ -65,10 +65,11 @@ Tags table_of(std::string_view text) {
 }
 
 decltype(Given::value) value_of(const Setting& setting, std::string_view text) {
-  if (setting.kind == kTableOfTexts) return table_of(text);
+  if (setting.kind == kTableOfTexts)
+    return text.starts_with('{') ? decltype(Given::value)(std::string(text)) : table_of(text);
   if (!is_list(setting)) return std::string(text);
   auto list = split_list(text);
-  return list.empty() ? std::vector{std::string(text)} : list;
+  return list.empty() && !is_written_list(text) ? std::vector{std::string(text)} : list;
 }
 
 // Kubernetes sets variables for services in all containers. A service with the name "hearsay" gives

@@ -124,11 +124,18 @@ Setting size(std::string_view key, std::string_view ending, std::uint64_t least,
               return Complaint{given_text(given) + " may mean bits",
                                "say it in bytes, with a capital B: 100 Mbit are \"12.5MB\""};
             const auto value = base::parse_size(word);
-            if (!value) return not_a(given, kKind);
+            // Without a unit, "1.000" may mean a thousand.
+            if (!value || (*value < 1000 && word.find('.') != std::string::npos && to_number<double>(word)))
+              return not_a(given, kKind);
+            using T = std::remove_reference_t<decltype(get(config))>;
+            if (static_cast<T>(*value) != *value) {
+              return Complaint{given_text(given) + " is out of range",
+                               "choose 0 to " + std::to_string(std::numeric_limits<T>::max())};
+            }
             if (*value != 0 && *value < least)
               return Complaint{given_text(given) + " is too little",
                                "choose at least " + base::size_text(least) + ", or 0"};
-            get(config) = *value;
+            get(config) = static_cast<T>(*value);
             return std::nullopt;
           },
           [=](const AgentConfig& config) { return std::to_string(get(config)); }, copies(get)};
@@ -178,19 +185,13 @@ template <class Get>
 Setting list(std::string_view key, std::string_view kind, Get get) {
   return {key, kind,
           [=](AgentConfig& config, const Given& given) -> Read {
-            std::vector<std::string> values;
-            if (const auto* all = std::get_if<std::vector<std::string>>(&given.value)) {
-              values = *all;
-            } else if (const auto* one = std::get_if<std::string>(&given.value)) {
-              values = is_written_list(*one) ? split_list(*one) : std::vector{*one};
-            } else {
-              return not_a(given, kind);
-            }
+            const auto* values = std::get_if<std::vector<std::string>>(&given.value);
+            if (values == nullptr) return not_a(given, kind);
             auto& field = get(config);
-            for (const auto& value : values) {
+            for (const auto& value : *values) {
               if (value.empty()) return Complaint{"an entry is empty", "remove it"};
             }
-            field.insert(field.end(), values.begin(), values.end());
+            field.insert(field.end(), values->begin(), values->end());
             return std::nullopt;
           },
           [=](const AgentConfig& config) {

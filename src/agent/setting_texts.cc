@@ -429,7 +429,7 @@ std::string range_of(const Setting& setting) {
     return values;
   }
   if (setting.kind.starts_with("a duration")) return shortened(choice_for(setting, "100000h"));
-  if (!setting.kind.ends_with("number")) return {};
+  if (setting.kind.find("number") == std::string_view::npos) return {};
   // Which of them is a fault differs. More than the field holds comes last: its range is the wider one.
   for (const char* value : {"255", "65535", "0", "4294967295"}) {
     if (std::string range = choice_for(setting, value); !range.empty()) return range;

@@ -58,6 +58,7 @@ Setting optional_place(std::string_view key, std::uint16_t port, Get get) {
 std::optional<Tags> texts_of(const Given& given) {
   if (const auto* table = std::get_if<Tags>(&given.value)) return *table;
   const auto* line = std::get_if<std::string>(&given.value);
+  if (line != nullptr && line->starts_with('{')) return read_written_table(*line);
   const std::size_t equals = line == nullptr ? std::string::npos : line->find('=');
   if (equals == std::string::npos || equals == 0) return std::nullopt;
   return Tags{{line->substr(0, equals), line->substr(equals + 1)}};
@@ -294,8 +295,8 @@ void add_process(std::vector<Setting>& all) {
   all.push_back(choice(
       "profile", "\"local\", \"lan\", \"wan\"", std::array{Profile::local, Profile::lan, Profile::wan},
       [](auto& c) -> auto& { return c.profile; }));
-  all.push_back(number(
-      "packet_bytes", [](auto& c) -> auto& { return c.node.packet_bytes; }));
+  all.push_back(size(
+      "packet_bytes", "", 0, [](auto& c) -> auto& { return c.node.packet_bytes; }));
   all.push_back(flag(
       "compression", [](auto& c) -> auto& { return c.node.compression; }));
   all.push_back(flag(
@@ -353,8 +354,8 @@ void add_heartbeat(std::vector<Setting>& all) {
       "heartbeat.mode", "\"push\", \"pull\", \"push-pull\", \"digest\"",
       std::array{ExchangeMode::push, ExchangeMode::pull, ExchangeMode::push_pull, ExchangeMode::digest},
       [](auto& c) -> auto& { return c.node.heartbeat.mode; }));
-  all.push_back(number(
-      "heartbeat.exchange_bytes_max", [](auto& c) -> auto& { return c.node.heartbeat.exchange_bytes_max; }));
+  all.push_back(size(
+      "heartbeat.exchange_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.heartbeat.exchange_bytes_max; }));
   all.push_back(number(
       "heartbeat.expected_members", [](auto& c) -> auto& { return c.node.heartbeat.expected_members; }));
   all.push_back(choice(
@@ -428,10 +429,10 @@ void add_state(std::vector<Setting>& all) {
       "state.sync_interval", [](auto& c) -> auto& { return c.node.state.sync_interval; }));
   all.push_back(duration(
       "state.tombstone_age", [](auto& c) -> auto& { return c.node.state.tombstone_age; }));
-  all.push_back(number(
-      "state.node_bytes_max", [](auto& c) -> auto& { return c.node.state.node_bytes_max; }));
-  all.push_back(number(
-      "state.total_bytes_max", [](auto& c) -> auto& { return c.node.state.total_bytes_max; }));
+  all.push_back(size(
+      "state.node_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.state.node_bytes_max; }));
+  all.push_back(size(
+      "state.total_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.state.total_bytes_max; }));
   all.push_back(flag(
       "state.automatic", [](auto& c) -> auto& { return c.state_automatic; }));
   all.push_back(flag(
@@ -442,8 +443,8 @@ void add_state(std::vector<Setting>& all) {
 }
 
 void add_events(std::vector<Setting>& all) {
-  all.push_back(number(
-      "events.bytes_max", [](auto& c) -> auto& { return c.node.events.bytes_max; }));
+  all.push_back(size(
+      "events.bytes_max", "", 0, [](auto& c) -> auto& { return c.node.events.bytes_max; }));
   all.push_back(duration(
       "events.order_window", [](auto& c) -> auto& { return c.node.events.order_window; }));
   all.push_back(flag(
@@ -453,8 +454,8 @@ void add_events(std::vector<Setting>& all) {
 void add_kv(std::vector<Setting>& all) {
   all.push_back(duration(
       "kv.tombstone_age", [](auto& c) -> auto& { return c.node.kv.tombstone_age; }));
-  all.push_back(number(
-      "kv.bytes_max", [](auto& c) -> auto& { return c.node.kv.bytes_max; }));
+  all.push_back(size(
+      "kv.bytes_max", "", 0, [](auto& c) -> auto& { return c.node.kv.bytes_max; }));
   all.push_back(choice(
       "kv.repair_by", "\"choice\", \"sketch\", \"tree\"",
       std::array{RepairBy::choice, RepairBy::sketch, RepairBy::tree},
@@ -464,8 +465,8 @@ void add_kv(std::vector<Setting>& all) {
   all.push_back(list(
       "kv.siblings", "a list of prefixes, such as [\"notes/\"]",
       [](auto& c) -> auto& { return c.node.kv.siblings; }));
-  all.push_back(number(
-      "kv.history_bytes_max", [](auto& c) -> auto& { return c.node.kv.history_bytes_max; }));
+  all.push_back(size(
+      "kv.history_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.kv.history_bytes_max; }));
   all.push_back(flag(
       "kv.on_disk", [](auto& c) -> auto& { return c.kv_on_disk; }));
 }
@@ -486,16 +487,16 @@ void add_limits(std::vector<Setting>& all) {
       "limits.members_max", [](auto& c) -> auto& { return c.node.limits.members_max; }));
   all.push_back(number(
       "limits.rumors_max", [](auto& c) -> auto& { return c.node.limits.rumors_max; }));
-  all.push_back(number(
-      "limits.rumor_bytes_max", [](auto& c) -> auto& { return c.node.limits.rumor_bytes_max; }));
-  all.push_back(number(
-      "limits.history_bytes_max", [](auto& c) -> auto& { return c.node.limits.history_bytes_max; }));
+  all.push_back(size(
+      "limits.rumor_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.limits.rumor_bytes_max; }));
+  all.push_back(size(
+      "limits.history_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.limits.history_bytes_max; }));
   all.push_back(number(
       "limits.streams_max", [](auto& c) -> auto& { return c.node.limits.streams_max; }));
-  all.push_back(number(
-      "limits.stream_bytes_max", [](auto& c) -> auto& { return c.node.limits.stream_bytes_max; }));
-  all.push_back(number(
-      "limits.inflated_bytes_max", [](auto& c) -> auto& { return c.node.limits.inflated_bytes_max; }));
+  all.push_back(size(
+      "limits.stream_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.limits.stream_bytes_max; }));
+  all.push_back(size(
+      "limits.inflated_bytes_max", "", 0, [](auto& c) -> auto& { return c.node.limits.inflated_bytes_max; }));
   all.push_back(number(
       "limits.pushed_nodes_max", [](auto& c) -> auto& { return c.node.limits.pushed_nodes_max; }));
   all.push_back(number(

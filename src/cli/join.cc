@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "agent/words.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -27,7 +28,10 @@ int run_join(const JoinOptions& options, Terminal& terminal) {
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "join", client.error());
   json::array peers;
-  for (const auto& peer : options.peers) peers.emplace_back(http::clean_text(peer));
+  for (const auto& some : options.peers) {
+    for (const auto& peer : agent::split_peers(some)) peers.emplace_back(http::clean_text(peer));
+  }
+  const auto asked = static_cast<std::int64_t>(peers.size());
   const auto answer =
       client->call("POST", "/v1/join", json::serialize(json::object{{"peers", std::move(peers)}}), kLong);
   if (!answer) {
@@ -45,7 +49,6 @@ int run_join(const JoinOptions& options, Terminal& terminal) {
     return kDone;
   }
   const std::int64_t joined = number_at(*answer, "joined");
-  const auto asked = static_cast<std::int64_t>(options.peers.size());
   std::string text = "joined: " + std::to_string(joined);
   if (joined != asked) text += " of " + std::to_string(asked);
   terminal.out(text + (asked == 1 ? " peer answered\n" : " peers answered\n"));

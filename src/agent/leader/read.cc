@@ -6,6 +6,7 @@
 #include "agent/leader/etcd.h"
 #include "agent/setting_kinds.h"
 #include "agent/text.h"
+#include "agent/words.h"
 #include "base/listed.h"
 #include "hearsay/leader.h"
 
@@ -34,7 +35,13 @@ auto plain_text(std::string_view key, AnyElection& election) -> decltype(&electi
   return key == "password_file" ? &election.password_file : nullptr;
 }
 
-Read read_places(const std::vector<std::string>& texts, Election& election) {
+Read read_places(const std::vector<std::string>& given, Election& election) {
+  std::vector<std::string> texts;
+  for (const std::string& text : given) {
+    for (const std::string& one :
+         text.starts_with("unix:") || text.find('@') != std::string::npos ? std::vector{text} : split_list(text))
+      texts.push_back(one);
+  }
   static const std::string kCure = "write for example etcd = [\"http://10.0.0.1:2379\"]";
   if (texts.empty() || texts.size() > kPlacesMax)
     return Complaint{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
@@ -224,12 +231,17 @@ std::optional<Complaint> read_elections(AgentConfig& config, const Given& given)
   return std::nullopt;
 }
 
-void check_voters(Loaded& loaded) {
+void check_elections(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   for (const Election& election : config.elections) {
+    const std::string& place = config.places.at("leader");
+    if (to_number<std::uint16_t>(election.address)) {
+      loaded.warnings.push_back(
+          place + ": the address of " + election.name + " is only a number, so clients cannot " +
+          "connect to it; for that port of this machine, write \":" + election.address + "\"");
+    }
     if (!election.has_voters()) continue;
     const auto& names = election.voters.names;
-    const std::string& place = config.places.at("leader");
     if (config.data_dir.empty() && std::ranges::find(names, config.node.name) != names.end()) {
       loaded.faults.push_back({place, "leader",
                                "this agent is a voter of " + election.name + ", and has no disk for its votes",

@@ -10,7 +10,7 @@ namespace hearsay::agent {
 
 std::optional<Complaint> read_elections(AgentConfig& config, const Given& given);
 // Adds what only the whole configuration shows: a voter without a disk, an even number of voters.
-void check_voters(Loaded& loaded);
+void check_elections(Loaded& loaded);
 std::string show_elections(const AgentConfig& config);
 
 }  // namespace hearsay::agent
