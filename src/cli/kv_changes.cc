@@ -40,9 +40,13 @@ Result<json::value> ours(json::value entry) {
 
 // The change that an entry describes; null: the entry has expired.
 Result<json::value> change_of(const json::value& entry) {
+  if (!at(entry, "key").is_string())
+    return wrong(R"(it has no "key"; an entry looks like {"key": "a", "value": "1"})");
   const std::string key = text_at(entry, "key");
   if (const auto fault = fault_of_kv_key(key)) return Failure(*fault);
   const auto& base64 = at(entry, "base64");
+  if (!at(entry, "value").is_string() && !at(entry, "value").is_null() && base64.is_null())
+    return wrong("its \"value\" is not a string, and needs quotes");
   if (!at(entry, "value").is_string() && !(base64.is_string() && base::from_base64(text_at(entry, "base64"))))
     return wrong("it has no \"value\" and no \"base64\"");
   if (at(entry, "value").is_string() && base64.is_string()) return wrong("it has a \"value\" and a \"base64\"");
@@ -134,13 +138,22 @@ Result<KvChanges> read_kv_changes(std::istream& text) {
       all.append(std::istreambuf_iterator<char>(text), {});
       auto entries = entries_of(all);
       if (entries) {
+        if (const std::string repeated = disk::describe_repeated_key(all); !repeated.empty())
+          return wrong(repeated);
         if (auto added = reader.add_all(*entries); !added) return Failure(added.error());
         return std::move(reader.changes);
       }
       if (line[begin] == '[') {
         return fail(Errc::invalid_argument, entries.error().cause, "nothing was written; is the file whole?");
       }
+      if (line[begin] == '{' && line.find_last_not_of(kBlank) == begin) {
+        return fail(
+            Errc::invalid_argument, entries.error().cause,
+            "nothing was written; several entries must be in a list, or each on one line, as `jq -c` prints them");
+      }
     }
+    if (const std::string repeated = entry ? disk::describe_repeated_key(line) : ""; !repeated.empty())
+      entry = wrong(repeated);
     if (auto added = reader.add(std::move(entry), "line " + std::to_string(number)); !added)
       return Failure(added.error());
   }

@@ -64,5 +64,16 @@ TEST(KvChanges, what_is_wrong_is_named_by_its_place) {
               HasSubstr("line 2 is not UTF-8"));
 }
 
+TEST(KvChanges, a_refusal_names_the_real_cause) {
+  EXPECT_THAT(read(R"({"key":"a","value":250})"), HasSubstr("needs quotes"));
+  EXPECT_THAT(read(R"({"a":"250"})"), HasSubstr("it has no \"key\""));
+  EXPECT_THAT(read("{\u201ckey\u201d:1}"), HasSubstr("the wrong kind of quotes"));
+  EXPECT_THAT(read(R"({"key":"a","value":"\":{","key":"b"})"),
+              HasSubstr("line 1: the key \"key\" appears a second"));
+  EXPECT_THAT(read("[{\"key\":\"a\",\"value\":\"1\",\n\"value\":\"2\"}]"), HasSubstr("a second time in line 2"));
+  std::istringstream indented("{\n\"key\":\"a\",\"value\":\"1\"}\n{\n\"key\":\"b\",\"value\":\"2\"}");
+  EXPECT_THAT(read_kv_changes(indented).error().cure, HasSubstr("jq -c"));
+}
+
 }  // namespace
 }  // namespace hearsay::cli

@@ -142,6 +142,14 @@ def test_a_fault_names_file_and_key(tmp_path: Path, text: bytes, message: str) -
     assert done.returncode == 1 and message in done.stderr
 
 
+def test_a_repeated_key_is_named(tmp_path: Path) -> None:
+    (tmp_path / "tags").write_text('{"role": "a", "role": "b"}')
+    (tmp_path / "serf.json").write_text(f'{{"node_name": "a",\n"node_name": "b", "tags_file": "{tmp_path}/tags"}}')
+    done = run_agent("--check", "--serf-config", tmp_path)
+    assert done.returncode == 0
+    assert '"node_name" appears a second time in line 2' in done.stderr and '"role" appears a second time' in done.stderr
+
+
 def test_a_file_from_windows_is_read(tmp_path: Path) -> None:
     (tmp_path / "serf.json").write_bytes(b'\xef\xbb\xbf{\r\n"node_name": "a\\"b"\r\n}\r\n')
     assert converted("--serf-config", tmp_path)["name"] == 'a"b'

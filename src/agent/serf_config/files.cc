@@ -105,26 +105,6 @@ std::string json_string(const boost::json::value& value) {
   return {value.get_string().data(), value.get_string().size()};
 }
 
-// The line of each key of the outermost object, because the parser does not keep them. REQUIRES: valid JSON.
-std::map<std::string, std::size_t, std::less<>> lines_of_keys(std::string_view text) {
-  std::map<std::string, std::size_t, std::less<>> lines;
-  std::size_t line = 1;
-  std::size_t depth = 0;
-  std::pair<std::string_view, std::size_t> last;  // the latest text in quotes, and its line
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    if (c == '\n') ++line;
-    if (c == '{' || c == '[') ++depth;
-    if (c == '}' || c == ']') --depth;
-    if (c == ':' && depth == 1) lines[std::string(last.first)] = last.second;
-    if (c != '"') continue;
-    const std::size_t begin = ++at;
-    while (text[at] != '"') at += text[at] == '\\' ? 2U : 1U;
-    last = {text.substr(begin, at - begin), line};
-  }
-  return lines;
-}
-
 class SerfReader {
  public:
   SerfFiles read(const std::vector<std::string>& paths) {
@@ -179,17 +159,21 @@ class SerfReader {
     if (text->empty()) return refuse_empty(path);
     const auto parsed = disk::parse_json(*text);
     if (!parsed) {
-      const bool is_utf8 = disk::clean_text(*text) == *text && text->find('\0') == std::string::npos;
       return add_fault(path, "", parsed.error().cause,
-                       !is_utf8                  ? "save it as UTF-8"
-                       : path.ends_with(".toml") ? "hearsay's own files are read with --config"
-                                                 : "JSON has no comments, and no comma before } or ]");
+                       !parsed.error().cure.empty() ? parsed.error().cure
+                       : path.ends_with(".toml")    ? "hearsay's own files are read with --config"
+                                                    : "JSON has no comments, and no comma before } or ]");
     }
     if (!parsed->is_object()) {
       return add_fault(path, "", std::string("it holds ") + json_kind_text(*parsed) + ", not an object",
                        "a configuration looks like {\"node_name\": \"n1\"}; keep other files elsewhere");
     }
-    const auto lines = lines_of_keys(*text);
+    if (const std::string repeated = disk::describe_repeated_key(*text); !repeated.empty())
+      out_.written.warnings.push_back(path + ": " + repeated + "; only its last value counts");
+    std::map<std::string_view, std::size_t> lines;
+    for (const disk::JsonKey& key : disk::keys_in_json(*text)) {
+      if (key.depth == 1) lines[key.name] = key.line;
+    }
     for (const auto& entry : parsed->get_object()) {
       const std::string key(entry.key().data(), entry.key().size());
       const auto line = lines.find(key);

@@ -60,7 +60,7 @@ void check_settings_from_serf(Loaded& loaded) {
            "set data_dir, or set serf_snapshot to \"\"");
   }
   if (config.tags_file.empty()) return;
-  const auto tags = read_tags_file(config.tags_file);
+  const auto tags = read_tags_file(config.tags_file, loaded.warnings);
   if (!tags) return refuse("tags_file", tags.error().cause, tags.error().cure);
   for (const auto& [key, value] : *tags) {
     if (config.node.tags.emplace(key, value).second) config.tags_of_file.push_back(key);

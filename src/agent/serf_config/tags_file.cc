@@ -13,13 +13,15 @@
 
 namespace hearsay::agent {
 
-Result<Tags> read_tags_file(const std::string& path) {
+Result<Tags> read_tags_file(const std::string& path, std::vector<std::string>& warnings) {
   if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return Tags();
   const auto text = disk::read_text_file(path);
   if (!text) return Failure(text.error());
   const std::string cure = "it is JSON in UTF-8, such as {\"role\": \"web\"}";
   const auto parsed = disk::parse_json(*text);
   if (!parsed) return fail(Errc::invalid_argument, path + ": " + parsed.error().cause, cure);
+  if (const std::string repeated = disk::describe_repeated_key(*text); !repeated.empty())
+    warnings.push_back(path + ": " + repeated + "; only its last value counts");
   Tags tags;
   if (parsed->is_null()) return tags;  // Go writes that for no tags
   if (!parsed->is_object()) return fail(Errc::invalid_argument, path + " holds no object", cure);

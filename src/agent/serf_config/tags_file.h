@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "agent/background_writer.h"
 #include "agent/log.h"
@@ -13,7 +14,7 @@
 namespace hearsay::agent {
 
 // A missing file has no tags. Errors: io, too_large, invalid_argument.
-Result<Tags> read_tags_file(const std::string& path);
+Result<Tags> read_tags_file(const std::string& path, std::vector<std::string>& warnings);
 
 // Writes in its own thread, and logs failures. The destructor waits up to two seconds for that thread.
 class TagsFile {

@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 #include <charconv>
 #include <cmath>
+#include <set>
 
 #include "base/utf8.h"
 
@@ -80,8 +81,48 @@ Result<boost::json::value> parse_json(std::string_view text) {
   const std::string_view before = text.substr(0, used);
   const auto line = std::count(before.begin(), before.end(), '\n') + 1;
   const std::size_t line_start = before.rfind('\n') == std::string_view::npos ? 0 : before.rfind('\n') + 1;
-  return fail(Errc::invalid_argument, "not valid JSON: " + error.message() + " at line " + std::to_string(line) +
-                                          ", column " + std::to_string(used - line_start + 1));
+  const auto refuse = [&](const std::string& what, const char* cure) {
+    return fail(Errc::invalid_argument,
+                "not valid JSON: " + what + " at line " + std::to_string(line) + ", column " +
+                    std::to_string(used - line_start + 1),
+                cure);
+  };
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
+      text.substr(0, 2).find('\0') != std::string_view::npos)
+    return refuse("UTF-16 instead of UTF-8", "save it as UTF-8");
+  for (const std::string_view quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "'"}) {
+    if (text.substr(used).starts_with(quote))
+      return refuse("the wrong kind of quotes", "use straight double quotes (\")");
+  }
+  return refuse(error.message(), clean_text(text) == text ? "" : "save it as UTF-8");
+}
+
+std::vector<JsonKey> keys_in_json(std::string_view text) {
+  std::vector<JsonKey> keys;
+  std::vector<std::set<std::string_view>> open;  // the keys of each object or list that has begun
+  std::size_t line = 1;
+  std::string_view last;  // the latest text in quotes
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '\n') ++line;
+    if (c == '{' || c == '[') open.emplace_back();
+    if (c == '}' || c == ']') open.pop_back();
+    if (c == ':') keys.push_back({last, line, open.size(), !open.back().insert(last).second});
+    if (c != '"') continue;
+    const std::size_t begin = ++at;
+    while (text[at] != '"') at += text[at] == '\\' ? 2U : 1U;
+    last = text.substr(begin, at - begin);
+  }
+  return keys;
+}
+
+std::string describe_repeated_key(std::string_view text) {
+  for (const JsonKey& key : keys_in_json(text)) {
+    if (!key.is_repeated) continue;
+    return "the key \"" + std::string(key.name) + "\" appears a second time" +
+           (key.line > 1 ? " in line " + std::to_string(key.line) : "");
+  }
+  return {};
 }
 
 std::string clean_text(std::string_view text) {

@@ -5,6 +5,7 @@
 #include <boost/json/fwd.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "hearsay/result.h"
 
@@ -12,8 +13,21 @@ namespace hearsay::disk {
 
 inline constexpr std::size_t kJsonDepthMax = 32;
 
-// Errors: invalid_argument, with line and column. At most kJsonDepthMax levels may be nested.
+// Errors: invalid_argument, with line and column, and a cure if an editor is to blame. At most kJsonDepthMax levels
+// may be nested.
 Result<boost::json::value> parse_json(std::string_view text);
+
+// What the parser does not keep of a key.
+struct JsonKey {
+  std::string_view name;  // as it is written between the quotes
+  std::size_t line = 0;
+  std::size_t depth = 0;     // 1: in the outermost object
+  bool is_repeated = false;  // within its object; the parser keeps only the last value
+};
+// REQUIRES, for both: parse_json accepts the text.
+std::vector<JsonKey> keys_in_json(std::string_view text);
+// Names the first key that is repeated within its object, with its line if there are several. Empty: there is none.
+std::string describe_repeated_key(std::string_view text);
 
 // Makes valid UTF-8 of text from peers: invalid bytes become U+FFFD. All text for JSON must pass here, because the
 // serializer copies bytes unchanged.

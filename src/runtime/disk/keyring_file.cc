@@ -10,7 +10,7 @@ namespace hearsay::disk {
 
 KeyringText decode_keyring(std::string_view text) {
   const auto parsed = parse_json(text);
-  if (!parsed) return {{}, {"is " + parsed.error().cause}};
+  if (!parsed) return {{}, {"is " + describe(parsed.error())}};
   return keyring_in(*parsed);
 }
 
