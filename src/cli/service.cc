@@ -10,10 +10,10 @@
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/service_body.h"
+#include "cli/service_file.h"
 #include "cli/service_text.h"
 #include "http/json.h"
 #include "http/message.h"
-#include "runtime/disk/file.h"
 
 namespace hearsay::cli {
 namespace {
@@ -39,9 +39,9 @@ void declare_service_register(CLI::App& app, ServiceOptions& options) {
   add_client_options(app, options);
   ServiceWords& words = options.words;
   app.add_option("NAME", words.name, "what it offers, such as web")->type_name("");
-  app.add_option(
-         "--file", options.file,
-         "instead of the other options: a registration in JSON, as for Consul; - reads it from standard input")
+  app.add_option("--file", options.file,
+                 "instead of the other options: a file for Consul in JSON or HCL, or a directory of them; - reads "
+                 "standard input")
       ->type_name("FILE");
   count_from(app.add_option("--port", words.port, "where it answers"), 1, "PORT");
   app.add_option("--address", words.address, "if it is not that of the member: an IP address or a host name")
@@ -62,16 +62,14 @@ void declare_service_register(CLI::App& app, ServiceOptions& options) {
       ->type_name("TIME");
 }
 
-Result<std::vector<json::object>> bodies_of(const ServiceOptions& options) {
+Result<Registrations> registrations_of(const ServiceOptions& options) {
   if (options.file.empty()) {
     auto body = service_body(options.words);
     if (!body) return Failure(body.error());
-    return std::vector{*std::move(body)};
+    return Registrations{std::vector{*std::move(body)}};
   }
   if (options.file == "-") return read_service_file(std::string(std::istreambuf_iterator<char>(std::cin), {}));
-  const auto text = disk::read_text_file(options.file);
-  if (!text) return Failure(text.error());
-  return read_service_file(*text);
+  return read_service_path(options.file);
 }
 
 void print_registered(const json::value& instance, Terminal& terminal) {
@@ -97,14 +95,18 @@ int run_service_register(const ServiceOptions& options, Terminal& terminal) {
     return wrong_usage(terminal, command, options.file.empty() ? "which service?" : "there is a name and a file",
                        "write: hearsay service register web --port 8080, or --file web.json");
   }
-  const auto bodies = bodies_of(options);
-  if (!bodies) {
-    report(terminal, command, bodies.error());
-    return bodies.error().code == Errc::invalid_argument ? kUsage : kFailed;
+  const auto found = registrations_of(options);
+  if (!found) {
+    report(terminal, command, found.error());
+    return found.error().code == Errc::invalid_argument ? kUsage : kFailed;
   }
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, command, client.error());
-  for (const json::object& body : *bodies) {
+  if (!options.file.empty() && options.words != ServiceWords{})
+    terminal.err(
+        "warning: options such as --port and --tag have no effect with --file; write them into the file\n");
+  for (const std::string& warning : found->warnings) terminal.err("warning: " + printable(warning) + "\n");
+  for (const json::object& body : found->bodies) {
     const auto answer = client->call("PUT", instance_target(text_at(body, "id")), json::serialize(body));
     if (!answer) return report(terminal, command, answer.error());
     if (options.json) {

@@ -1,12 +1,10 @@
-// Makes the body of a registration (agent/checks/definition.h) from options of `hearsay service register`, or from
-// a file as Consul's clients write it.
+// Makes the body of a registration (agent/checks/definition.h) from options of `hearsay service register`.
 #pragma once
 
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "hearsay/result.h"
@@ -25,12 +23,9 @@ struct ServiceWords {
   std::optional<std::string> interval;
   std::optional<std::string> timeout;
   std::optional<std::uint64_t> weight;
+  bool operator==(const ServiceWords&) const = default;
 };
 // Errors: invalid_argument.
 Result<boost::json::object> service_body(const ServiceWords& words);
-
-// The registrations in a file: {"Name": ...}, {"service": {...}} or {"services": [...]}. Each has an "id". Errors:
-// invalid_argument.
-Result<std::vector<boost::json::object>> read_service_file(std::string_view text);
 
 }  // namespace hearsay::cli

@@ -4,6 +4,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "cli/service_file.h"
+
 namespace hearsay::cli {
 namespace {
 
@@ -18,7 +20,7 @@ std::string in_file(const std::string& text) {
   const auto bodies = read_service_file(text);
   if (!bodies) return bodies.error().cause;
   std::string out;
-  for (const auto& body : *bodies) out += boost::json::serialize(body);
+  for (const auto& body : bodies->bodies) out += boost::json::serialize(body);
   return out;
 }
 
@@ -78,9 +80,9 @@ TEST(ServiceBody, a_check_is_not_lost_because_it_stands_beside_its_service) {
               HasSubstr("checks beside its services"));
 }
 
-TEST(ServiceBody, a_file_that_is_no_json_says_what_to_do) {
+TEST(ServiceBody, a_file_that_cannot_be_read_says_what_to_do) {
   const auto cure = [](std::string_view text) { return read_service_file(text).error().cure; };
-  EXPECT_THAT(cure("service {\n  name = \"web\"\n}"), HasSubstr("HCL"));
+  EXPECT_THAT(cure(R"({"service":{"name":"a"},"service":{"name":"b"}})"), HasSubstr("write a list"));
   EXPECT_THAT(cure(std::string_view("\xff\xfe{\0}\0", 6)), HasSubstr("UTF-8"));
   EXPECT_THAT(cure("{\"name\": \"b\xfcro\"}"), HasSubstr("UTF-8"));
   EXPECT_EQ(cure("{,}"), "");

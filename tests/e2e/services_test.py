@@ -72,6 +72,22 @@ def test_each_side_of_a_partition_finds_what_it_reaches_and_nothing_returns_from
         assert {i["member"] for i in agent.json("services", "web")["instances"]} == {"n1", "n2", "n3"}
 
 
+def test_a_directory_for_consul_is_registered_only_if_all_its_files_are_valid(cluster, tmp_path):
+    agent = cluster.hearsay("a").start()
+    folder = tmp_path / "consul.d"
+    folder.mkdir()
+    (folder / "consul.hcl").write_text('datacenter = "east"\n')
+    (folder / "db.json").write_text('{"service": {"name": "db"}}')
+    (folder / "web.hcl").write_text('service {\n  name = web\n}\n')
+    assert "web.hcl: line 2" in agent.ask("service", "register", "--file", str(folder), check=False).stderr
+    assert agent.api("GET", "/v1/instances")["instances"] == []
+    (folder / "web.hcl").write_text('service {\n  name = "web"\n  check { ttl = "1m" }\n  check { ttl = "2m" }\n'
+                                    '  connect { sidecar_service {} }\n}\n')
+    warnings = agent.ask("service", "register", "--file", str(folder)).stderr
+    assert "datacenter" in warnings and '"connect" has no effect' in warnings
+    assert {one["id"]: len(one["checks"]) for one in agent.api("GET", "/v1/instances")["instances"]} == {"db": 0, "web": 2}
+
+
 def put_to_consul(agent, path, body):
     url = f"http://{agent.api_ip}:{CONSUL_PORT}/v1/agent/{path}"
     fetch(urllib.request.Request(url, json.dumps(body).encode(), method="PUT"), ANSWER_SECONDS)
