@@ -78,7 +78,7 @@ OutputFile::~OutputFile() {
 Result<void> OutputFile::commit(std::string_view text) {
   const auto failed = [&] { return disk::io_fault("cannot write " + path_, errno, "file"); };
   if (!disk::write_all(fd_, text)) return failed();
-  if (::rename(temporary_.c_str(), path_.c_str()) != 0) return failed();
+  if (!disk::move_over(temporary_, path_)) return failed();
   ::close(std::exchange(fd_, -1));
   return {};
 }

@@ -1,10 +1,12 @@
 #include "runtime/disk/file.h"
 
 #include <fcntl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
@@ -128,9 +130,33 @@ Result<void> remove_file(const std::string& path, std::string_view elsewhere) {
   return {};
 }
 
+bool is_mounted_file(const std::string& path) {
+  struct statx status {};
+  return ::statx(AT_FDCWD, path.c_str(), 0, STATX_TYPE, &status) == 0 && S_ISREG(status.stx_mode) &&
+         (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+bool move_over(const std::string& from, const std::string& to) {
+  if (!is_mounted_file(to)) return ::rename(from.c_str(), to.c_str()) == 0;
+  const net::Fd source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat status {};
+  if (!source.valid() || ::fstat(source.get(), &status) != 0) return false;
+  const net::Fd target(::open(to.c_str(), O_WRONLY | O_CLOEXEC));
+  if (!target.valid()) return false;
+  // A full disk must not destroy the old contents.
+  if (status.st_size > 0 && ::fallocate(target.get(), FALLOC_FL_KEEP_SIZE, 0, status.st_size) != 0 &&
+      errno != EOPNOTSUPP)
+    return false;
+  while (const ssize_t sent = ::sendfile(target.get(), source.get(), nullptr, std::size_t{1} << 30)) {
+    if (sent < 0 && errno != EINTR) return false;
+  }
+  return ::ftruncate(target.get(), status.st_size) == 0 && ::fsync(target.get()) == 0 &&
+         ::unlink(from.c_str()) == 0;
+}
+
 Result<void> save_json_file(const std::string& path, std::string json, bool keep_rights,
                             std::string_view elsewhere) {
-  const bool overwrites = keep_rights || !may_write(directory_of(resolved(path)));
+  const bool overwrites = keep_rights || is_mounted_file(path) || !may_write(directory_of(resolved(path)));
   const net::Fd file(overwrites ? ::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC) : -1);
   struct stat before {};
   if (file.get() < 0 || ::fstat(file.get(), &before) != 0 || !S_ISREG(before.st_mode))

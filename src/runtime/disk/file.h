@@ -28,8 +28,13 @@ bool write_all(int fd, std::string_view bytes);
 Result<void> replace_file(const std::string& path, std::string_view bytes, std::string_view elsewhere);
 // Removes a file, and syncs its directory, so that a power cut does not bring it back. Errors: io.
 Result<void> remove_file(const std::string& path, std::string_view elsewhere);
-// For a file that other programs use, too. It is overwritten if it exists and its directory may not be written, or
-// with `keep_rights`; then it keeps its owner and mode. Otherwise it is replaced. REQUIRES: blanks may follow
+// Whether this file is mounted by itself, as by `docker run -v FILE:FILE`. It cannot be renamed over.
+bool is_mounted_file(const std::string& path);
+// Renames `from` over `to`. A mounted file is overwritten instead, which is not atomic, and keeps its owner and
+// mode. False: errno has the reason.
+bool move_over(const std::string& from, const std::string& to);
+// For a file that other programs use, too. It is overwritten if it is mounted, if its directory may not be written,
+// or with `keep_rights`; then it keeps its owner and mode. Otherwise it is replaced. REQUIRES: blanks may follow
 // `json`.
 Result<void> save_json_file(const std::string& path, std::string json, bool keep_rights,
                             std::string_view elsewhere);

@@ -84,7 +84,9 @@ Result<std::unique_ptr<Destination>> Destination::open(const std::string& path, 
                 "name the file that is to be written; `--to -` is standard output");
   const auto real = std::filesystem::canonical(path, error);  // a link stays
   auto out = std::make_unique<Destination>(error ? path : real.string());
-  const std::string directory = directory_of(out->path_);
+  std::string directory = directory_of(out->path_);
+  if (disk::is_mounted_file(path) && ::access(directory.c_str(), W_OK) != 0)
+    directory = std::filesystem::temp_directory_path(error).string() + "/";
   out->temporary_ = directory + ".hearsay-" + std::to_string(net::random_seed());
   if (::access("/proc/self/fd", F_OK) == 0)
     out->fd_ = net::Fd(::open(directory.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
@@ -108,13 +110,14 @@ Result<void> Destination::commit(std::uint32_t mode) {
       ::fchown(fd(), static_cast<uid_t>(-1), old.st_gid) != 0) {
     // The file then belongs to this user and its group, like a new one.
   }
+  if (disk::is_mounted_file(path_)) mode = 0600;  // only the contents are copied
   if (::fchmod(fd(), mode) != 0 || ::fsync(fd()) != 0) return cannot_write(path_, errno);
   const std::string unnamed = "/proc/self/fd/" + std::to_string(fd());
   if (!is_named_ && ::linkat(AT_FDCWD, unnamed.c_str(), AT_FDCWD, temporary_.c_str(), AT_SYMLINK_FOLLOW) != 0)
     return cannot_write(path_, errno);
   is_named_ = true;
   fd_ = net::Fd();  // a program cannot be started while it is open for writing
-  if (::rename(temporary_.c_str(), path_.c_str()) != 0) return cannot_write(path_, errno);
+  if (!disk::move_over(temporary_, path_)) return cannot_write(path_, errno);
   is_named_ = false;
   ::fsync(net::Fd(::open(directory_of(path_).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get());
   return {};
