@@ -57,7 +57,7 @@ class Mdns::Search : public std::enable_shared_from_this<Search> {
     open_links();
     seen_.clear();
     joins_ = 0;
-    const Bytes question = dns::make_serf_question(config_.name);
+    const Bytes question = dns::make_serf_question(config_.name, advertised_());
     for (const auto& [place, link] : links_) link->ask(question);
   }
 

@@ -4,6 +4,9 @@
 // It asks at once, and then at pauses that double up to a minute. Answers go only to the one who asked: Serf joins
 // every agent whose answer it overhears, also those of other clusters. Interfaces are looked up before each
 // question, because they may come up late.
+//
+// A firewall that admits only port 5353 drops the answers. So a question names its asker, whom the others then
+// join.
 #pragma once
 
 #include <functional>

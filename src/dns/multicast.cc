@@ -54,7 +54,7 @@ struct MulticastRecord {
   ByteView data;
 };
 
-// The first records of an answer, of all sections. Those that are withdrawn (TTL 0) are left out.
+// The first records of a message, of all sections. Those that are withdrawn (TTL 0) are left out.
 std::vector<MulticastRecord> read_multicast_records(ByteView message) {
   base::ByteReader in(message);
   in.u16();
@@ -63,7 +63,7 @@ std::vector<MulticastRecord> read_multicast_records(ByteView message) {
   const auto answers = in.u16();
   const auto authorities = in.u16();
   const auto additionals = in.u16();
-  if (!additionals || (*flags & 0xf80f) != 0x8000) return {};  // an answer to an ordinary question, without error
+  if (!additionals || (*flags & 0x780f) != 0) return {};  // an ordinary question or its answer, without error
   for (std::size_t i = 0; i < *questions; ++i) {
     if (!read_whole_name(in, message) || !in.u32()) return {};
   }
@@ -92,16 +92,32 @@ std::string serf_service_name(std::string_view cluster) {
   return name.size() + 1 + kLabelBytesMax <= kNameBytesMax ? name : std::string();  // an instance must fit in front
 }
 
-Bytes make_serf_question(std::string_view cluster) {
+Bytes make_serf_question(std::string_view cluster, const Address& asker) {
   Bytes message;
   base::ByteWriter out(message);
   out.u32(0);  // id and flags
   out.u16(1);  // questions
   out.u16(0);
-  out.u32(0);
+  out.u16(asker.valid() ? 2 : 0);  // authorities
+  out.u16(0);
   out.raw(serf_service_name(cluster));
   out.u16(static_cast<std::uint16_t>(Type::ptr));
   out.u16(kMulticastInternet);
+  if (!asker.valid()) return message;
+  const std::string instance = with_length("asker") + serf_service_name(cluster);
+  const auto begin_record = [&](Type type, std::size_t bytes) {
+    out.raw(instance);
+    out.u16(static_cast<std::uint16_t>(type));
+    out.u16(kMulticastInternet);
+    out.u32(kMulticastTtl);
+    out.u16(static_cast<std::uint16_t>(bytes));
+  };
+  begin_record(Type::srv, 6 + instance.size());
+  out.u32(0);  // priority and weight
+  out.u16(asker.port);
+  out.raw(instance);
+  begin_record(asker.is_v4() ? Type::a : Type::aaaa, asker.ip_view().size());
+  out.raw(asker.ip_view());
   return message;
 }
 

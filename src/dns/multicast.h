@@ -21,11 +21,13 @@ inline constexpr std::size_t kMulticastBytesMax = 9000;
 std::string serf_service_name(std::string_view cluster);
 
 // REQUIRES, for all of these: serf_service_name(cluster) is not empty.
-Bytes make_serf_question(std::string_view cluster);
+// With a valid `asker`, the question also names that agent. Its records are in the authority section, which Serf
+// skips.
+Bytes make_serf_question(std::string_view cluster, const Address& asker = {});
 // Empty: the message is no question for this cluster.
 Bytes make_serf_answer(ByteView question, std::string_view cluster, std::string_view member,
                        const Address& address);
-// The agents of this cluster that an answer names. Empty for all other messages, and for broken ones.
+// The agents of this cluster that an answer or a question names. Empty for all other messages, and for broken ones.
 std::vector<Address> read_serf_answer(ByteView message, std::string_view cluster);
 
 }  // namespace hearsay::dns

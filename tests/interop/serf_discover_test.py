@@ -44,6 +44,15 @@ def test_serf_finds_us_and_no_other_cluster(network_cluster: NetworkCluster) -> 
     network_cluster.agree(BOTH, among=[serf, ours], within=150)
 
 
+def test_a_firewall_needs_to_admit_only_the_ports_of_mdns_and_gossip(network_cluster: NetworkCluster) -> None:
+    for name in ("n1", "n2"):
+        agent = network_cluster.hearsay(name, "--set", "discover=a")
+        agent.machine.run("nft", "-f", "-", text="table inet wall {\nchain received {\ntype filter hook input priority 0;\n"
+                                                 "udp dport != { 5353, 7946 } drop\n}\n}\n")
+        agent.start()
+    network_cluster.agree({"n1": "alive", "n2": "alive"}, within=150)
+
+
 def test_an_interface_may_come_late(network_cluster: NetworkCluster) -> None:
     first = network_cluster.hearsay("n1", "--set", "discover=a").start()
     keep_from_asking(first)
