@@ -215,7 +215,7 @@ TEST(Definition, faults_say_what_is_wrong) {
       {R"({"tcp": "a:1", "deregister_after": "10s"})", "is 10s; use 1m or more"},
       {R"({"tcp": "a"})", "\"tcp\" is not a host with its port"},
       {R"({"http": "127.0.0.1:80"})", "\"http\" is not a URL"},
-      {R"({"http": "http://a/", "header": {"A": "1\r\nB: 2"}})", "\"A\" has control characters"},
+      {R"({"http": "http://a/", "header": {"A": "1\r\nB: 2"}})", "\"header.A\" has control characters"},
       {R"({"http": "http://a/", "tcp": "a:1"})", "of two kinds: http and tcp"},
       {R"({"ttl": "10s", "interval": "10s"})", "a ttl and an interval"},
       {R"({"tcp": "a:1", "status": "fine"})", "\"status\" is not a health"},
