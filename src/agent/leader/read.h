@@ -9,7 +9,7 @@
 namespace hearsay::agent {
 
 std::optional<Complaint> read_elections(AgentConfig& config, const Given& given);
-// Adds what only the whole configuration shows: a voter without a disk, an even number of voters.
+// Reports a voter without a disk, an even number of voters, and an address that is only a port.
 void check_elections(Loaded& loaded);
 std::string show_elections(const AgentConfig& config);
 
