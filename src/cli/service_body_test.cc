@@ -72,6 +72,9 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30}})"), HasSubstr("not a duration"));
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30000000000}})"), HasSubstr("30s"));
   EXPECT_THAT(in_file(R"({"services":[{"name":"web"},{"name":"web"}]})"), HasSubstr("two services"));
+  const std::string check = R"( check { id = "c", ttl = "5s" } })";
+  EXPECT_THAT(in_file("service { name = \"a\"" + check + "service { name = \"b\"" + check),
+              HasSubstr("two checks"));
   EXPECT_EQ(in_file(R"({"name":"web","token":"x"})"), R"({"name":"web","id":"web"})");
 }
 

@@ -71,7 +71,7 @@ class ServiceFileReader {
                   "write each into the service that it checks: without it, the service would look healthy");
     }
     if (!others.empty())
-      found.warnings.push_back(place_ + "these keys define no service, and are skipped: " + base::in_words(others));
+      found.warnings.push_back(place_ + "these keys define no service, and are skipped: " + base::listed(others));
     for (const json::value& service : services) {
       if (auto added = add_service(service); !added) return added;
     }
@@ -89,6 +89,13 @@ class ServiceFileReader {
     if (!ids_.insert(id).second)
       return fail(Errc::invalid_argument, "two services have the id \"" + id + "\"",
                   "give each an \"id\" of its own");
+    if (ids_.size() > agent::kInstancesMax)
+      return fail(Errc::invalid_argument,
+                  "an agent has at most " + std::to_string(agent::kInstancesMax) + " services");
+    for (const agent::CheckDefinition& check : service->checks) {
+      if (!check.id.empty() && !check_ids_.insert(check.id).second)
+        return fail(Errc::invalid_argument, "two checks have the id \"" + check.id + "\"", "give each its own");
+    }
     for (const char* key : {"connect", "token", "namespace", "partition", "locality"}) {
       if (has_key_in_any_case(definition.get_object(), key))
         found.warnings.push_back(place_ + "service \"" + id + "\": \"" + key + "\" has no effect in hearsay");
@@ -100,6 +107,7 @@ class ServiceFileReader {
 
   std::string place_;  // begins each message
   std::set<std::string> ids_;
+  std::set<std::string> check_ids_;
 };
 
 Result<std::set<std::string>> service_files_in(const std::string& directory) {
