@@ -132,6 +132,7 @@ int run_agent(const AgentOptions& options, Terminal& terminal) {
   }
   if (options.print_config) {
     terminal.out(agent::print_config(loaded.config));
+    for (const auto& warning : loaded.warnings) terminal.err("warning: " + printable(warning) + "\n");
     return kDone;
   }
   if (options.check) {

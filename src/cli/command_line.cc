@@ -49,7 +49,8 @@ bool looks_like_several(const CLI::Option& option, std::string_view value) {
   const std::string type = option.get_type_name();
   const std::size_t separator = value.find_first_of(",;");
   if (separator == std::string_view::npos || option.get_delimiter() != '\0') return false;
-  if (type == "TAG") return value.find('=') == std::string_view::npos;
+  if (type == "URL") return value.find("://", separator) != std::string_view::npos;
+  if (type == "TAG" || type == "KEY") return value.find('=') == std::string_view::npos;
   const bool is_table = value.find("={") != std::string_view::npos;
   return type.starts_with("KEY=") && type.find(',') == std::string::npos && !is_table &&
          value.find('=', separator) != std::string_view::npos;

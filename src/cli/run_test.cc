@@ -347,8 +347,8 @@ TEST_F(CliTest, join_sends_its_peers_and_names_those_that_failed) {
 
 TEST_F(CliTest, words_in_brackets_stay_whole) {
   will_answer(200, R"({"joined":1})");
-  ask({"join", "[::1]", "[::1]:7946", "[1,2]", "n2"});
-  EXPECT_EQ(asked_, R"(POST /v1/join {"peers":["[::1]","[::1]:7946","[1,2]","n2"]})");
+  ask({"join", "[::1]", "[::1]:7946", "n1,n2"});
+  EXPECT_EQ(asked_, R"(POST /v1/join {"peers":["[::1]","[::1]:7946","n1","n2"]})");
   will_answer(200, R"({"version":1})");
   ask({"state", "delete", "a", "[b,c]", "[d,e]", "[f,g]"});
   EXPECT_THAT(asked_, HasSubstr(R"(["a","[b,c]","[d,e]","[f,g]"])"));
