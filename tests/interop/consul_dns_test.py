@@ -113,7 +113,7 @@ class Requests:
             try:
                 self.answered.append((began, fetch(self.url)))
             except (OSError, http.client.HTTPException) as error:  # a server may be killed while it answers
-                self.failed.append((began, error))
+                self.failed.append((began, time.monotonic(), error))
 
     def served_by(self, names):
         """Waits until exactly these answer."""
@@ -148,8 +148,9 @@ def test_no_request_fails_later_than_two_seconds_after_a_crash(cluster, balancer
         requests.served_by({"web1", "web3"})
     finally:
         requests.end()
-    late = [(began - crashes[0], error) for began, error in requests.failed
-            if began > crashes[0] and not any(crash <= began <= crash + 2 for crash in crashes)]
+    # A request that is in flight at a crash fails with its server.
+    late = [(began - crashes[0], error) for began, ended, error in requests.failed
+            if began > crashes[0] and not any(crash <= ended and crash - 0.5 <= began <= crash + 2 for crash in crashes)]
     assert not late, late
 
 
