@@ -13,6 +13,7 @@
 #include <numeric>
 #include <thread>
 
+#include "hearsay/kv.h"
 #include "hearsay/state.h"
 #include "runtime/host/on_loop.h"
 #include "runtime/net/loop_test.h"
@@ -306,7 +307,8 @@ TEST(host, functions_of_commands_that_have_not_ended_go_with_the_host) {
   auto a = started(quick("a"));
   const auto held = std::make_shared<int>();
   bool called = false;
-  a->join({"192.0.2.99:9"}, [&called, held](const auto&) { called = true; });
+  // Unlike a join, which may fail at once, a watch never ends by itself.
+  a->ask(WatchKv{}, [&called, held](const auto&) { called = true; });
   a.reset();
   EXPECT_FALSE(called);
   EXPECT_EQ(held.use_count(), 1);
@@ -314,8 +316,12 @@ TEST(host, functions_of_commands_that_have_not_ended_go_with_the_host) {
 
 TEST(host, a_host_that_its_farewell_would_destroy_may_be_gone_before) {
   // Unlike reset(), the destructor of unique_ptr keeps the pointer in place while it destroys the object.
-  auto a = started(quick("a"));
-  a->leave([&](const auto&) { a.reset(); });
+  const auto held = std::make_shared<int>();
+  {
+    auto a = started(quick("a"));
+    a->leave([&a, held](const auto&) { a.reset(); });
+  }
+  EXPECT_TRUE(eventually([&] { return held.use_count() == 1; }));
 }
 
 TEST(host, it_may_be_destroyed_in_its_own_callback) {
