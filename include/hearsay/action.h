@@ -65,7 +65,9 @@ struct KvToKeep;
 // KvKept (hearsay/kv.h) once it is safe or cannot be saved. Asked for only with KvConfig::keep.
 //
 // Drivers of release 0.2 know it as the notice KeepKv. Therefore it is a Notify as well: a std::visit without a
-// case for SaveKv takes the one for Notify.
+// case for SaveKv takes the one for Notify. But a driver may also ignore all unknown actions. So an empty KeepKv
+// with the number 0 follows the first SaveKv, unless KvConfig::handles_save_kv is set. A driver that answers this
+// one first gets a Notify in place of each SaveKv.
 struct SaveKv : Notify {
   std::shared_ptr<const KvToKeep> what;
 };

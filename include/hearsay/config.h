@@ -205,6 +205,8 @@ struct KvConfig {
   VerifySignature verify = nullptr;
   // The driver keeps them on a disk (SaveKv), and writes end when they are there. A Host sets it by itself. Off.
   bool keep = false;
+  // The driver has a case for SaveKv, so the node need not find that out (action.h). Off.
+  bool handles_save_kv = false;
 };
 
 // Limits of what peers can make a node hold. Everything beyond them is dropped and counted.

@@ -120,6 +120,7 @@ void SimulatedCluster::start(Place place, std::span<const Member> known) {
   resources.known = known;
   actor.busy_until = now_;
   Config config = actor.config;
+  config.kv.handles_save_kv = true;
   if (driver_ != nullptr) driver_->before_start(place, config, resources);
   if (recorder_ != nullptr && place == recorded_) {
     recorder_->start(config, resources, now(actor));

@@ -55,6 +55,12 @@ def test_a_driver_of_its_own_still_names_the_memory_that_nodes_share():
     assert done.returncode == 0, done.stderr
 
 
+def test_the_drivers_of_every_release_are_asked_to_save_each_write_once(tmp_path):
+    subprocess.run(["g++", "-std=c++20", f"-I{ROOT}/include", ROOT / "tests/upgrade/kv_drivers.cc",
+                    ROOT / "build/release/libhearsay_core.a", "-lz", "-o", tmp_path / "drivers"], check=True)
+    assert subprocess.check_output([tmp_path / "drivers"], text=True).splitlines() == ["saved ab, ended 2"] * 3
+
+
 def fields(value, place=""):
     """The paths of all fields, such as "node.state.version". Of a list, only the first element counts."""
     if isinstance(value, list):

@@ -107,6 +107,7 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
   seat.config.also_at = also_at_;
   seat.config.kv.verify = &net::verify_ed25519;
   seat.config.kv.keep = persistence_ != nullptr && persistence_->kv_file() != nullptr;
+  seat.config.kv.handles_save_kv = true;
   add_contacts(seat.config, seeds_);
   add_remembered(seat.config);
   if (persistence_ != nullptr) {

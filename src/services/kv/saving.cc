@@ -80,12 +80,28 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
   if (is_empty(*what)) return;
   writes_ = std::move(writes);
   group_ = std::move(what);
+  pass_to_driver(context);
+}
+
+void Saving::pass_to_driver(Context& context) const {
+  if (way_ == Way::notice) return context.out.notify({context.now, Told(KeepKv{group_})});
   context.out.save_kv(context.now, group_);
+  if (way_ == Way::action) return;
+  auto probe = std::make_shared<KvToKeep>();
+  probe->life = group_->life;
+  context.out.notify({context.now, Told(KeepKv{std::move(probe)})});
+}
+
+void Saving::on_probe_answered(Context& context) {
+  if (way_ != Way::unknown || !is_busy()) return;
+  way_ = Way::notice;
+  pass_to_driver(context);
 }
 
 std::vector<Write> Saving::on_saved(const Context& context, Store& store, const std::string& fault) {
   const auto group = std::exchange(group_, nullptr);
   const std::vector<std::string> keys = std::exchange(keys_, {});
+  if (way_ == Way::unknown) way_ = Way::action;
   fault_ = fault;
   if (fault.empty()) {
     if (saves_known_) {

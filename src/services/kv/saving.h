@@ -19,7 +19,8 @@ inline constexpr std::size_t kGroupMax = 8192;
 
 class Saving {
  public:
-  explicit Saving(bool has_disk) : has_disk_(has_disk) {}
+  explicit Saving(const KvConfig& config)
+      : has_disk_(config.keep), way_(config.handles_save_kv ? Way::action : Way::unknown) {}
 
   bool has_disk() const { return has_disk_; }
   bool is_busy() const { return group_ != nullptr; }
@@ -29,6 +30,8 @@ class Saving {
   // on_saved handles the answer for the present group, and returns its writes. `fault`: why the disk refused it.
   bool waits_for(std::uint64_t group) const { return is_busy() && group == number_; }
   std::vector<Write> on_saved(const component::Context& context, Store& store, const std::string& fault);
+  // The driver has answered the empty group that finds out whether it ignores SaveKv (hearsay/action.h).
+  void on_probe_answered(component::Context& context);
   // More writes are known. That is saved with the next entries, or after a while.
   void note_known(const component::Context& context);
   Time next_deadline(const Store& store) const;
@@ -51,7 +54,12 @@ class Saving {
   }
 
  private:
+  // How groups reach the driver.
+  enum class Way : std::uint8_t { unknown, action, notice };
+  void pass_to_driver(component::Context& context) const;
+
   const bool has_disk_;
+  Way way_;
   std::uint64_t number_ = 0;               // of the last group
   std::uint64_t complete_ = 0;             // the last saved group that left no entry waiting
   std::shared_ptr<const KvToKeep> group_;  // being saved; null: none

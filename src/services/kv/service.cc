@@ -29,6 +29,7 @@ void Kv::save(Context& context) {
 }
 
 void Kv::on_command(Context& context, CommandId id, const KvKept& kept) {
+  if (kept.number == 0) saving_.on_probe_answered(context);
   if (saving_.waits_for(kept.number)) {
     const std::vector<Write> writes = saving_.on_saved(context, replica_.store, kept.fault);
     if (!kept.fault.empty()) writing_.forget(writes);

@@ -30,7 +30,7 @@ class Kv final : public Service {
   Kv(const Config& config, base::Rng rng)
       : replica_(config, rng),
         writing_(replica_),
-        saving_(config.kv.keep),
+        saving_(config.kv),
         spreading_(replica_),
         holders_(replica_.store, saving_) {}
 
