@@ -183,6 +183,42 @@ TEST_F(SharedConfiguration, a_requested_comparison_does_not_wait_for_one_that_a_
   EXPECT_EQ(get(0, "table").size(), 100'000u);
 }
 
+TEST_F(SharedConfiguration, a_member_without_the_signers_says_so_and_keeps_the_signed_value) {
+  const std::string signer = std::string(43, 'A') + "=";
+  config_.kv.signers = {{"app/", {signer}}};
+  config_.kv.verify = [](ByteView, ByteView, ByteView) { return true; };
+  SimulatedCluster& cluster = build(2);
+  put(0, "app/a", write_signed({1, signer, std::string(86, 'A') + "==", false, "250"}));
+  cluster.run_for(minutes(1));
+  EXPECT_TRUE(warnings_.empty());
+  config_.kv.signers.clear();
+  const Place odd = add();
+  join(odd);
+  cluster.run_for(minutes(5));
+  ASSERT_EQ(warnings_.size(), 3u) << "each member says it once";
+  for (const std::string& warning : warnings_) EXPECT_TRUE(warning.starts_with("kv.signers")) << warning;
+  put(odd, "app/a", "1");
+  put(odd, "other", "2");
+  cluster.run_for(seconds(5));
+  EXPECT_EQ(refused_.size(), 1u);
+  EXPECT_EQ(get(odd, "app/a"), "250");
+  EXPECT_EQ(get(0, "other"), "2");
+}
+
+TEST_F(SharedConfiguration, siblings_are_compared_without_their_order) {
+  config_.kv.siblings = {"a/", "b/"};
+  SimulatedCluster& cluster = build(2);
+  put(0, "a/1", "1");
+  config_.kv.siblings = {"b/", "a/"};
+  join(add());
+  cluster.run_for(minutes(1));
+  EXPECT_TRUE(warnings_.empty());
+  config_.kv.siblings = {"a/"};
+  join(add());
+  cluster.run_for(minutes(1));
+  EXPECT_TRUE(warnings_.at(0).starts_with("kv.siblings"));
+}
+
 TEST_F(SharedConfiguration, entries_that_nobody_has_signed_are_counted_where_they_are_not_taken) {
   SimulatedCluster& cluster = build(2);
   put(0, "app/a", "1");

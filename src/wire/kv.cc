@@ -123,6 +123,9 @@ void encode(ByteWriter& out, const KvView& message) {
   out.u8((message.hurry ? kHurry : 0) | (message.asks ? kTellYours : 0) | (message.behind ? kHasJustCome : 0));
   out.u64(message.clock_ms);
   out.u32(message.entries);
+  if (!message.settings) return;
+  out.u64(message.settings->signers);
+  out.u64(message.settings->siblings);
 }
 
 void encode(ByteWriter& out, const KvNews& message) {
@@ -192,6 +195,7 @@ Decoded<KvView> decode_kv_view(ByteView body) {
   message.behind = (flags & kHasJustCome) != 0;
   message.clock_ms = in.u64();
   message.entries = in.u32();
+  if (in.left() >= 2 * sizeof(std::uint64_t)) message.settings = KvView::Settings{in.u64(), in.u64()};
   return in.result(message);
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -37,7 +38,8 @@ inline constexpr std::size_t kKvSiblingBytes = 17;
 
 // 48: "this is the hash of all entries that I hold, and of the writes that I know". sender (length u8, name), hash
 // u64, known u64, flags u8 (1: there is news that no rumor carries; 2: tell me yours; 4: I have just started, and
-// may lack what others hold), the sender's clock u64 (ms since 1970), entries u32.
+// may lack what others hold), the sender's clock u64 (ms since 1970), entries u32. Optionally, hashes of kv.signers
+// u64 and of kv.siblings u64 follow; 0 means that there are none.
 struct KvView {
   std::string_view sender;
   std::uint64_t hash = 0;
@@ -47,6 +49,12 @@ struct KvView {
   std::uint32_t entries = 0;
   bool asks = false;
   bool behind = false;
+  struct Settings {
+    std::uint64_t signers = 0;
+    std::uint64_t siblings = 0;
+    bool operator==(const Settings&) const = default;
+  };
+  std::optional<Settings> settings{};
 };
 
 // An entry: flags u8 (1 deleted, 2 others have the same version, 4 it expires), key (length u16), writer (length

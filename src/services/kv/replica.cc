@@ -57,6 +57,7 @@ void Replica::tell_view(Context& context, MemberId to, bool hurry, bool asks) co
   wire::KvView view{self, store.tree().all().hash, store.known.hash(), hurry, now_ms(context)};
   view.entries = store.tree().all().count;
   view.asks = asks;
+  view.settings = shared_settings.to_send();
   view.behind = newcomer.is_behind();
   context.out.send_bare(component::peer_of(context.members, to), view);
 }

@@ -11,13 +11,15 @@
 #include "services/kv/clock.h"
 #include "services/kv/clock_faults.h"
 #include "services/kv/newcomer.h"
+#include "services/kv/shared_settings.h"
 #include "services/kv/store.h"
 
 namespace hearsay::services::kv {
 
 class Replica {
  public:
-  Replica(const Config& config, base::Rng its_rng) : self(config.name), rng(its_rng), store(config.kv) {}
+  Replica(const Config& config, base::Rng its_rng)
+      : self(config.name), rng(its_rng), store(config.kv), shared_settings(config.kv) {}
 
   bool is_empty() const { return store.entries().empty() && store.known.size() == 0; }
   std::uint64_t now_ms(const component::Context& context) const { return clock.now_ms(context.now); }
@@ -40,6 +42,7 @@ class Replica {
   Clock clock;
   ClockWarnings warnings;
   Store store;
+  SharedSettings shared_settings;
   Newcomer newcomer;
 };
 

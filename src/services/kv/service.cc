@@ -12,6 +12,10 @@ using wire::HearsayType;
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
+  for (const KvChange& change : write.changes) {
+    if (auto fault = replica_.shared_settings.fault_of(replica_.store, change, context.now.steady))
+      return refuse(context, id, *std::move(fault));
+  }
   if (auto fault = writing_.add(context, id, write)) return refuse(context, id, *std::move(fault));
   write_waiting(context);
 }
@@ -137,6 +141,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     const MemberId sender = sender_of(context, origin, view->sender);
     if (!sender.valid()) return false;
     replica_.on_clock(context, *view);
+    replica_.shared_settings.on_view(context, *view);
     if (writing_.on_clock()) write_waiting(context);
     spreading_.on_view(context, sender, *view);
     return false;

@@ -73,7 +73,10 @@ class Kv final : public Service {
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
-  void on_reconfigured(const Config& config) override { replica_.store.configure(config.kv); }
+  void on_reconfigured(const Config& config) override {
+    replica_.store.configure(config.kv);
+    replica_.shared_settings.configure(config.kv);
+  }
   void fill(NodeInfo& info) const override;
   void hash(component::HashArchive& archive) override;
 
