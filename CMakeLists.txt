@@ -38,7 +38,7 @@ find_package(Boost 1.81 REQUIRED)  # headers only
 
 # ---- layers 0 to 6: the core. Pure: no clock, socket, file, thread, environment, stdout, mutable static. ----
 hearsay_library(core
-  FOLDERS base wire membership services saving
+  FOLDERS base settings wire membership services saving
   # Compiled alone, because tests/purity allows some outside symbols only to these objects.
   APART base/types/address.cc base/check.cc services/ring/follow.cc
     base/types/version.cc  # so that a new version does not compile the rest again

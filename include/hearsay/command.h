@@ -97,9 +97,9 @@ struct ForceLeave {
   bool prune = false;
 };
 
-// Applies the settings that a running node can change: tags, swim, heartbeat, serf, contact, crash, state, events,
-// kv, admission, limits.members_max, zones.interval, zones.timeout; ignores the rest of `config`. Intervals that
-// have begun keep their length. Members that the new admission policy refuses are forgotten. All or nothing.
+// Applies contact.seeds and the settings that docs/reference/settings.md marks for reload, and ignores the rest of
+// `config`. Intervals that have begun keep their length. Members that the new admission policy refuses are
+// forgotten. All or nothing.
 // Errors: invalid_config (all faults in the cause), wrong_state (other tags while leaving).
 struct Reconfigure {
   CommandId id;

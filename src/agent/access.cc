@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string_view>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "runtime/disk/file.h"
 
 namespace hearsay::agent {

@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 
 namespace hearsay::agent {
 namespace {

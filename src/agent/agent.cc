@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "agent/agent_parts.h"
+#include "agent/config/services.h"
 #include "agent/own_keys.h"
-#include "agent/service_settings.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "base/listed.h"

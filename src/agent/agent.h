@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/config.h"
-#include "agent/live_settings.h"
+#include "agent/config/config.h"
+#include "agent/config/live_settings.h"
 #include "agent/log.h"
 #include "hearsay/address.h"
 #include "hearsay/result.h"

@@ -3,9 +3,9 @@
 
 #include "agent/agent_parts.h"
 #include "agent/api/files.h"
-#include "agent/api_settings.h"
+#include "agent/config/servers.h"
+#include "agent/config/services.h"
 #include "agent/serf_config/snapshot.h"
-#include "agent/service_settings.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "runtime/host/on_loop.h"
@@ -34,17 +34,8 @@ Result<void> Agent::Impl::open_persistence(HostOptions& options) {
 }
 
 Result<void> Agent::Impl::start_host() {
-  HostOptions options;
-  options.config = config.node;
+  HostOptions options = host::host_options(config);
   options.config.contact.seeds = seeds_of(config);
-  options.advertise_interface = config.advertise_interface;
-  options.advertise_host = config.advertise_host;
-  options.bind = config.bind;
-  options.seeds = config.join;
-  options.data_dir = config.data_dir;
-  options.rejoin = config.rejoin;
-  options.kv_on_disk = config.kv_on_disk;
-  options.keyring_file = config.keyring_file;
   options.log = [weak = weak_from_this()](LogLevel level, std::string_view line) {
     if (const auto self = weak.lock()) self->log.write(level, line);
   };

@@ -7,8 +7,8 @@
 #include <numeric>
 
 #include "agent/api/body.h"
+#include "agent/config/settings.h"
 #include "agent/overview/overview.h"
-#include "agent/setting_texts.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "agent/web_page.h"
@@ -337,9 +337,9 @@ void Api::settings(const Request& request, const std::string&, Reply reply) {
   for (const SettingInForce& setting : live_.all()) {
     json::object one = setting_view(setting);
     if (request.parameter("meanings") == "true") {
-      const Setting* known = find_setting(setting.key);
-      one["meaning"] = text_view(meaning_of(setting.key));
-      one["default"] = known == nullptr ? "" : default_of(*known);
+      const auto& known = *find_setting(setting.key);
+      one["meaning"] = text_view(known.help);
+      one["default"] = default_of(known);
     }
     out.push_back(std::move(one));
   }

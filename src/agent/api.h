@@ -13,8 +13,8 @@
 #include "agent/api/service_api.h"
 #include "agent/api/services.h"
 #include "agent/cluster.h"
+#include "agent/config/live_settings.h"
 #include "agent/info_views.h"
-#include "agent/live_settings.h"
 #include "agent/views.h"
 #include "http/server.h"
 

@@ -48,13 +48,13 @@ std::string awaited(const Loaded& loaded) {
 }
 
 ReadAgain read_again(const Loaded& before, const Loaded& now) {
-  const auto had_text = [&](const Spent& file) {
-    return std::ranges::none_of(before.spent,
-                                [&](const Spent& one) { return one.fault.where == file.fault.where; });
+  const auto had_text = [&](const EmptyFile& file) {
+    return std::ranges::none_of(before.empty_files,
+                                [&](const EmptyFile& one) { return one.fault.where == file.fault.where; });
   };
-  const auto lost = std::ranges::find_if(now.spent, had_text);
-  if (lost == now.spent.end()) return ReadAgain::counts;
-  return lost->why == Spent::Why::read_before ? ReadAgain::is_lost : ReadAgain::waits;
+  const auto lost = std::ranges::find_if(now.empty_files, had_text);
+  if (lost == now.empty_files.end()) return ReadAgain::counts;
+  return lost->why == EmptyFile::Why::read_before ? ReadAgain::is_lost : ReadAgain::waits;
 }
 
 Loaded wait_until_booted(Loaded loaded, const std::function<Loaded()>& load) {

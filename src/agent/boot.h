@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 
 namespace hearsay::agent {
 

@@ -38,11 +38,11 @@ TEST(Boot, a_file_that_is_being_written_is_waited_for_and_a_pipe_is_not) {
   const Loaded text = load_config_text("bind = \"wg77\"", "a.toml", {});
   Loaded nothing = load_config_text("", "a.toml", {});
   EXPECT_EQ(read_again(text, nothing), ReadAgain::counts);
-  nothing.spent = {{Spent::Why::empty, {"a.toml", "", "", ""}}};
+  nothing.empty_files = {{EmptyFile::Why::empty, {"a.toml", "", "", ""}}};
   EXPECT_EQ(read_again(text, nothing), ReadAgain::waits);
   EXPECT_EQ(read_again(nothing, text), ReadAgain::counts);
   EXPECT_EQ(read_again(nothing, nothing), ReadAgain::counts) << "it was empty from the beginning";
-  nothing.spent = {{Spent::Why::read_before, {"a.toml", "", "", ""}}};
+  nothing.empty_files = {{EmptyFile::Why::read_before, {"a.toml", "", "", ""}}};
   EXPECT_EQ(read_again(text, nothing), ReadAgain::is_lost);
 }
 

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "agent/background_writer.h"
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "agent/syslog.h"
 #include "hearsay/notice.h"
 #include "hearsay/service.h"

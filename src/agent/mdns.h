@@ -13,7 +13,7 @@
 #include <memory>
 
 #include "agent/cluster.h"
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "agent/log.h"
 
 namespace boost::asio {

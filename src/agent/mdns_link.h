@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/bytes.h"
 #include "hearsay/result.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/notice.h"
 
 namespace hearsay::agent {

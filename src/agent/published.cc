@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/foreign_names.h"
-#include "agent/settings.h"
+#include "agent/config/foreign_names.h"
+#include "agent/config/settings.h"
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "hearsay/catalogue.h"
@@ -17,11 +17,11 @@ namespace {
 constexpr std::size_t kDistinctAuthBytesMin = 12;
 
 // Also by its name in Serf's files. Null: there is none.
-const Setting* find_secret_setting(std::string_view name) {
+const settings::Description* find_secret_setting(std::string_view name) {
   const std::string key = base::lower_case(name);
   const ForeignName* foreign = find_foreign_name(key);
-  const Setting* setting = find_setting(foreign == nullptr ? std::string_view(key) : foreign->ours);
-  return setting != nullptr && setting->secret ? setting : nullptr;
+  const settings::Description* setting = find_setting(foreign == nullptr ? std::string_view(key) : foreign->ours);
+  return setting != nullptr && setting->type.kind == settings::Kind::secret ? setting : nullptr;
 }
 
 bool has_one_of(const std::vector<Bytes>& keys, std::string_view text) {
@@ -87,7 +87,7 @@ std::optional<Error> fault_of_published(const std::any& command, const Services&
 }
 
 std::optional<Error> fault_of_published(std::string_view name, std::string_view value, const AgentConfig& config) {
-  const Setting* setting = find_secret_setting(name);
+  const settings::Description* setting = find_secret_setting(name);
   // `encrypt = "true"` is a harmless tag, but any text can be the key of Serf's RPC.
   if (setting != nullptr && (setting->key == "encrypt" ? looks_like_key(value) : !value.empty())) {
     return Error{Errc::invalid_argument,
@@ -105,10 +105,7 @@ std::optional<Error> fault_of_published(std::string_view name, std::string_view 
 void refuse_published_keys(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
   const auto look = [&](const std::string& key, std::string_view name, std::string_view value) {
-    const auto fault = fault_of_published(name, value, config);
-    if (!fault) return;
-    const auto place = config.places.find(key);
-    loaded.faults.push_back({place == config.places.end() ? "" : place->second, key, fault->cause, fault->cure});
+    if (const auto fault = fault_of_published(name, value, config)) loaded.refuse(key, fault->cause, fault->cure);
   };
   for (const auto& [name, value] : config.node.tags)
     look(std::ranges::count(config.tags_of_file, name) == 0 ? "tags" : "tags_file", name, value);

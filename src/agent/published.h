@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/result.h"
 #include "hearsay/service.h"
 

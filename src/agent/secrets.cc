@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "agent/checks/url.h"
-#include "agent/config.h"
-#include "agent/settings.h"
+#include "agent/config/config.h"
+#include "agent/config/settings.h"
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "http/message.h"
@@ -125,9 +125,8 @@ void Secrets::take_from(AgentConfig& config) {
     for (CheckDefinition& check : service.checks) take_from(check);
   }
   // Programs inherit the agent's environment, which may have these.
-  for (const Setting& setting : settings()) {
-    if (std::string secret = secret_of(setting, config); secret.size() >= kSecretBytesMin)
-      known_.insert(std::move(secret));
+  for (const settings::Setting& setting : agent_settings(config)) {
+    if (std::string secret = setting.secret(); secret.size() >= kSecretBytesMin) known_.insert(std::move(secret));
   }
 }
 

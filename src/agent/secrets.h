@@ -2,7 +2,7 @@
 //
 // Secrets::take_from is the one list of them. A view shows without_secrets(value). Text that comes back from a
 // server or a program goes through secrets_of(value).hide(text), because it may repeat what it was given. A whole
-// setting is marked by Setting::secret instead.
+// setting has the type settings::secret instead.
 #pragma once
 
 #include <set>

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/live_settings.h"
+#include "agent/config/live_settings.h"
 #include "hearsay/host.h"
 
 namespace hearsay::agent {

@@ -6,7 +6,7 @@
 #include "agent/access.h"
 #include "agent/agent.h"
 #include "agent/boot.h"
-#include "agent/environment.h"
+#include "agent/config/environment.h"
 #include "agent/serf_config/snapshot.h"
 #include "cli/api_client.h"
 #include "cli/command.h"

@@ -6,7 +6,7 @@
 #include <iostream>
 #include <iterator>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "base/base64.h"
 #include "http/json.h"
 #include "http/message.h"

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "settings/types.h"
+
 namespace hearsay::cli {
 namespace {
 
@@ -31,39 +33,27 @@ Flag flag_of(const CLI::App& command, std::string_view word) {
 
 bool may_be_empty(const CLI::Option& option) { return option.get_description().find("\"\"") != std::string::npos; }
 
-bool takes_number(const CLI::Option& option) {
-  const std::string type = option.get_type_name().substr(0, option.get_type_name().find(':'));
-  return type.size() == 1 || type == "SEED" || type == "PORT";
-}
-
-std::string without_leading_zeros(std::string_view number) {
-  const std::size_t first = std::min(number.find_first_not_of(" +"), number.size());
-  const std::string_view digits = number.substr(first);
-  if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos)
-    return std::string(number);
-  return std::string(digits.substr(std::min(digits.find_first_not_of('0'), digits.size() - 1)));
-}
-
-// `--tag role=web,dc=eu` is one tag, because a value may contain a comma.
-bool looks_like_several(const CLI::Option& option, std::string_view value) {
+// `--tag role=web,dc=eu` is one tag, because a value may contain a comma. Empty: there is no doubt.
+std::string_view doubt_about_value(const CLI::Option& option, std::string_view value) {
   const std::string type = option.get_type_name();
-  const std::size_t separator = value.find_first_of(",;");
-  if (separator == std::string_view::npos || option.get_delimiter() != '\0') return false;
-  if (type == "URL") return value.find("://", separator) != std::string_view::npos;
-  if (type == "TAG" || type == "KEY") return value.find('=') == std::string_view::npos;
-  const bool is_table = value.find("={") != std::string_view::npos;
-  return type.starts_with("KEY=") && type.find(',') == std::string::npos && !is_table &&
-         value.find('=', separator) != std::string_view::npos;
+  const bool splits = option.get_delimiter() != '\0' || type.find(',') != std::string::npos;
+  if (type.starts_with("KEY=") && !splits)
+    return value.find("={") == std::string_view::npos ? settings::doubt_about_pair(value) : "";
+  const std::size_t separator = value.find_first_of(splits ? "; " : ",;");
+  if (separator == std::string_view::npos) return {};
+  const bool is_several = type == "URL" ? value.find("://", separator) != std::string_view::npos
+                                        : (type == "TAG" || type == "KEY" || type == "KEY[,KEY]") &&
+                                              value.find('=') == std::string_view::npos;
+  return is_several ? "is one entry, including its comma, semicolon or space" : "";
 }
 
 std::string value_for_parser(const Flag& flag, std::string_view value, CommandLine& line) {
-  // The warning does not repeat the value, which may be secret.
-  if (looks_like_several(*flag.option, value)) {
-    line.warnings.push_back("the value of " + flag.name +
-                            " is one entry, including its comma or semicolon; repeat " + flag.name +
+  // The agent's settings have their own warnings. None repeats the value, which may be secret.
+  const std::string doubt(line.command->get_name() == "agent" ? "" : doubt_about_value(*flag.option, value));
+  if (!doubt.empty())
+    line.warnings.push_back("the value of " + flag.name + " " + doubt + "; repeat " + flag.name +
                             " if you mean several");
-  }
-  return takes_number(*flag.option) ? without_leading_zeros(value) : std::string(value);
+  return std::string(value);
 }
 
 }  // namespace

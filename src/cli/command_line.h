@@ -14,9 +14,6 @@ namespace hearsay::cli {
 // value. Here it is an empty value. That is a fault, except for options whose help explains an empty value (`"":
 // nothing is kept`). If a value is itself an option, that is a fault, too: `--data-dir $DIR --join SEED` gives
 // that. `-join` is accepted as `--join`.
-//
-// The placeholder in an option's help says how its value is read. One letter, SEED and PORT stand for numbers,
-// whose leading zeros are dropped, because the parser would read them as octal.
 struct CommandLine {
   std::vector<std::string> words;  // without the program's name
   std::string fault;               // empty: there is none

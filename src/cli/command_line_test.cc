@@ -100,7 +100,8 @@ TEST(CommandLine, several_pairs_in_one_value_stay_one_and_get_a_warning) {
   const Said said = say({"agent", "--tag", "role=web,dc=eu", "--print-config"});
   EXPECT_THAT(said.out, HasSubstr("\"web,dc=eu\""));
   EXPECT_THAT(said.err, HasSubstr("repeat --tag"));
-  EXPECT_THAT(say({"agent", "--set=state.keys=rack=7;row=2", "--print-config"}).err, HasSubstr("repeat --set"));
+  EXPECT_THAT(say({"agent", "--set=state.keys=rack=7;row=2", "--print-config"}).err,
+              HasSubstr("repeat --set state.keys"));
   EXPECT_THAT(say({"agent", "--set", "kv.siblings=a,b", "--print-config"}).err, HasSubstr("one prefix"));
   EXPECT_THAT(say({"tags", "--delete", "a,b", "--http", "unix:/nowhere"}).err, HasSubstr("repeat --delete"));
   EXPECT_THAT(say({"service", "register", "--check", "tcp://a:1,tcp://b:2"}).err, HasSubstr("repeat --check"));

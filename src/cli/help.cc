@@ -19,9 +19,10 @@ void declare_help(CLI::App& app, HelpOptions& options) {
   options.program = app.get_parent();
   app.add_option("COMMAND", options.topic, "the command to explain (default: all of them)")->type_name("");
   app.add_flag("--man", options.man, "the whole manual, in man(7) format");
-  app.add_option("--reference", options.page, "all settings, or all commands, with their meaning, in Markdown")
-      ->type_name("settings|commands")
-      ->check(CLI::IsMember({"settings", "commands"}));
+  app.add_option("--reference", options.page,
+                 "all settings or all commands in Markdown, or a JSON Schema of agent.toml for editors")
+      ->type_name("settings|commands|schema")
+      ->check(CLI::IsMember({"settings", "commands", "schema"}));
 }
 
 int run_help(const HelpOptions& options, Terminal& terminal) {

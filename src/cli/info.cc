@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
-#include "agent/setting_texts.h"
-#include "agent/settings.h"
+#include "agent/config/settings.h"
 #include "agent/text.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
@@ -53,11 +52,10 @@ void print_group(Terminal& terminal, std::string_view title, const Table& table)
 }
 
 // Prints what the program knows about a setting without asking an agent.
-void explain(const agent::Setting& setting, Terminal& terminal) {
+void explain(const settings::Description& setting, Terminal& terminal) {
   const std::string initial = agent::default_of(setting);
-  const std::string range = agent::range_of(setting);
-  terminal.out(std::string(agent::meaning_of(setting.key)) + "\n" +
-               (initial.empty() ? "" : "Default: " + initial + "\n") +
+  const std::string range = range_text(setting.type);
+  terminal.out(std::string(setting.help) + "\n" + (initial.empty() ? "" : "Default: " + initial + "\n") +
                (range.empty() ? "" : "Values: " + range + "\n") + "\n");
 }
 
@@ -74,7 +72,7 @@ void pick(json::value& answer, std::string_view key) {
 
 // Prints the settings in force, and where each value comes from.
 int show_settings(const ApiClient& client, const InfoOptions& options, Terminal& terminal) {
-  const agent::Setting* known = agent::find_setting(options.key);
+  const settings::Description* known = agent::find_setting(options.key);
   if (known != nullptr && !options.json) explain(*known, terminal);
   auto answer = client.call("GET", "/v1/settings");
   if (!answer) return report(terminal, "info", answer.error());

@@ -4,11 +4,11 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/words.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "http/json.h"
+#include "runtime/host/address_types.h"
 
 namespace hearsay::cli {
 namespace {
@@ -27,10 +27,13 @@ void declare_join(CLI::App& app, JoinOptions& options) {
 int run_join(const JoinOptions& options, Terminal& terminal) {
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, "join", client.error());
+  settings::Texts names;
+  settings::Texts warnings;
+  if (const auto wrong = host::read_peers({{"PEER", "warning", options.peers}, host::kPeers, warnings}, names))
+    return report(terminal, "join", {Errc::invalid_argument, wrong->cause, wrong->cure});
+  for (const std::string& warning : warnings) terminal.err(printable(warning) + "\n");
   json::array peers;
-  for (const auto& some : options.peers) {
-    for (const auto& peer : agent::split_peers(some)) peers.emplace_back(http::clean_text(peer));
-  }
+  for (const std::string& peer : names) peers.emplace_back(http::clean_text(peer));
   const auto asked = static_cast<std::int64_t>(peers.size());
   const auto answer =
       client->call("POST", "/v1/join", json::serialize(json::object{{"peers", std::move(peers)}}), kLong);

@@ -18,9 +18,8 @@ struct KeygenOptions : OutputOptions {
 
 void declare_keygen(CLI::App& app, KeygenOptions& options) {
   add_output_options(app, options);
-  app.add_option("--bytes", options.bytes, "16, 24 or 32")
-      ->check(CLI::IsMember({16u, 24u, 32u}))
-      ->type_name("N")
+  count_from(app.add_option("--bytes", options.bytes, "16, 24 or 32")->check(CLI::IsMember({16u, 24u, 32u})), 0,
+             "N")
       ->capture_default_str();
 }
 

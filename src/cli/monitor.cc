@@ -18,7 +18,7 @@ struct MonitorOptions : ClientOptions {
 
 void declare_monitor(CLI::App& app, MonitorOptions& options) {
   add_client_options(app, options);
-  app.add_option("--last", options.last, "how many past changes to show first (default: 10)")->type_name("N");
+  count_from(app.add_option("--last", options.last, "how many past changes to show first (default: 10)"), 0, "N");
 }
 
 int run_monitor(const MonitorOptions& options, Terminal& terminal) {

@@ -2,14 +2,14 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <utility>
 #include <vector>
 
 #include "agent/text.h"
-#include "agent/words.h"
 #include "base/listed.h"
+#include "base/words.h"
+#include "settings/types.h"
 
 namespace hearsay::cli {
 
@@ -75,7 +75,7 @@ void repeatable(CLI::Option* option, const char* type) {
 CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
   return option->transform(CLI::Validator(
       [words = std::move(words)](std::string& text) {
-        const std::string_view meant = agent::find_word(text, words);
+        const std::string_view meant = base::find_word(text, words);
         if (!meant.empty()) {
           text = meant;
           return std::string();
@@ -87,19 +87,15 @@ CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
       ""));
 }
 
-void count_from(CLI::Option* option, std::uint64_t least, const char* type) {
-  option
-      ->check(CLI::Validator(
-          [least](const std::string& text) {
-            std::uint64_t number = 0;
-            const char* end = text.data() + text.size();
-            const auto read = std::from_chars(text.data(), end, number);
-            const bool fits = read.ec == std::errc() && read.ptr == end && number >= least;
-            return fits ? std::string()
-                        : "\"" + text + "\" is not a whole number from " + std::to_string(least) + " on";
-          },
-          ""))
-      ->type_name(type);
+CLI::Option* count_from(CLI::Option* option, std::uint64_t least, const char* type) {
+  const auto read = [least](std::string& text) {
+    std::uint64_t number = 0;
+    if (settings::read_number(text, number) || number < least)
+      return "\"" + text + "\" is not a whole number from " + std::to_string(least) + " on";
+    text = std::to_string(number);
+    return std::string();
+  };
+  return option->transform(CLI::Validator(read, ""))->type_name(type);
 }
 
 CLI::Option* add_each(CLI::App& app, const std::string& flag, const char* type, const char* help,

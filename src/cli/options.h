@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the name of the library
 class App;
@@ -41,8 +41,8 @@ CLI::Option* add_words(CLI::App& app, const char* name, std::vector<std::string>
 void repeatable(CLI::Option* option, const char* type);
 // Accepts only these words, in upper or lower case.
 CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words);
-// Accepts whole numbers from `least` on. CLI11 itself would take -1 for the largest number.
-void count_from(CLI::Option* option, std::uint64_t least, const char* type);
+// Accepts whole numbers from `least` on. CLI11 itself would take -1 for the largest number, and read 010 as 8.
+CLI::Option* count_from(CLI::Option* option, std::uint64_t least, const char* type);
 // Adds a repeatable option, whose values are passed on unchanged.
 CLI::Option* add_each(CLI::App& app, const std::string& flag, const char* type, const char* help,
                       std::function<void(const std::string&)> take);

@@ -35,8 +35,9 @@ void declare_query(CLI::App& app, QueryOptions& options) {
              "KEY=REGEX");
   app.add_option("--timeout", options.timeout, "how long to wait for answers, at most 10m (default: 3s or more)")
       ->type_name("TIME");
-  app.add_option("--relays", options.relays, "answers come through this many other members as well, 0 to 5")
-      ->type_name("N");
+  count_from(
+      app.add_option("--relays", options.relays, "answers come through this many other members as well, 0 to 5"), 0,
+      "N");
 }
 
 // A member's answer. If it has several lines, it begins on its own line.

@@ -5,9 +5,10 @@
 #include <regex>
 #include <set>
 
-#include "agent/environment.h"
-#include "agent/setting_texts.h"
-#include "agent/settings.h"
+#include "agent/config/environment.h"
+#include "agent/config/settings.h"
+#include "base/words.h"
+#include "cli/config_schema.h"
 #include "cli/manual.h"
 
 namespace hearsay::cli {
@@ -23,10 +24,10 @@ std::string cell(std::string_view text) {
 std::string code(std::string_view text) { return text.empty() ? "" : "`" + cell(text) + "`"; }
 
 // The other ways to set this key: a flag of `hearsay agent` and a variable, if they exist.
-std::string others_of(const agent::Setting& setting, const CLI::App& agent) {
+std::string others_of(const settings::Description& setting, const CLI::App& agent) {
   std::string flag = "--" + std::string(setting.key == "tags" ? "tag" : setting.key);
   std::ranges::replace(flag, '_', '-');
-  const bool is_in_files = std::ranges::find(agent::kListsOfTables, setting.key) != std::end(agent::kListsOfTables);
+  const bool is_in_files = setting.type.kind == settings::Kind::tables;
   return (agent.get_option_no_throw(flag) == nullptr ? "" : code(flag) + " ") +
          code(is_in_files ? "" : agent::variable_of(setting.key));
 }
@@ -35,27 +36,50 @@ constexpr const char* kSettingsHead = R"(# Settings
 
 Every key of an agent's configuration. [Configuration](../configuration.md) tells how to set them, `hearsay info --settings KEY`
 which value an agent has. `1s (wan 5s)`: the default is 1s, and 5s with `profile = "wan"`. Reload "no": a change needs a restart.
+Library "yes": [C and Python](../c-and-python.md#settings) take it, too.
 
 ## The agent
 )";
 constexpr const char* kSettingsColumns =
-    "\n| key | also as | default | values | meaning | reload |\n|---|---|---|---|---|---|\n";
+    "\n| key | also as | default | values | meaning | reload | library |\n|---|---|---|---|---|---|---|\n";
+
+// A section for each table that these rows have, and for the tables within.
+std::string inner_tables(const settings::Descriptions& rows, const std::string& prefix) {
+  std::string out;
+  for (const settings::Description& table : rows) {
+    if (table.type.keys == nullptr) continue;
+    const std::string path =
+        prefix + std::string(table.key) + (table.type.kind == settings::Kind::map ? ".NAME" : "");
+    out += "\n## " + code(table.type.kind == settings::Kind::tables ? "[[" + path + "]]" : "[" + path + "]") +
+           "\n\n| key | default | values | meaning |\n|---|---|---|---|\n";
+    for (const settings::Description& row : table.type.keys()) {
+      out += "| " + code(row.key);
+      for (const std::string& alias : base::split_at(row.aliases, " ")) out += ", " + code(alias);
+      out += " | " + code(fixed_default(row)) + " | " + range_text(row.type) + " | " + cell(row.help) + " |\n";
+    }
+    out += inner_tables(table.type.keys(), path + ".");
+  }
+  return out;
+}
 
 std::string settings_page(const CLI::App& program) {
   std::string out = std::string(kSettingsHead) + kSettingsColumns;
-  std::string_view table;
-  for (const agent::Setting& setting : agent::settings()) {
-    const std::size_t dot = setting.key.find('.');
-    const std::string_view its_table = dot == std::string_view::npos ? "" : setting.key.substr(0, dot);
-    if (its_table != table) {
-      table = its_table;
-      out += "\n## `[" + std::string(table) + "]`\n\n" + cell(agent::meaning_of(table)) + "\n" + kSettingsColumns;
+  host::MemberConfig member;
+  const settings::Settings of_library = host::member_settings(member);
+  const auto sections = agent::config_sections();
+  std::string open;
+  for (const settings::Description& setting : agent::all_settings()) {
+    if (const std::string section = agent::split_key(setting.key).first; section != open) {
+      open = section;
+      out += "\n## `[" + section + "]`\n\n" + cell(settings::find_key(sections, section)->help) + "\n" +
+             kSettingsColumns;
     }
     out += "| " + code(setting.key) + " | " + others_of(setting, *program.get_subcommand("agent")) + " | " +
-           cell(agent::default_of(setting)) + " | " + agent::range_of(setting) + " | " +
-           cell(agent::meaning_of(setting.key)) + " | " + (setting.reload ? "yes" : "no") + " |\n";
+           cell(agent::default_of(setting)) + " | " + range_text(setting.type) + " | " + cell(setting.help) +
+           " | " + (setting.reloads ? "yes" : "no") + " | " +
+           (find_key(of_library, setting.key) != nullptr ? "yes" : "no") + " |\n";
   }
-  return out;
+  return out + inner_tables(agent::all_settings(), "");
 }
 
 // A row of a command's table.
@@ -115,6 +139,7 @@ std::string commands_page(const CLI::App& program) {
 
 std::string reference_page(const CLI::App& app, std::string_view page) {
   if (page == "settings") return settings_page(app);
+  if (page == "schema") return config_schema();
   return page == "commands" ? commands_page(app) : std::string();
 }
 

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "agent/checks/definition.h"
+#include "agent/checks/object_reader.h"
 #include "base/ascii.h"
 #include "base/listed.h"
 #include "cli/hcl.h"
@@ -65,6 +65,8 @@ class ServiceFileReader {
         services.push_back(value);
       }
     }
+    // Consul's configuration entries, such as service-defaults, have a name and a kind.
+    has_name = has_name && !agent::ObjectReader(*object, agent::Source::consul_file).has("kind");
     if (services.empty() && (has_name || !may_have_none)) return add_service(file);
     if (has_key_in_any_case(*object, "check") || has_key_in_any_case(*object, "checks")) {
       return fail(Errc::invalid_argument, "the file has checks beside its services",
@@ -79,7 +81,7 @@ class ServiceFileReader {
   }
 
   Result<void> add_service(const json::value& definition) {
-    if (!definition.is_object()) {
+    if (!definition.is_object() || definition.get_object().empty()) {
       return fail(Errc::invalid_argument, "the file describes no service",
                   R"(write for example {"name":"web","port":8080}, as for Consul)");
     }
@@ -100,6 +102,8 @@ class ServiceFileReader {
       if (has_key_in_any_case(definition.get_object(), key))
         found.warnings.push_back(place_ + "service \"" + id + "\": \"" + key + "\" has no effect in hearsay");
     }
+    for (const std::string& doubt : agent::doubts_about_service(definition.get_object()))
+      found.warnings.push_back(place_ + "service \"" + id + "\": " + doubt);
     found.bodies.push_back(agent::definition_view(*service));
     found.bodies.back()["id"] = id;
     return {};

@@ -27,11 +27,12 @@ struct SimFilesOptions : OutputOptions {
 void declare_sim_files(CLI::App& app, SimFilesOptions& options) {
   add_output_options(app, options);
   sim::FilePlan& plan = options.plan;
-  app.add_option("--nodes", plan.members, "members, with the origin; 2 to 2000 (default 200)")->type_name("N");
+  count_from(app.add_option("--nodes", plan.members, "members, with the origin; 2 to 2000 (default 200)"), 0, "N");
   app.add_option("--size", options.size, "of the file (default 1GiB)")->type_name("BYTES");
   app.add_option("--mbits", options.mbits, "each member's link speed, in Mbit/s (default 1000)")->type_name("RATE");
-  app.add_option("--zones", plan.zones, "distribute the members over this many zones, 20 ms apart (default 1)")
-      ->type_name("N");
+  count_from(
+      app.add_option("--zones", plan.zones, "distribute the members over this many zones, 20 ms apart (default 1)"),
+      0, "N");
   app.add_option("--slow", plan.slow, "this share of the members has a tenth of the rate: 0.1")->type_name("SHARE");
   app.add_option("--die", plan.dying, "this share loses its power meanwhile")->type_name("SHARE");
   app.add_option("--wrong", plan.wrong, "this share sends wrong bytes")->type_name("SHARE");

@@ -32,8 +32,9 @@ struct ReplayOptions : OutputOptions {
 
 void declare_sim_replay(CLI::App& app, ReplayOptions& options) {
   add_output_options(app, options);
-  app.add_option("--swarm-seed", options.swarm_seed, "the plan of this seed of the swarm, instead of one in words")
-      ->type_name("SEED");
+  count_from(app.add_option("--swarm-seed", options.swarm_seed,
+                            "the plan of this seed of the swarm, instead of one in words"),
+             0, "SEED");
   app.add_option("--from", options.from, "since when, on the plan's clock (default: 0s)")->type_name("TIME");
   app.add_option("--to", options.to, "until when (default: the end)")->type_name("TIME");
   repeatable(app.add_option("--node", options.nodes, "only what concerns this node, by its number; repeatable"),

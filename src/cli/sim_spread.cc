@@ -60,9 +60,9 @@ void declare_sim_spread(CLI::App& app, SpreadOptions& options) {
   add_word(app, "--stop", settings.stop, &parse_stop, "forever|die|counter|coin|budget|median",
            "when a node stops telling: never; after one round; after M rounds in which nobody needed it; with "
            "probability 1/M after such a round; after M transmissions; Karp's median counter (default: forever)");
-  app.add_option("--copies", settings.copies,
-                 "M of --stop, 1 to 1000 (default: counter, coin 3; median 2; budget 4 per digit of N)")
-      ->type_name("M");
+  count_from(app.add_option("--copies", settings.copies,
+                            "M of --stop, 1 to 1000 (default: counter, coin 3; median 2; budget 4 per digit of N)"),
+             0, "M");
   auto* feedback = app.add_flag_callback(
       "--feedback", [&settings] { settings.feedback = true; },
       "counter, coin: only rounds in which all receivers knew it already count (the default)");
@@ -102,11 +102,12 @@ void declare_sim_spread(CLI::App& app, SpreadOptions& options) {
           ->excludes(compare);
   for (const char* flag : {"--mode", "--timing", "--stop", "--copies", "--feedback", "--blind", "--digest-first"})
     average->excludes(app.get_option(flag));
-  app.add_option("--degree", options.degree, "--compare: children of a node in the tree, 1 to 64 (default: 4)")
-      ->type_name("D")
+  count_from(
+      app.add_option("--degree", options.degree, "--compare: children of a node in the tree, 1 to 64 (default: 4)"),
+      0, "D")
       ->needs(compare);
-  app.add_option("--bytes", options.bytes, "--compare: bytes of the update, 1 to 65000 (default: 100)")
-      ->type_name("B")
+  count_from(app.add_option("--bytes", options.bytes, "--compare: bytes of the update, 1 to 65000 (default: 100)"),
+             0, "B")
       ->needs(compare);
 }
 

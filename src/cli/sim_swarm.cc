@@ -55,7 +55,7 @@ void declare_sim_swarm(CLI::App& app, SwarmOptions& options) {
   count_from(app.add_option("--seeds", options.seeds, "how many clusters to try (default: 100)"), 1, "N");
   app.add_option("--for", options.budget, "as many as this time allows instead, for example 10m")
       ->type_name("TIME");
-  app.add_option("--jobs", options.jobs, "how many at once (default: one for each core)")->type_name("N");
+  count_from(app.add_option("--jobs", options.jobs, "how many at once (default: one for each core)"), 0, "N");
   app.add_flag(
       "--kv", options.kv,
       "all write the shared configuration too, and some are away for longer than deletions are remembered");

@@ -45,8 +45,8 @@ void declare_sim_sweep(CLI::App& app, SweepCommandOptions& options) {
   add_list("--vary", options.sweep.vary, "KEY=VALUE,...",
            "a knob and its values, for example network.loss=0,0.05; several make a grid; repeatable");
   add_list("--point", options.sweep.points, "KEY=VALUE,...", "instead of a grid: one point of a list; repeatable");
-  app.add_option("--seeds", options.sweep.seeds, "runs of each point, from --seed on (default: 10)")
-      ->type_name("N");
+  count_from(app.add_option("--seeds", options.sweep.seeds, "runs of each point, from --seed on (default: 10)"), 0,
+             "N");
   add_list(
       "--figures", options.sweep.figures, "NAME,...",
       "what to record: names of `sim cluster --format json`, or settled, agreed, detected, unharmed, violations; "
@@ -55,8 +55,9 @@ void declare_sim_sweep(CLI::App& app, SweepCommandOptions& options) {
       ->type_name("FILE.csv");
   app.add_option("--summary", options.summary, "means and intervals of each point as CSV")->type_name("FILE.csv");
   app.add_option("--report", options.report, "a page with a panel for each figure")->type_name("FILE.html");
-  app.add_option("--jobs", options.jobs, "how many at once (default: one for each core, as far as memory goes)")
-      ->type_name("N");
+  count_from(app.add_option("--jobs", options.jobs,
+                            "how many at once (default: one for each core, as far as memory goes)"),
+             0, "N");
   add_plan_options(app, options.plan);
   app.footer(
       "Exit status: 0 done, 1 failed or partial, 2 wrong usage, 3 a limit of the plan's [expect] does not hold in "

@@ -23,7 +23,8 @@ struct HoldersOptions : ClientOptions {
 void declare_holders(CLI::App& app, HoldersOptions& options) {
   add_client_options(app, options);
   auto* event = app.add_option("--event", options.event, "the latest event of this name")->type_name("NAME");
-  app.add_option("--time", options.time, "the event of this Lamport time instead")->type_name("N")->needs(event);
+  count_from(app.add_option("--time", options.time, "the event of this Lamport time instead"), 0, "N")
+      ->needs(event);
   app.add_option("--key", options.key, "the latest write of this key of the configuration")->type_name("KEY");
   app.add_option("--state", options.state, "what this member has published last")->type_name("MEMBER");
 }

@@ -15,6 +15,7 @@
 #include "hearsay/state_values.h"
 #include "http/json.h"
 #include "http/message.h"
+#include "settings/types.h"
 
 namespace hearsay::cli {
 namespace {
@@ -48,9 +49,9 @@ void declare_state(CLI::App& app, StateOptions& options) {
   add_words(app, "MORE", options.more, "more keys, or more of KEY=VALUE");
   app.add_option("--ttl", options.ttl, "set, publish: the keys are deleted after this time unless written again")
       ->type_name("TIME");
-  app.add_option("--if-version", options.if_version,
-                 "set, delete, publish: only if the keys have this version; 0: if they are not there")
-      ->type_name("N");
+  count_from(app.add_option("--if-version", options.if_version,
+                            "set, delete, publish: only if the keys have this version; 0: if they are not there"),
+             0, "N");
   add_waiting_options(app, options.waiting,
                       "set, delete, publish: until this many members are known to hold it: 95%, all, or 7");
 }
@@ -170,6 +171,8 @@ int run_state(const StateOptions& options, Terminal& terminal) {
       if (equals == std::string::npos || equals == 0)
         return wrong_usage(terminal, "state", "\"" + pair + "\" is not of the form KEY=VALUE",
                            "write for example load=0.7");
+      if (const std::string doubt(settings::doubt_about_pair(pair)); !doubt.empty())
+        terminal.err("warning: an argument " + doubt + "; give each KEY=VALUE as an argument of its own\n");
       set[http::clean_text(pair.substr(0, equals))] = http::clean_text(pair.substr(equals + 1));
     }
     if (set.empty())

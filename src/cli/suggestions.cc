@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "agent/foreign_names.h"
-#include "agent/settings.h"
+#include "agent/config/foreign_names.h"
+#include "agent/config/settings.h"
 #include "agent/text.h"
 #include "cli/command.h"
 
@@ -125,7 +125,7 @@ std::string foreign_flag(const CLI::App& command, std::string_view name) {
     return text;
   }
   // The key of a setting without its own flag, with or without its table.
-  for (const agent::Setting& setting : agent::settings()) {
+  for (const settings::Description& setting : agent::all_settings()) {
     if (setting.key == key || setting.key.substr(setting.key.rfind('.') + 1) == key)
       return "write " + flag_for(command, setting.key);
   }

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/settings.h"
+#include "agent/config/settings.h"
 #include "sim/report.h"
 
 namespace hearsay::experiments {

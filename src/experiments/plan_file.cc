@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "agent/settings.h"
+#include "agent/config/settings.h"
 #include "agent/text.h"
 #include "experiments/figures.h"
 #include "experiments/memory.h"
@@ -110,7 +110,7 @@ bool is_knob(std::string_view key) {
 std::string suggest(std::string_view key) {
   std::vector<std::string_view> all;
   for (const Key& one : keys()) all.push_back(one.key);
-  for (const auto& setting : agent::settings()) {
+  for (const auto& setting : agent::all_settings()) {
     if (is_knob(setting.key)) all.push_back(setting.key);
   }
   const std::string_view leaf = key.substr(key.rfind('.') + 1);

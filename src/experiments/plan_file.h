@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "experiments/expect.h"
 #include "sim/plan.h"
 

@@ -92,8 +92,8 @@ TEST(PlanFile, all_that_is_wrong_is_named_with_its_line_and_key) {
                           "p.toml:3: cluster.node: there is no such key; did you mean cluster.nodes?"));
   EXPECT_THAT(faults_in("state.load = true\n"),
               ElementsAre(testing::HasSubstr("no node reads it under virtual time")));
-  EXPECT_THAT(faults_in("cluster.joined = 1\n"),
-              ElementsAre("p.toml:1: cluster.joined: 1 is not true or false; write true or false"));
+  EXPECT_THAT(faults_in("cluster.joined = 2\n"),
+              ElementsAre("p.toml:1: cluster.joined: 2 is not true or false; write true or false"));
   EXPECT_THAT(faults_in("[network]\nloss = 1.5\nlatency = 5\n"),
               ElementsAre(HasSubstr("p.toml:2: network.loss: 1.5 is not a share"),
                           HasSubstr("p.toml:3: network.latency: 5 is not a duration")));

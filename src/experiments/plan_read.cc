@@ -1,8 +1,5 @@
 #include "experiments/plan_read.h"
 
-#include <cstdlib>
-
-#include "agent/text.h"
 #include "experiments/fault_words.h"
 
 namespace hearsay::experiments {
@@ -26,40 +23,13 @@ std::string plain_text(const Given& given) {
   return out;
 }
 
-Complaint not_a(const Given& given, std::string_view kind) {
-  return agent::Complaint{value_text(given) + " is not " + std::string(kind.substr(0, kind.find(','))),
-                          "write " + std::string(kind)};
-}
+Complaint not_a(const Given& given, std::string_view kind) { return settings::not_a(given.value, kind); }
 
-Complaint read_duration(const Given& given, Duration& into) {
-  const auto* text = std::get_if<std::string>(&given.value);
-  const auto value = text == nullptr ? std::nullopt : agent::parse_duration(*text);
-  if (!value) return not_a(given, kDurationKind);
-  into = *value;
-  return std::nullopt;
-}
+Complaint read_duration(const Given& given, Duration& into) { return settings::read_duration(given.value, into); }
 
-Complaint read_flag(const Given& given, bool& into) {
-  const auto* flag = std::get_if<bool>(&given.value);
-  const std::string text = flag != nullptr ? "" : plain_text(given);
-  if (flag == nullptr && text != "true" && text != "false") return not_a(given, "true or false");
-  into = flag != nullptr ? *flag : text == "true";
-  return std::nullopt;
-}
+Complaint read_flag(const Given& given, bool& into) { return settings::read_boolean(given.value, into); }
 
-Complaint read_number(const Given& given, double& into) {
-  std::optional<double> value;
-  if (const auto* number = std::get_if<double>(&given.value)) value = *number;
-  if (const auto* number = std::get_if<std::int64_t>(&given.value)) value = static_cast<double>(*number);
-  if (const auto* text = std::get_if<std::string>(&given.value); text != nullptr && !text->empty()) {
-    char* end = nullptr;
-    const double parsed = std::strtod(text->c_str(), &end);
-    if (*end == '\0') value = parsed;
-  }
-  if (!value) return not_a(given, kNumberKind);
-  into = *value;
-  return std::nullopt;
-}
+Complaint read_number(const Given& given, double& into) { return settings::read_fraction(given.value, into); }
 
 Complaint read_share(const Given& given, double& into) {
   double value = 0;

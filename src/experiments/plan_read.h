@@ -2,16 +2,15 @@
 // otherwise it returns nothing. Texts are always accepted, because a command line has nothing else.
 #pragma once
 
-#include <charconv>
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "agent/config.h"
-#include "agent/settings.h"
+#include "agent/config/config.h"
+#include "agent/config/settings.h"
 #include "hearsay/time.h"
+#include "settings/types.h"
 
 namespace hearsay::experiments {
 
@@ -41,22 +40,8 @@ Complaint read_number(const agent::Given& given, double& into);
 
 template <class T>
 Complaint read_count(const agent::Given& given, T& into) {
-  std::optional<std::uint64_t> value;
-  if (const auto* number = std::get_if<std::int64_t>(&given.value); number != nullptr && *number >= 0) {
-    value = static_cast<std::uint64_t>(*number);
-  }
-  if (const auto* text = std::get_if<std::string>(&given.value)) {
-    std::uint64_t parsed = 0;
-    const auto [stop, error] = std::from_chars(text->data(), text->data() + text->size(), parsed);
-    if (error == std::errc() && stop == text->data() + text->size() && !text->empty()) value = parsed;
-  }
-  if (!value) return not_a(given, kCountKind);
-  if (*value > std::numeric_limits<T>::max()) {
-    return agent::Complaint{std::to_string(*value) + " is out of range",
-                            "choose at most " + std::to_string(std::numeric_limits<T>::max())};
-  }
-  into = static_cast<T>(*value);
-  return std::nullopt;
+  settings::Texts unused;
+  return settings::read_unsigned({given, settings::number(into).type, unused}, into);
 }
 
 }  // namespace hearsay::experiments

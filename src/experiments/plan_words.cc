@@ -1,7 +1,7 @@
 #include "experiments/plan_words.h"
 
-#include "agent/config.h"
-#include "agent/settings.h"
+#include "agent/config/config.h"
+#include "agent/config/settings.h"
 #include "agent/text.h"
 #include "experiments/fault_words.h"
 
@@ -44,13 +44,12 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.patience != usual_plan.patience)
     words += " --set cluster.patience=" + agent::duration_text(plan.patience);
   if (plan.taped) words += " --set cluster.tape=" + std::to_string(*plan.taped);
-  agent::AgentConfig tried = agent::load_config_text("", "", {}).config;
-  const agent::AgentConfig usual = tried;
+  agent::AgentConfig tried = agent::default_config();
   tried.node = plan.config;
-  tried.node.name = usual.node.name;
-  for (const auto& setting : agent::settings()) {
-    const auto value = setting.show(tried);
-    if (value != setting.show(usual)) words += " --set " + std::string(setting.key) + "=" + value;
+  tried.node.name.clear();
+  for (const auto& setting : agent::shown_settings(tried)) {
+    if (setting.value != agent::find_setting(setting.key)->value)
+      words += " --set " + std::string(setting.key) + "=" + setting.value;
   }
   for (const auto& fault : plan.faults) {
     const bool loss = fault.what == sim::Fault::What::loss;  // "--loss" is the loss of the whole run

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/result.h"
 
 namespace hearsay::experiments {

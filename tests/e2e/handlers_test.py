@@ -200,7 +200,7 @@ def test_every_faulty_table_is_named_with_its_line(machine):
                       '[[admit]]\nname = "a"\n[[admit]]\nname = "b"\n[[leader]]\nelection = "a"\n[[leader]]\nelection = "b"\n')
     done = machine.agent.ask("agent", "--config", str(machine.config), "--check", check=False)
     assert done.returncode == 1
-    for fault in ("has 7 errors", ":1: on: handler 1:", ':10: on: "event" is not a string', ":13: on: handler 4: the queue",
+    for fault in ("has 7 errors", ":1: on: handler 1:", ":9: on: handler 3: event: 7 is not a string", ":13: on: handler 4: the queue",
                   ":17: admit: rule 1:", ":19: admit: rule 2:", ":21: leader: leader 1:", ":23: leader: leader 2:"):
         assert fault in done.stderr
 

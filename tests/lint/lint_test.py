@@ -100,8 +100,8 @@ def test_a_knob_without_a_key_is_found(tree):
     def faults(config):
         return tree(lint.check_knobs, "include/hearsay/config.h", config)
 
-    for name in ("include/hearsay/heartbeat.h", "include/hearsay/admission.h", "src/agent/settings.cc",
-                 "src/agent/admission_settings.cc"):
+    for name in ("include/hearsay/heartbeat.h", "include/hearsay/admission.h", "src/settings/node_settings.cc",
+                 "src/runtime/host/member_settings.cc"):
         tree(lambda _: [], name, (ROOT / name).read_text())
     config = (ROOT / "include/hearsay/config.h").read_text()
     assert not faults(config)

@@ -9,9 +9,9 @@
 #include "agent/tag_pattern.h"
 #include "agent/text.h"
 #include "agent/views.h"
-#include "agent/words.h"
 #include "base/glob.h"
 #include "base/listed.h"
+#include "base/words.h"
 #include "http/json.h"
 
 namespace hearsay::agent {
@@ -91,7 +91,7 @@ Result<Filter> read_filter(const http::Request& request) {
         const std::size_t comma = std::min(rest.find(','), rest.size());
         const std::string_view one = rest.substr(0, comma);
         rest.remove_prefix(std::min(comma + 1, rest.size()));
-        const std::string_view status = find_word(one, kStatuses);
+        const std::string_view status = base::find_word(one, kStatuses);
         if (status.empty()) {
           const auto near = closest(one, kStatuses);
           return fail(Errc::invalid_argument, in_quotes(one) + " is not a status",

@@ -15,17 +15,6 @@ namespace hearsay::agent {
 namespace {
 
 using CheckKind = CheckDefinition::Kind;
-using namespace std::chrono_literals;
-
-constexpr std::size_t kChecksMax = 32;
-constexpr std::size_t kCheckTextBytesMax = 4096;  // notes, URLs, arguments and headers
-constexpr std::size_t kBodyBytesMax = std::size_t{16} << 10;
-constexpr std::size_t kTextsMax = 64;  // arguments, headers, metadata, tagged addresses
-constexpr std::size_t kTagsMax = 1000;
-constexpr std::uint64_t kInARowMax = 1000;
-constexpr Duration kIntervalMin = 1s;
-constexpr Duration kTimeoutMin = 1ms;  // also of a ttl
-constexpr Duration kDeregisterAfterMin = 1min;
 
 // What Consul can do, and this agent cannot. Ignoring one of them would make a service look healthy, or private.
 constexpr std::string_view kChecksNotSupported[] = {"udp",        "h2ping",     "docker_container_id",
@@ -130,7 +119,8 @@ void refuse_target(ObjectReader& from, Source source, const CheckDefinition& che
     from.refuse("\"grpc\" is not a host with its port", "write it as \"127.0.0.1:8080\", or with \"/SERVICE\"");
 }
 
-void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
+void read_kind(ObjectReader& from, Source source, CheckForm& form) {
+  CheckDefinition& check = form.check;
   for (const std::string_view key : kChecksNotSupported) {
     if (from.has(key)) {
       from.refuse("\"" + std::string(key) + "\" is not supported",
@@ -144,17 +134,14 @@ void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
     }
     check.kind = kind;
   };
-  check.ttl = from.duration({"ttl"}, Duration::zero(), kTimeoutMin);
   if (check.ttl > Duration::zero()) choose(CheckKind::ttl);
-  for (const auto& [kind, key] : kTargetKeys) {
-    std::string target = from.text({key}, kCheckTextBytesMax);
+  for (const auto& [kind, target] : form.targets) {
     if (target.empty()) continue;
     choose(kind);
     // In Go, ":8080" is that port of this machine.
     const bool is_port = (kind == CheckKind::tcp || kind == CheckKind::grpc) && target.rfind(':') == 0;
-    check.target = is_port ? "localhost" + target : std::move(target);
+    check.target = is_port ? "localhost" + target : target;
   }
-  check.run = from.texts({"run", "args", "script_args"}, kTextsMax, kCheckTextBytesMax);
   if (!check.run.empty()) {
     choose(CheckKind::command);
     if (source != Source::file) {
@@ -171,55 +158,40 @@ void read_kind(ObjectReader& from, Source source, CheckDefinition& check) {
   refuse_target(from, source, check);
 }
 
-void read_http(ObjectReader& from, CheckDefinition& check) {
-  if (std::string method = from.text({"method"}, 32); !method.empty()) {
-    for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    if (!is_http_token(method)) from.refuse("\"method\" is not a method of HTTP", "write it as \"GET\"");
-    check.method = std::move(method);
-  }
+void read_http(ObjectReader& from, CheckForm& form) {
+  CheckDefinition& check = form.check;
+  for (char& c : check.method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  if (!is_http_token(check.method)) from.refuse("\"method\" is not a method of HTTP", "write it as \"GET\"");
   check.header = from.table({"header"}, kTextsMax, kCheckTextBytesMax);
   for (const auto& [name, text] : check.header) {
     if (!is_http_token(name)) from.refuse("\"" + printable(name) + "\" cannot be the name of a header", "");
   }
-  check.body = from.lines({"body"}, kBodyBytesMax);
-  check.follow_redirects = !from.flag({"disable_redirects"});
-  const bool grpc_tls = from.flag({"grpc_use_tls"});
+  check.follow_redirects = !form.disable_redirects;
+  check.tls_verify = !form.tls_skip_verify;
   const auto url = check.kind == CheckKind::http ? parse_url(check.target) : std::nullopt;
-  check.tls = check.kind == CheckKind::grpc ? grpc_tls : url && url->tls;
-  check.tls_verify = !from.flag({"tls_skip_verify"});
-  check.tls_server_name = from.text({"tls_server_name"});
+  if (check.kind != CheckKind::grpc) check.tls = url && url->tls;
   if (from.has("tcp_use_tls") && from.flag({"tcp_use_tls"}))
     from.refuse("\"tcp_use_tls\" is not supported", "check it with http or grpc, or without TLS");
 }
 
 CheckDefinition read_fields(ObjectReader& from, Source source) {
-  CheckDefinition check;
-  check.id = from.text({"id", "check_id"}, kCheckIdBytesMax);
-  check.name = from.text({"name"}, kCheckIdBytesMax);
-  check.notes = from.lines({"notes"}, kCheckTextBytesMax);
+  CheckForm form;
+  CheckDefinition& check = form.check;
+  const Duration usual_interval = std::exchange(check.interval, Duration::zero());
   read_keys_of_consul(from, source);
-  read_kind(from, source, check);
-  read_http(from, check);
-  const Duration interval = from.duration({"interval"}, Duration::zero(), kIntervalMin, true);
-  if (interval > Duration::zero()) {
-    if (check.kind == CheckKind::ttl)
-      from.refuse("it has a ttl and an interval", "keep ttl if the service reports its health itself");
-    check.interval = interval;
+  from.read(form.rows());
+  read_kind(from, source, form);
+  read_http(from, form);
+  if (check.interval == Duration::zero()) {
+    check.interval = usual_interval;
+  } else if (check.kind == CheckKind::ttl) {
+    from.refuse("it has a ttl and an interval", "keep ttl if the service reports its health itself");
   }
-  check.timeout = from.duration({"timeout"}, check.timeout, kTimeoutMin);
-  const auto in_a_row = [&](std::string_view key) {
-    return static_cast<unsigned>(from.number({key}, 0, 0, kInARowMax));
-  };
-  check.success_before_passing = in_a_row("success_before_passing");
-  check.failures_before_warning = in_a_row("failures_before_warning");
-  check.failures_before_critical = in_a_row("failures_before_critical");
-  if (const std::string initial = from.text({"status", "initial"}); !initial.empty()) {
-    const auto health = read_health(initial);
+  if (!form.status.empty()) {
+    const auto health = read_health(form.status);
     if (!health) from.refuse("\"status\" is not a health", "write passing, warning or critical");
     if (health) check.initial = *health;
   }
-  check.deregister_after = from.duration({"deregister_critical_service_after", "deregister_after"},
-                                         Duration::zero(), kDeregisterAfterMin, true);
   if (source == Source::consul) refuse_keys_of_other_kinds(from, check);
   return check;
 }
@@ -260,9 +232,11 @@ void read_weights(ObjectReader& from, Source source, ServiceInstance& to) {
   if (!value->is_object())
     return from.refuse("\"weights\" is not a table", "write it as {\"passing\": 10, \"warning\": 1}");
   ObjectReader weights(value->get_object(), source);
-  to.weight = static_cast<std::uint16_t>(weights.number({"passing"}, 1, 1, 65535));
-  to.weight_warning =
-      static_cast<std::uint16_t>(weights.number({"warning"}, source == Source::consul ? 0 : 1, 0, 65535));
+  WeightsForm form;
+  if (source == Source::consul) form.warning = 0;
+  weights.read(form.rows());
+  to.weight = form.passing;
+  to.weight_warning = form.warning;
   if (auto fault = weights.fault()) from.refuse("weights: " + fault->cause, fault->cure);
 }
 
@@ -279,9 +253,9 @@ void read_tagged_addresses(ObjectReader& from, Source source, ServiceInstance& t
   for (const auto& [tag, entry] : value->get_object()) {
     if (!entry.is_object()) return refuse("an entry is not a table", example);
     ObjectReader fields(entry.get_object(), source);
-    TaggedAddress& place = to.tagged_addresses[tag];
-    place.address = fields.text({"address"});
-    place.port = static_cast<std::uint16_t>(fields.number({"port"}, 0, 0, 65535));
+    TaggedAddressForm place;
+    fields.read(place.rows());
+    to.tagged_addresses[tag] = place;
     auto error = fields.fault();
     if (!error) error = fault_of(ServiceInstance{.service = to.service, .address = place.address});
     if (error) return refuse(error->cause, error->cure);
@@ -338,19 +312,15 @@ const char* name_of(CheckDefinition::Kind kind) {
 
 Result<ServiceDefinition> read_service(const boost::json::object& object, Source source) {
   ObjectReader from(object, source);
-  ServiceDefinition service;
+  ServiceForm service;
   ServiceInstance& instance = service.instance;
   if (from.has_table("service")) {
     from.refuse("the registration is inside \"service\"",
                 std::string(source == Source::file ? "write" : "send") + " what is inside \"service\"");
   }
-  instance.service = from.text({"name", "service"});
+  from.read(service.rows());
   if (instance.service.empty()) from.refuse("it has no name", "add name = \"web\"");
-  instance.id = from.text({"id"}, kInstanceIdBytesMax);
   if (instance.id.empty()) instance.id = instance.service;
-  instance.address = from.text({"address"});
-  instance.port = static_cast<std::uint16_t>(from.number({"port"}, 0, 0, 65535));
-  instance.tags = from.texts({"tags"}, kTagsMax, kCheckTextBytesMax);
   for (auto& [key, text] : from.table({"meta"}, kTextsMax, kCheckTextBytesMax))
     instance.meta[key] = std::move(text);
   read_weights(from, source, instance);
@@ -359,7 +329,6 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
     if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
   }
   if (source == Source::consul && wants_sidecar(from)) from.refuse("\"connect\" is not supported", "leave it out");
-  instance.enable_tag_override = from.has("enable_tag_override") && from.flag({"enable_tag_override"});
   read_tagged_addresses(from, source, instance);
   read_keys_of_consul(from, source);
   read_checks(from, "check", source, service);
@@ -370,9 +339,20 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
     if (source == Source::file && looks_like_host(checked.address)) checked.address.clear();
     fault = fault_of(checked);
   }
-  if (!fault) return service;
+  if (!fault) return ServiceDefinition(std::move(service));
   const std::string name = instance.service.empty() ? "" : " \"" + printable(instance.id) + "\"";
   return fail(Errc::invalid_argument, "service" + name + ": " + fault->cause, fault->cure);
+}
+
+std::vector<std::string> doubts_about_service(const boost::json::object& object) {
+  ObjectReader from(object, Source::file);
+  std::vector<std::string> doubts;
+  if (from.text({"tags"}).find_first_of(",; ") != std::string::npos)
+    doubts.emplace_back(R"("tags" is one tag, including its separators; for several, write a list: ["a", "b"])");
+  const ObjectReader::Table meta = from.table({"meta"}, kTextsMax, kCheckTextBytesMax);
+  if (Tags(meta.begin(), meta.end()).size() < meta.size())
+    doubts.emplace_back(R"(of a list in "meta", only the last entry counts; write one string)");
+  return doubts;
 }
 
 Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& object, Source source) {

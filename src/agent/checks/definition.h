@@ -71,6 +71,8 @@ enum class Source : std::uint8_t {
 // Errors: invalid_argument, with cause and cure. In a file, an address such as 10.0.0.256 is no error, so that it
 // does not keep the agent from starting: see fault_of(ServiceInstance).
 Result<ServiceDefinition> read_service(const boost::json::object& from, Source source);
+// What read_service accepts, although something else was probably meant.
+std::vector<std::string> doubts_about_service(const boost::json::object& from);
 // A check by itself, as Consul's agent/check/register takes it. `service`: the "service_id" in it; empty: none.
 Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& from, Source source);
 // The same form, to be saved and shown. read_service(…, Source::file) reads it again.

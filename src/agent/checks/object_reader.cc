@@ -13,9 +13,6 @@
 namespace hearsay::agent {
 namespace {
 
-// Longer ones are mistakes, and would overflow sums with times.
-constexpr Duration kLongestGiven = std::chrono::hours(24 * 366);
-
 std::string folded_key(std::string_view key) {
   std::string out = base::lower_case(key);
   std::erase(out, '_');
@@ -71,6 +68,38 @@ const boost::json::value* ObjectReader::take(Names names) {
 const boost::json::value* ObjectReader::find(Names names) {
   if (std::ranges::find(known_, *names.begin()) == known_.end()) known_.push_back(*names.begin());
   return take(names);
+}
+
+std::optional<settings::Value> ObjectReader::value_for(const settings::Type& type, Names names) {
+  if (find(names) == nullptr) return std::nullopt;
+  const settings::Range& range = type.range;
+  switch (type.kind) {
+    case settings::Kind::boolean:
+      return has(*names.begin()) && flag(names);
+    case settings::Kind::number:
+      return static_cast<std::int64_t>(number(names, range.least, range.least, range.most));
+    case settings::Kind::list:
+      return texts(names, range.most, kCheckTextBytesMax);
+    case settings::Kind::duration: {
+      const Duration least(range.least);
+      const Duration time = duration(names, Duration::zero(), least, least >= std::chrono::seconds(1));
+      if (time == Duration::zero()) return std::nullopt;
+      return duration_text(time);
+    }
+    default:
+      return type.what == kTextWithLines ? lines(names, range.most) : text(names, range.most);
+  }
+}
+
+void ObjectReader::read(const settings::Settings& rows) {
+  for (const settings::Setting& row : rows) {
+    if (row.field.read == nullptr) continue;
+    settings::Texts aliases = base::split_at(row.aliases, " ");
+    aliases.resize(2, std::string(row.key));
+    settings::Texts unused;  // JSON leaves no doubt about quotes
+    if (auto value = value_for(row.field.type, {row.key, aliases[0], aliases[1]}))
+      row.read({"", "", *std::move(value)}, unused);
+  }
 }
 
 bool ObjectReader::has(std::string_view name) {
@@ -145,7 +174,9 @@ ObjectReader::Table ObjectReader::table(Names names, std::size_t count_max, std:
   if (value == nullptr) return out;
   const auto* table = value->if_object();
   if (table == nullptr) {
-    refuse(key_in_quotes(name) + " is not a table", "write names and their texts");
+    refuse(key_in_quotes(name) + " is not a table",
+           value->is_array() ? "write all names and their texts in one block, without [ ]"
+                             : "write names and their texts");
     return out;
   }
   const auto add = [&](std::string_view key, const boost::json::value& entry) {

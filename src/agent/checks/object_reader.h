@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/checks/definition.h"
+#include "agent/checks/definition_keys.h"
 #include "hearsay/result.h"
 #include "hearsay/time.h"
 
@@ -31,6 +31,9 @@ class ObjectReader {
   using Table = std::vector<std::pair<std::string, std::string>>;
 
   ObjectReader(const boost::json::object& from, Source source);
+
+  // Reads the keys of these rows into their fields.
+  void read(const settings::Settings& rows);
 
   // Null: not given.
   const boost::json::value* find(Names names);
@@ -70,6 +73,7 @@ class ObjectReader {
     const boost::json::value* value;
     bool used = false;
   };
+  std::optional<settings::Value> value_for(const settings::Type& type, Names names);
   const boost::json::value* take(Names names);
   std::optional<std::string> text_of(const boost::json::value& value, std::string_view name, std::size_t bytes_max,
                                      bool may_have_lines);

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "agent/cluster.h"
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "agent/handlers/notices.h"
 #include "agent/handlers/orphans.h"
 #include "agent/handlers/program.h"

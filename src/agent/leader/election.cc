@@ -1,6 +1,18 @@
 #include "agent/leader/election.h"
 
+#include <array>
+
 namespace hearsay::agent {
+
+const char* name_of(Election::Of of) {
+  constexpr std::array kNames{"election", "watch", "patroni"};
+  return kNames[static_cast<std::size_t>(of)];
+}
+
+const char* name_of(Election::Stand stand) {
+  constexpr std::array kNames{"always", "never", "while_listening"};
+  return kNames[static_cast<std::size_t>(stand)];
+}
 
 std::string address_of(const Election& election, const Address& here) {
   if (!election.address.empty() && election.address.front() != ':') return election.address;

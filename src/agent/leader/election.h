@@ -36,6 +36,7 @@ struct Election {
   bool operator==(const Election&) const = default;
 };
 const char* name_of(Election::Of of);
+const char* name_of(Election::Stand stand);
 
 // What the others are told if this agent wins. `here` is its node's address.
 std::string address_of(const Election& election, const Address& here);

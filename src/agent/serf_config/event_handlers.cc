@@ -14,15 +14,16 @@ namespace {
 constexpr std::array<std::string_view, 8> kSerfFilters{
     "member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "*"};
 
-Entry table_for_script(const std::string& kind, const std::vector<std::string>& names, std::string_view script) {
+settings::Table table_for_script(const std::string& kind, const std::vector<std::string>& names,
+                                 std::string_view script) {
   // Serf answers a query with the standard error, too.
   const std::string line = (kind == "query" ? "exec 2>&1; " : "") + std::string(script);
   // Serf runs all handlers one after another. It has no timeout, and this is our longest.
-  return {{kind, names},
-          {"run", {"/bin/sh", "-c", line}},
-          {"timeout", {"24h"}},
-          {"queue", {"serf"}},
-          {"children", {"keep"}}};
+  return {{kind, "", names},
+          {"run", "", settings::Texts{"/bin/sh", "-c", line}},
+          {"timeout", "", "24h"},
+          {"queue", "", "serf"},
+          {"children", "", "keep"}};
 }
 
 Failure<Error> unknown_serf_filter(std::string_view filter) {

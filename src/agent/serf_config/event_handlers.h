@@ -6,14 +6,14 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/result.h"
 
 namespace hearsay::agent {
 
 struct SerfHandler {
-  std::vector<Entry> tables;          // at most one each for members, events and queries
-  std::vector<std::string> patterns;  // filters whose * or ? is an ordinary character for Serf, but not for us
+  std::vector<settings::Table> tables;  // at most one each for members, events and queries
+  std::vector<std::string> patterns;    // filters whose * or ? is an ordinary character for Serf, but not for us
 };
 
 // Errors: invalid_argument (an unknown filter).

@@ -9,7 +9,7 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/settings.h"
+#include "agent/config/settings.h"
 #include "agent/text.h"
 #include "base/ascii.h"
 #include "base/listed.h"
@@ -147,9 +147,10 @@ class SerfReader {
     }
     if (!names.empty()) return;
     out_.written.warnings.push_back(path + " has no file whose name ends in .json");
-    out_.written.spent.push_back({Spent::Why::empty,
-                                  {path, "", "no file in it ends in .json any more: its disk may be away",
-                                   "put the files back and reload again; one with {} takes all settings back"}});
+    out_.written.empty_files.push_back(
+        {EmptyFile::Why::empty,
+         {path, "", "no file in it ends in .json any more: its disk may be away",
+          "put the files back and reload again; one with {} takes all settings back"}});
   }
 
   void read_file(const std::string& path) {
@@ -188,7 +189,7 @@ class SerfReader {
     const Fault fault{path, "", "this is a pipe, and it is empty or was read before",
                       "write the configuration to a file"};
     out_.written.faults.push_back(fault);
-    out_.written.spent.push_back({Spent::Why::read_before, fault});
+    out_.written.empty_files.push_back({EmptyFile::Why::read_before, fault});
   }
 
   void read_key(const std::string& where, const std::string& written, const boost::json::value& value) {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/config_file.h"
+#include "agent/config/file.h"
 
 namespace hearsay::agent {
 

@@ -6,7 +6,7 @@
 // Source: Serf, serf/snapshot.go.
 #pragma once
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "agent/log.h"
 #include "hearsay/result.h"
 

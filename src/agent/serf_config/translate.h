@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/config_file.h"
+#include "agent/config/file.h"
 
 namespace hearsay::agent {
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "agent/cluster.h"
-#include "agent/live_settings.h"
+#include "agent/config/live_settings.h"
 #include "agent/log.h"
 #include "rpc/server.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "agent/cluster.h"
-#include "agent/live_settings.h"
+#include "agent/config/live_settings.h"
 #include "rpc/server.h"
 
 namespace hearsay::agent::serf_rpc {

@@ -1,7 +1,7 @@
 // What `serf info` prints.
 #pragma once
 
-#include "agent/config.h"
+#include "agent/config/config.h"
 #include "hearsay/node.h"
 #include "rpc/response.h"
 

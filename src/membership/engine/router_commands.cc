@@ -6,6 +6,7 @@
 #include "hearsay/voting.h"
 #include "membership/engine/router.h"
 #include "services/service.h"
+#include "settings/node_settings.h"
 #include "wire/serf.h"
 
 namespace hearsay::engine {
@@ -152,21 +153,11 @@ void Router::command(Context& context, const hearsay::Reconfigure& wanted) {
 }
 
 std::optional<Error> Router::reconfigure(Context& context, const Config& wanted) {
-  const auto take = [&wanted](Config& config) {
-    config.tags = wanted.tags;
-    config.swim = wanted.swim;
-    config.heartbeat = wanted.heartbeat;
-    config.serf = wanted.serf;
-    config.contact = wanted.contact;
-    config.crash = wanted.crash;
-    config.zones.interval = wanted.zones.interval;
-    config.zones.timeout = wanted.zones.timeout;
-    config.state = wanted.state;
-    config.events = wanted.events;
-    const bool keeps = std::exchange(config.kv, wanted.kv).keep;
-    config.kv.keep = keeps;
-    config.admission = wanted.admission;
-    config.limits.members_max = wanted.limits.members_max;
+  Config source = wanted;
+  const auto take = [&source](Config& config) {
+    settings::copy_reloadable(settings::node_settings(source), settings::node_settings(config));
+    config.contact.seeds = source.contact.seeds;
+    config.kv.verify = source.kv.verify;
   };
   Config next = config_;
   take(next);

@@ -1,0 +1,40 @@
+// The keys of a service and of its inner tables, one row for each (settings/setting.h). ObjectReader reads them
+// from JSON. Rows of inner tables have no field, and agent/checks/definition reads those.
+#pragma once
+
+#include "agent/checks/definition.h"
+#include "settings/setting.h"
+
+namespace hearsay::agent {
+
+inline constexpr std::size_t kChecksMax = 32;
+inline constexpr std::size_t kCheckTextBytesMax = 4096;  // notes, URLs, arguments and headers
+inline constexpr std::size_t kTextsMax = 64;             // arguments, headers, metadata, tagged addresses
+// Longer times are mistakes, and would overflow sums.
+inline constexpr Duration kLongestGiven = std::chrono::hours(24 * 366);
+inline constexpr std::string_view kTextWithLines = "a text that may have several lines";
+
+struct ServiceForm : ServiceDefinition {
+  settings::Settings rows();
+};
+
+struct CheckForm {
+  CheckDefinition check;
+  std::map<CheckDefinition::Kind, std::string> targets;
+  std::string status;
+  bool disable_redirects = false;
+  bool tls_skip_verify = false;
+  settings::Settings rows();
+};
+
+struct WeightsForm {
+  std::uint16_t passing = 1;
+  std::uint16_t warning = 1;
+  settings::Settings rows();
+};
+
+struct TaggedAddressForm : TaggedAddress {
+  settings::Settings rows();
+};
+
+}  // namespace hearsay::agent

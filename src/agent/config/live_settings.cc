@@ -1,0 +1,204 @@
+#include "agent/config/live_settings.h"
+
+#include <algorithm>
+#include <set>
+
+#include "agent/config/servers.h"
+#include "agent/config/settings.h"
+#include "agent/published.h"
+#include "agent/secrets.h"
+#include "agent/text.h"
+#include "base/types/zone_tags.h"
+#include "hearsay/keys.h"
+
+namespace hearsay::agent {
+namespace {
+
+constexpr const char* kSources[] = {"file", "environment", "flag"};
+
+std::optional<std::string> value_of(const Tags& tags, const std::string& key) {
+  const auto found = tags.find(key);
+  return found == tags.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace
+
+std::optional<disk::SavedTags> keep_changed_tags(const disk::SavedTags& changed, const Tags& configured) {
+  disk::SavedTags kept{configured, configured};
+  std::set<std::string> keys;
+  for (const Tags* tags : {&changed.tags, &changed.configured}) {
+    for (const auto& [key, value] : *tags) keys.insert(key);
+  }
+  for (const std::string& key : keys) {
+    const auto before = value_of(changed.configured, key);
+    const auto now = value_of(changed.tags, key);
+    if (now == before || value_of(configured, key) != before) continue;
+    kept.tags.erase(key);
+    if (now) kept.tags[key] = *now;
+  }
+  return kept.tags == configured ? std::nullopt : std::optional(kept);
+}
+
+std::size_t LiveSettings::restore(const std::optional<disk::SavedTags>& saved) {
+  if (!saved) return 0;
+  disk::SavedTags last = *saved;
+  // The setting zone counts for more than a tag of the last run.
+  if (!config_.node.zone.empty()) {
+    last.tags.erase(kZoneTag);
+    last.configured.erase(kZoneTag);
+  }
+  changed_tags_ = keep_changed_tags(last, config_.node.tags);
+  if (!changed_tags_) return 0;
+  const std::size_t dropped = std::erase_if(changed_tags_->tags, [this](const auto& tag) {
+    return fault_of_published(tag.first, tag.second, config_).has_value();
+  });
+  config_.node.tags = changed_tags_->tags;
+  return dropped;
+}
+
+Tags LiveSettings::published_tags() const {
+  Tags tags = config_.node.tags;
+  if (!config_.node.zone.empty()) tags[kZoneTag] = config_.node.zone;
+  return tags;
+}
+
+std::vector<SettingInForce> LiveSettings::all() const {
+  AgentConfig shown = without_secrets(config_);
+  std::vector<SettingInForce> out;
+  for (const settings::Setting& setting : agent_settings(shown)) {
+    SettingInForce one{std::string(setting.key), setting.show(), "default", {}, setting.reloads};
+    if (!setting.secret().empty()) one.value = "# set, and not shown";
+    const auto place = config_.places.find(one.key);
+    if (setting.key == "tags" && changed_tags_) {
+      one.source = "run time";
+    } else if (place != config_.places.end()) {
+      one.source = kSources[static_cast<std::size_t>(origin_of(place->second))];
+      one.where = place->second;
+    } else if (find_setting(one.key)->value != find_key(all_settings(config_.profile), one.key)->value) {
+      one.source = "profile";
+    }
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
+bool LiveSettings::begin() {
+  if (changing_ || cluster_ == nullptr) return false;
+  return changing_ = true;
+}
+
+void LiveSettings::take(AgentConfig next, std::optional<disk::SavedTags> changed_tags,
+                        std::function<void(Result<void>)> done) {
+  Config node = next.node;
+  node.contact.seeds = seeds_of(next);
+  cluster_->reconfigure(std::move(node), [this, next = std::move(next), changed_tags = std::move(changed_tags),
+                                          done = std::move(done)](const Result<std::uint32_t>& taken) mutable {
+    changing_ = false;
+    if (!taken) return done(Failure(taken.error()));
+    config_ = std::move(next);
+    changed_tags_ = std::move(changed_tags);
+    if (on_changed_) on_changed_();
+    done({});
+  });
+}
+
+void LiveSettings::change_tags(const TagChange& change, std::function<void(Result<void>)> done) {
+  for (const auto& [name, value] : change.set) {
+    if (auto fault = fault_of_published(name, value, config_)) return done(Failure(*std::move(fault)));
+  }
+  // Only the node knows the keys that were installed since the start.
+  if (auto fault = cluster_ == nullptr ? std::nullopt : fault_of_published(change.set, *cluster_))
+    return done(Failure(*std::move(fault)));
+  AgentConfig next = config_;
+  next.node.tags = with_changes(change.replace ? Tags() : next.node.tags, change.set, change.remove);
+  if (const auto complaint = tags_complaint(next.node.tags); !complaint.empty()) {
+    return done(fail(Errc::too_large, complaint,
+                     "use at most " + std::to_string(kMetaBytesMax) + " bytes; nothing was changed"));
+  }
+  if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
+  disk::SavedTags changed{next.node.tags, changed_tags_ ? changed_tags_->configured : config_.node.tags};
+  take(std::move(next), std::move(changed), std::move(done));
+}
+
+void LiveSettings::reload(ReloadDone done) {
+  if (!load_) {
+    return done(fail(Errc::wrong_state,
+                     "this agent was started without a configuration file: nothing to read again",
+                     "start it with --config FILE"));
+  }
+  if (reloading_) {
+    asked_again_.push_back(std::move(done));
+    return;
+  }
+  reloading_ = true;
+  load_([this, done = std::move(done)](Result<Loaded> loaded) {
+    take_over(std::move(loaded), [this, done](const Result<Reloaded>& result) {
+      reloading_ = false;
+      done(result);
+      if (asked_again_.empty()) return;
+      reload([waiting = std::exchange(asked_again_, {})](const Result<Reloaded>& again) {
+        for (const auto& one : waiting) one(again);
+      });
+    });
+  });
+}
+
+void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
+  if (!read) return done(Failure(read.error()));
+  Loaded loaded = *std::move(read);
+  const auto had_settings = [&](const EmptyFile& file) {
+    return std::ranges::any_of(config_.places,
+                               [&](const auto& place) { return place.second.starts_with(file.fault.where); });
+  };
+  if (const auto lost = std::ranges::find_if(loaded.empty_files, had_settings); lost != loaded.empty_files.end())
+    loaded.faults = {lost->fault};
+  // A certificate that works is not replaced by one that clients refuse.
+  if (config_.certificate && !flaw_of_certificate(config_, wall_now())) {
+    if (auto flaw = flaw_of_certificate(loaded.config, wall_now())) loaded.faults.push_back(*std::move(flaw));
+  }
+  Reloaded result;
+  result.warnings = std::move(loaded.warnings);
+  if (!loaded.faults.empty()) {
+    result.faults = std::move(loaded.faults);
+    return done(std::move(result));
+  }
+  if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
+  std::optional<disk::SavedTags> changed_tags;
+  if (changed_tags_) changed_tags = keep_changed_tags(*changed_tags_, loaded.config.node.tags);
+  if (changed_tags) loaded.config.node.tags = changed_tags->tags;
+  AgentConfig next = config_;
+  const settings::Settings rows = agent_settings(next);
+  const settings::Settings wanted = agent_settings(loaded.config);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const std::string key(rows[i].key);
+    if (rows[i].show() != wanted[i].show() || rows[i].secret() != wanted[i].secret())
+      (rows[i].reloads ? result.changed : result.needs_restart).push_back(key);
+    if (!rows[i].reloads) continue;
+    next.places.erase(key);
+    if (const auto place = loaded.config.places.find(key); place != loaded.config.places.end())
+      next.places[key] = place->second;
+  }
+  copy_reloadable(wanted, rows);
+  if (config_.access != loaded.config.access) result.changed.emplace_back("the tokens");
+  next.access = loaded.config.access;
+  // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
+  if (config_.certificate && loaded.config.certificate) {
+    if (config_.certificate != loaded.config.certificate) result.changed.emplace_back("the certificate");
+    next.certificate = loaded.config.certificate;
+  }
+  const bool same_file = !config_.keyring_file.empty() && config_.keyring_file == loaded.config.keyring_file;
+  TakeKeys keys{same_file ? loaded.config.node.crypto.keys : std::vector<Bytes>()};
+  take(std::move(next), std::move(changed_tags),
+       [this, keys = std::move(keys), result = std::move(result),
+        done = std::move(done)](const Result<void>& taken) mutable {
+         if (!taken) return done(Failure(taken.error()));
+         if (keys.keys.empty()) return done(result);
+         cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
+           if (!keyring) result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
+           if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
+           done(result);
+         });
+       });
+}
+
+}  // namespace hearsay::agent

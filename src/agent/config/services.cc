@@ -1,0 +1,103 @@
+#include "agent/config/services.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "agent/checks/definition.h"
+#include "agent/checks/definition_keys.h"
+#include "agent/datacenters.h"
+#include "hearsay/state.h"
+#include "http/json.h"
+#include "settings/tables.h"
+
+namespace hearsay::agent {
+namespace {
+
+// As an inline table. TOML writes texts, numbers and lists as JSON does.
+std::string toml_value(const boost::json::value& value) {
+  std::string out;
+  if (const auto* object = value.if_object()) {
+    for (const auto& entry : *object)
+      out += (out.empty() ? " " : ", ") + toml_text(std::string(entry.key())) + " = " + toml_value(entry.value());
+    return "{" + out + (out.empty() ? "}" : " }");
+  }
+  if (const auto* list = value.if_array()) {
+    for (const auto& entry : *list) out += (out.empty() ? "" : ", ") + toml_value(entry);
+    return "[" + out + "]";
+  }
+  if (const auto* text = value.if_string()) return toml_text({text->data(), text->size()});
+  return boost::json::serialize(value);
+}
+
+// Each comes as a JSON text (agent/config/file).
+settings::Read read_services(const settings::Input& in, std::vector<ServiceDefinition>& services) {
+  const auto* texts = std::get_if<std::vector<std::string>>(&in.given.value);
+  if (texts == nullptr) return Complaint{"it is not a list of services", "write [[service]] tables in the file"};
+  if (services.size() > kInstancesMax) return std::nullopt;  // the range check reports it
+  for (const std::string& text : *texts) {
+    const auto parsed = http::parse_json(text);
+    if (!parsed || !parsed->is_object()) return Complaint{"it is not a table", "write [[service]] above it"};
+    auto service = read_service(parsed->get_object(), Source::file);
+    if (!service) return Complaint{service.error().cause, service.error().cure};
+    const std::string& id = service->instance.id;
+    if (std::ranges::any_of(services, [&](const auto& one) { return one.instance.id == id; })) {
+      return Complaint{"there is another service with the id \"" + id + "\"",
+                       "give each an id of its own: id = \"" + id + "-2\""};
+    }
+    for (const std::string& doubt : doubts_about_service(parsed->get_object()))
+      in.warn("service " + toml_text(id) + ": " + doubt);
+    services.push_back(*std::move(service));
+  }
+  return std::nullopt;
+}
+
+std::string show_services(const std::vector<ServiceDefinition>& services) {
+  std::string out;
+  for (const ServiceDefinition& service : services)
+    out += (out.empty() ? "" : ", ") + toml_value(definition_view(service));
+  return "[" + out + "]";
+}
+
+}  // namespace
+
+settings::Field service_tables(std::vector<ServiceDefinition>& place) {
+  return settings::field<read_services, show_services>(
+      place, {settings::Kind::tables, "", {0, kInstancesMax}, nullptr, settings::keys_of<ServiceForm>});
+}
+
+void check_services(Loaded& loaded) {
+  const AgentConfig& config = loaded.config;
+  if (const auto fault = config.dns ? fault_of(dns_options(config)) : std::nullopt) {
+    const std::string key = fault->cause.find("datacenter") == std::string::npos ? "dns_domain" : "state.keys";
+    loaded.refuse(key, fault->cause, fault->cure);
+  }
+  for (const ServiceDefinition& service : config.services) {
+    if (const auto error = fault_of(service.instance))
+      loaded.warnings.push_back("the service \"" + service.instance.id +
+                                "\" cannot be registered: " + describe(*error));
+  }
+  if (config.data_dir.empty() && std::ranges::count(config.critical_machine_checks, "disk") != 0)
+    loaded.warnings.emplace_back(
+        "critical_machine_checks has \"disk\", but only the disk of data_dir is checked; set data_dir");
+}
+
+std::string datacenter_of(const AgentConfig& config) {
+  const auto dc = config.state_keys.find(state_keys::kDc);
+  if (dc != config.state_keys.end() && !dc->second.empty()) return dc->second;
+  return config.node.zone.empty() ? std::string(kDefaultDatacenter) : config.node.zone;
+}
+
+DnsOptions dns_options(const AgentConfig& config) {
+  // A zone may have a name that is no DNS label.
+  const auto dc = config.state_keys.find(state_keys::kDc);
+  return {*config.dns,
+          config.dns_domain,
+          dc == config.state_keys.end() ? std::string(kDefaultDatacenter) : dc->second,
+          config.dns_ttl,
+          config.dns_negative_ttl,
+          config.dns_only_passing,
+          {}};
+}
+
+}  // namespace hearsay::agent
