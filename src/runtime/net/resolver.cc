@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/words.h"
 #include "runtime/net/socket.h"
 #include "runtime/net/thread.h"
 
@@ -74,6 +75,12 @@ std::vector<Address> in_order(std::vector<Address> found) {
 }
 
 Resolved Resolver::system_lookup(const std::string& host, std::uint16_t port, bool v4, bool v6) {
+  if (host.find_first_not_of("0123456789.") == std::string::npos) {
+    for (const std::string& part : base::split_at(host, ".")) {
+      if (part.starts_with('0') && base::to_number<unsigned>(part) > 7u)
+        return {{}, host + ": the system reads " + part + " as an octal number; remove the leading zeros"};
+    }
+  }
   addrinfo wanted{};
   wanted.ai_family = v4 && v6 ? AF_UNSPEC : v4 ? AF_INET : AF_INET6;
   wanted.ai_socktype = SOCK_STREAM;  // otherwise each address is listed once per socket type

@@ -75,5 +75,10 @@ TEST(resolver, nobody_waits_for_a_name_server_that_does_not_answer) {
   EXPECT_FALSE(answered);
 }
 
+TEST(SystemLookup, a_number_that_would_be_read_as_octal_is_refused) {
+  EXPECT_TRUE(Resolver::system_lookup("127.0.0.010", 1, true, true).why.ends_with("remove the leading zeros"));
+  EXPECT_EQ(to_string(Resolver::system_lookup("127.000.000.001", 1, true, true).addresses.at(0)), "127.0.0.1:1");
+}
+
 }  // namespace
 }  // namespace hearsay::net
