@@ -57,7 +57,7 @@ typedef struct hearsay_host hearsay_host;
 // details.
 typedef struct hearsay_options {
   const char* name;          // unique in the cluster
-  const char* bind;          // "IP" or "IP:PORT"; default: port 7946 of all addresses
+  const char* bind;          // an IP, an interface or a host name, optionally with ":PORT"; default: all, 7946
   const char* advertise;     // where others reach this host; default: found by itself
   const char* const* seeds;  // addresses or host names, contacted until one answers
   const char* const* tags;   // each as "key=value"
@@ -74,6 +74,16 @@ hearsay_code hearsay_start_version(int version, const hearsay_options* options, 
 // these headers.
 static inline hearsay_code hearsay_start(const hearsay_options* options, hearsay_host** host) {
   return hearsay_start_version(HEARSAY_VERSION, options, host);
+}
+// hearsay_start_with for bindings.
+hearsay_code hearsay_start_with_version(int version, const hearsay_options* options, const char* const* settings,
+                                        hearsay_host** host);
+// hearsay_start with any other settings, written as for the agent's flag --set: "label=blue",
+// "swim.probe_interval=500ms", "kv.signers=app/=PUBLICKEY". The list ends with NULL. HEARSAY_INVALID_CONFIG: a
+// setting is unknown, invalid, ambiguous, or given twice. Only lists and tables may be repeated.
+static inline hearsay_code hearsay_start_with(const hearsay_options* options, const char* const* settings,
+                                              hearsay_host** host) {
+  return hearsay_start_with_version(HEARSAY_VERSION, options, settings, host);
 }
 // Contacts these peers once, and waits until this host knows their members. The list ends with NULL.
 hearsay_code hearsay_join(hearsay_host* host, const char* const* peers);
@@ -137,6 +147,144 @@ hearsay_code hearsay_kv_get(hearsay_host* host, const char* key, const hearsay_e
 // All entries whose keys begin with the prefix.
 hearsay_code hearsay_kv_list(hearsay_host* host, const char* prefix, const hearsay_entries** entries);
 
+// One write of a key.
+typedef struct hearsay_kv_value {
+  const char* version;  // "1766208941123.0@n7"
+  const char* value;    // NULL: a deletion
+  size_t value_bytes;
+} hearsay_kv_value;
+
+// The latest first.
+typedef struct hearsay_kv_values {
+  const hearsay_kv_value* items;
+  size_t count;
+} hearsay_kv_values;
+
+// The present value with its version. There is none if the key is missing, and there may be several with
+// kv.siblings.
+hearsay_code hearsay_kv_versions(hearsay_host* host, const char* key, const hearsay_kv_values** values);
+// The present value and earlier ones, as far as this host remembers them.
+hearsay_code hearsay_kv_history(hearsay_host* host, const char* key, const hearsay_kv_values** values);
+
+typedef struct hearsay_kv_change {
+  const char* key;
+  const void* value;  // NULL deletes the key
+  size_t value_bytes;
+  uint64_t ttl_ms;
+  // Unless NULL, write only if this host has that version; "": if it has no such key. This is no lock, because
+  // another member may write at the same time.
+  const char* if_version;
+  const char* const* replaces;  // with kv.siblings, the versions that were read, ending with NULL; NULL: all
+} hearsay_kv_change;
+
+// Makes all changes or none. Unless `written` is NULL, it gets their version, without a value. HEARSAY_WRONG_STATE:
+// a key has another version than `if_version`.
+hearsay_code hearsay_kv_write(hearsay_host* host, const hearsay_kv_change* changes, size_t count,
+                              const hearsay_kv_value** written);
+
+// ---- services ----
+
+typedef struct hearsay_strings {
+  const char* const* items;
+  size_t count;
+} hearsay_strings;
+
+// An instance of this member (catalogue.h). Only `service` is required. Lists end with NULL.
+typedef struct hearsay_registration {
+  const char* service;
+  const char* id;       // default: the name of the service
+  const char* address;  // default: that of this member
+  uint16_t port;
+  uint16_t weight;  // its share of the load while it is passing; default 1
+  const char* const* tags;
+  const char* const* meta;  // each as "key=value"
+  const char* health;       // "passing" (default), "warning" or "critical"
+} hearsay_registration;
+
+typedef struct hearsay_instance {
+  const char* service;
+  const char* id;
+  const char* member;
+  const char* address;  // where to connect: an IP address or a host name
+  uint16_t port;
+  uint16_t weight;  // with its present health
+  hearsay_strings tags;
+  hearsay_entries meta;
+  const char* health;  // the worse of its own and its member's
+} hearsay_instance;
+
+typedef struct hearsay_instances {
+  const hearsay_instance* items;
+  size_t count;
+} hearsay_instances;
+
+// Replaces the instance with the same id. The library runs no checks, so call it again when the health changes.
+hearsay_code hearsay_register_service(hearsay_host* host, const hearsay_registration* registration);
+hearsay_code hearsay_deregister_service(hearsay_host* host, const char* id);
+// The names of all services in the cluster.
+hearsay_code hearsay_list_services(hearsay_host* host, const hearsay_strings** names);
+// The instances that have all `tags` (may be NULL), and whose health is `worst` or better (NULL: "warning").
+hearsay_code hearsay_find_instances(hearsay_host* host, const char* service, const char* const* tags,
+                                    const char* worst, const hearsay_instances** instances);
+
+// ---- queries ----
+
+// Only `name` is required (queries.h). Lists end with NULL.
+typedef struct hearsay_query_options {
+  const char* name;
+  const void* payload;
+  size_t payload_bytes;
+  const char* const* members;  // only these; NULL: all. An empty list is an error
+  const char* const* tags;     // only members whose tags match, each as "key=regular expression"
+  uint64_t timeout_ms;         // default: 3 s, and more in large clusters
+} hearsay_query_options;
+
+typedef struct hearsay_query_result {
+  hearsay_entries answers;  // the keys are the names of members
+  hearsay_strings silent;   // up to 64 members that may not have received the query
+  uint32_t asked;           // how many members
+} hearsay_query_result;
+
+// Asks members, including this one, and waits until no more answers can come.
+hearsay_code hearsay_query(hearsay_host* host, const hearsay_query_options* options,
+                           const hearsay_query_result** result);
+// Sets which queries this program answers; "*": all. They come as HEARSAY_QUERY, so open the watch first.
+hearsay_code hearsay_take_queries(hearsay_host* host, const char* const* names);
+// NULL as the payload: there is no answer. HEARSAY_NOT_FOUND: the query is over, or was answered.
+hearsay_code hearsay_answer_query(hearsay_host* host, uint64_t ticket, const void* payload, size_t bytes);
+
+// ---- leaders ----
+
+typedef struct hearsay_leader {
+  const char* name;  // of the election
+  const char* address;
+  const char* member;  // that has won, or that announces the winner
+  uint64_t epoch;      // rises with each new leader
+} hearsay_leader;
+
+// HEARSAY_NOT_FOUND: nobody leads at this moment, as far as this host knows.
+hearsay_code hearsay_read_leader(hearsay_host* host, const char* name, const hearsay_leader** leader);
+
+// An election by voters (voting.h). Agents can take part in the same one.
+typedef struct hearsay_election {
+  const char* name;
+  const char* const* voters;  // 1, or 3 to 9 members, the same everywhere; the list ends with NULL
+  const char* address;        // announced if this member wins; NULL: it only votes
+  uint64_t lease_ms;          // default: 5 s
+  uint32_t voters_number;     // raise it by one with each change of the voters; default 1
+} hearsay_election;
+
+// A voter needs a data_dir for its votes. Call it again to change something: without an address, a leader resigns.
+hearsay_code hearsay_join_election(hearsay_host* host, const hearsay_election* election);
+// Resigns if this member leads, and stops voting.
+hearsay_code hearsay_leave_election(hearsay_host* host, const char* name);
+// Announces the winner of an election that another system has held (leader.h). Repeat it within `lasts_ms`; with 0,
+// it lasts as long as this member is up.
+hearsay_code hearsay_take_lead(hearsay_host* host, const char* name, uint64_t epoch, const char* address,
+                               uint64_t lasts_ms);
+// Ends what hearsay_take_lead has announced.
+hearsay_code hearsay_step_down(hearsay_host* host, const char* name, uint64_t epoch);
+
 // ---- watching ----
 
 // A queue of notices, with a descriptor to wait for.
@@ -157,7 +305,13 @@ typedef enum hearsay_kind {
   HEARSAY_LOG = 16,
   // Read again what you keep. Either 10,000 notices or 64 MiB were waiting, and later ones were dropped, or a whole
   // zone was cut off or is back. It comes without being asked for. `value` says why.
-  HEARSAY_MISSED = 32
+  HEARSAY_MISSED = 32,
+  HEARSAY_SERVICE = 64,  // the instances of the service `name` have changed
+  HEARSAY_QUERY = 128,   // the member `what` asks the query `name` with the payload `value`; answer with `ticket`
+  // The election `name` has the leader at the address `value`; NULL: it has none any more. `what` is "leads",
+  // "lapsed",
+  // "resigned" or "gone".
+  HEARSAY_LEADER = 256
 } hearsay_kind;
 
 typedef struct hearsay_notice {
@@ -167,6 +321,7 @@ typedef struct hearsay_notice {
   const char* value;
   size_t value_bytes;
   const hearsay_member* member;  // after the change; NULL for other kinds
+  uint64_t ticket;               // for hearsay_answer_query
 } hearsay_notice;
 
 // Collects the notices of some kinds, for example HEARSAY_MEMBER | HEARSAY_EVENT. No change after the return is

@@ -6,14 +6,17 @@ import select
 import subprocess
 import sys
 import threading
+import tomllib
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from building import BUILDS, LIBRARIES_BUILD, Program, has_left, member, run
-from support.cluster import ANSWER_SECONDS, ROOT, Cluster, wait_until
+from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT, Cluster, wait_until
 
 pytestmark = BUILDS
 
@@ -190,3 +193,81 @@ def test_workers_of_the_example_divide_the_jobs_and_take_over_from_one_that_leav
         has_left(ada, "w2", w2)
         wait_until("w1 has all jobs", lambda: jobs_of(w1) == jobs)
         w1.says(f"running {moving}: work")
+
+
+def test_a_host_joins_a_cluster_with_a_label_heartbeats_a_keyring_and_signers(hearsay, cluster, tmp_path):
+    key, keyring = tmp_path / "me.pem", tmp_path / "keyring.json"
+    run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key)
+    keyring.write_text('["MDEyMzQ1Njc4OWFiY2RlZg=="]')
+    config = f"""label = "blue"
+        family = "heartbeat"
+        keyring_file = "{keyring}"
+        admit = [{{ name = "lab-*", action = "refuse" }}]
+        [kv.signers]
+        "app/" = "{run(HEARSAY, "kv", "sign", "--public", "--key", key).strip()}"
+    """
+    (tmp_path / "agent.toml").write_text(config)
+    ada = cluster.hearsay("ada", "--config", tmp_path / "agent.toml").start()
+    settings = tomllib.loads(config) | {"crash.pause_max": timedelta(seconds=30), "compression": False}
+    with hearsay.Host("cleo", bind=f"{cluster.network}.4", settings=settings) as cleo:
+        cleo.join(ada.address)
+        with pytest.raises(hearsay.Error, match="kv.signers"):
+            cleo.kv_put("app/limit", "1")
+        watch = cleo.watch(kv="app/")
+        ada.ask("kv", "put", "app/limit", run(HEARSAY, "kv", "sign", "app/limit", "250", "--key", key))
+        hear(watch, hearsay.KvChange("app/limit", b"250", False))
+
+
+def test_services_queries_and_leaders_are_shared_with_an_agent(hearsay, cluster, tmp_path):
+    (tmp_path / "agent.toml").write_text("""on = [{ query = "load", run = ["/bin/echo", "-n", "0.1"] }]
+        service = [{ name = "db", port = 5432, tags = ["v2"], meta = { a = "b" } }]""")
+    ada = cluster.hearsay("ada", "--config", tmp_path / "agent.toml").start()
+    with hearsay.Host("cleo", bind=f"{cluster.network}.4", data_dir=tmp_path / "data") as cleo:
+        watch = cleo.watch(members=False, services=True, leaders=True)
+        cleo.join(ada.address)
+        hear(watch, hearsay.ServiceChange("db"))
+        wanted = [hearsay.Instance("db", "db", "ada", ada.ip, 5432, 1, ("v2",), {"a": "b"}, "passing")]
+        wait_until("db is found", lambda: cleo.instances("db", tags=["v2"]) == wanted)
+        cleo.register_service("web", port=8080, health="critical")
+        assert cleo.services() == ["db", "web"] and not cleo.instances("web") and cleo.instances("web", worst="critical")
+        wait_until("ada knows web", lambda: "web" in str(ada.api("GET", "/v1/services")))
+        cleo.deregister_service("web")
+        assert cleo.services() == ["db"]
+
+        queries = cleo.watch(members=False, queries=True)
+        cleo.take_queries("load")
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(cleo.query, "load", "now", timeout=30)
+            query = queries.get(ANSWER_SECONDS)
+            assert (query.payload, query.member) == (b"now", "cleo")
+            assert cleo.answer(query, "0.7") and not cleo.answer(query, "again")
+            assert result.result() == hearsay.QueryResult({"ada": b"0.1", "cleo": b"0.7"}, (), 2)
+
+        cleo.join_election("jobs", ["cleo"], address="here:1", lease=2)
+        hear(watch, hearsay.LeaderChange("jobs", "here:1"))
+        cleo.leave_election("jobs")
+        hear(watch, hearsay.LeaderChange("jobs", None))
+        cleo.take_lead("db", 7, "there:2")
+        assert cleo.leader("db") == hearsay.Leader("db", "there:2", "cleo", 7)
+        cleo.step_down("db", 7)
+        assert cleo.leader("db") is None
+
+
+def test_a_write_may_depend_on_a_version(hearsay, host):
+    first = host.kv_put("a", "", if_version="")
+    assert host.kv_versions("a") == [hearsay.KvValue(b"", first)]
+    second = host.kv_put("a", b"\0b", if_version=first)
+    with pytest.raises(hearsay.Error, match=re.escape(second)):
+        host.kv_delete("a", if_version=first)
+    host.kv_delete("a", if_version=second)
+    assert [one.value for one in host.kv_history("a")] == [None, b"\0b", b""] and not host.kv_versions("a")
+
+
+def test_what_would_be_misread_is_refused(hearsay, host):
+    for cause, call in {"port is 70000": lambda: host.register_service("web", port=70000),
+                        "members is empty": lambda: host.query("reboot", members=[]),
+                        "data_dir": lambda: host.join_election("jobs", ["solo"], address=None),
+                        "comma": lambda: host.join_election("jobs", "a,b,c", address=None),
+                        "cannot hold a NoneType": lambda: hearsay.Host("x", settings={"label": None})}.items():
+        with pytest.raises((hearsay.Error, TypeError), match=cause):
+            call()

@@ -10,8 +10,9 @@ look dead to the others. Any thread may use these objects. docs/c-and-python.md 
 from ._errors import Code, Error
 from ._host import Host
 from ._ring import Ring
-from ._types import Event, KvChange, LogLine, Member, MemberChange, Missed, Notice, StateChange
+from ._types import (Event, Instance, KvChange, KvValue, Leader, LeaderChange, LogLine, Member, MemberChange, Missed, Notice,
+                     Query, QueryResult, ServiceChange, StateChange)
 from ._watch import Watch
 
-__all__ = ["Code", "Error", "Event", "Host", "KvChange", "LogLine", "Member", "MemberChange", "Missed", "Notice", "Ring",
-           "StateChange", "Watch"]
+__all__ = ["Code", "Error", "Event", "Host", "Instance", "KvChange", "KvValue", "Leader", "LeaderChange", "LogLine", "Member",
+           "MemberChange", "Missed", "Notice", "Query", "QueryResult", "Ring", "ServiceChange", "StateChange", "Watch"]

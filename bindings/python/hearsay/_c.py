@@ -3,14 +3,14 @@ import ctypes
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from ctypes import POINTER, Structure, c_char_p, c_int, c_size_t, c_uint, c_uint32, c_uint64, c_void_p
+from ctypes import POINTER, Structure, c_char_p, c_int, c_size_t, c_uint, c_uint16, c_uint32, c_uint64, c_void_p
 from pathlib import Path
 from typing import Any
 
 from ._errors import Code, Error
-from ._types import Member
+from ._types import Instance, KvValue, Member
 
-MEMBER, EVENT, STATE, KV, LOG, MISSED = 1, 2, 4, 8, 16, 32  # hearsay_kind
+MEMBER, EVENT, STATE, KV, LOG, MISSED, SERVICE, QUERY, LEADER = 1, 2, 4, 8, 16, 32, 64, 128, 256  # hearsay_kind
 Texts = POINTER(c_char_p)
 
 
@@ -38,7 +38,56 @@ class Members(Structure):
 
 class CNotice(Structure):
     _fields_ = [("kind", c_int), ("what", c_char_p), ("name", c_char_p), ("value", c_void_p), ("value_bytes", c_size_t),
-                ("member", POINTER(CMember))]
+                ("member", POINTER(CMember)), ("ticket", c_uint64)]
+
+
+class CKvValue(Structure):
+    _fields_ = [("version", c_char_p), ("value", c_void_p), ("value_bytes", c_size_t)]
+
+
+class KvValues(Structure):
+    _fields_ = [("items", POINTER(CKvValue)), ("count", c_size_t)]
+
+
+class CKvChange(Structure):
+    _fields_ = [("key", c_char_p), ("value", c_char_p), ("value_bytes", c_size_t), ("ttl_ms", c_uint64),
+                ("if_version", c_char_p), ("replaces", Texts)]
+
+
+class Strings(Structure):
+    _fields_ = [("items", Texts), ("count", c_size_t)]
+
+
+class Registration(Structure):
+    _fields_ = [("service", c_char_p), ("id", c_char_p), ("address", c_char_p), ("port", c_uint16), ("weight", c_uint16),
+                ("tags", Texts), ("meta", Texts), ("health", c_char_p)]
+
+
+class CInstance(Structure):
+    _fields_ = [("service", c_char_p), ("id", c_char_p), ("member", c_char_p), ("address", c_char_p), ("port", c_uint16),
+                ("weight", c_uint16), ("tags", Strings), ("meta", Entries), ("health", c_char_p)]
+
+
+class Instances(Structure):
+    _fields_ = [("items", POINTER(CInstance)), ("count", c_size_t)]
+
+
+class QueryOptions(Structure):
+    _fields_ = [("name", c_char_p), ("payload", c_char_p), ("payload_bytes", c_size_t), ("members", Texts), ("tags", Texts),
+                ("timeout_ms", c_uint64)]
+
+
+class CQueryResult(Structure):
+    _fields_ = [("answers", Entries), ("silent", Strings), ("asked", c_uint32)]
+
+
+class CLeader(Structure):
+    _fields_ = [("name", c_char_p), ("address", c_char_p), ("member", c_char_p), ("epoch", c_uint64)]
+
+
+class Election(Structure):
+    _fields_ = [("name", c_char_p), ("voters", Texts), ("address", c_char_p), ("lease_ms", c_uint64),
+                ("voters_number", c_uint32)]
 
 
 class RingOptions(Structure):
@@ -58,7 +107,7 @@ def _declare() -> None:
     handle, new_handle, text, size = c_void_p, POINTER(c_void_p), c_char_p, c_size_t
     entries, members = POINTER(POINTER(Entries)), POINTER(POINTER(Members))
     with_code: dict[str, list[Any]] = {
-        "start_version": [c_int, POINTER(Options), new_handle],
+        "start_with_version": [c_int, POINTER(Options), Texts, new_handle],
         "join": [handle, Texts],
         "leave": [handle],
         "list_members": [handle, members],
@@ -67,10 +116,23 @@ def _declare() -> None:
         "unpublish": [handle, text],
         "read_state": [handle, text, entries],
         "fire_event": [handle, text, text, size],
-        "kv_put": [handle, text, text, size, c_uint64],
-        "kv_delete": [handle, text],
+        "kv_write": [handle, POINTER(CKvChange), size, POINTER(POINTER(CKvValue))],
+        "kv_versions": [handle, text, POINTER(POINTER(KvValues))],
+        "kv_history": [handle, text, POINTER(POINTER(KvValues))],
         "kv_get": [handle, text, POINTER(POINTER(Entry))],
         "kv_list": [handle, text, entries],
+        "register_service": [handle, POINTER(Registration)],
+        "deregister_service": [handle, text],
+        "list_services": [handle, POINTER(POINTER(Strings))],
+        "find_instances": [handle, text, Texts, text, POINTER(POINTER(Instances))],
+        "query": [handle, POINTER(QueryOptions), POINTER(POINTER(CQueryResult))],
+        "take_queries": [handle, Texts],
+        "answer_query": [handle, c_uint64, text, size],
+        "read_leader": [handle, text, POINTER(POINTER(CLeader))],
+        "join_election": [handle, POINTER(Election)],
+        "leave_election": [handle, text],
+        "take_lead": [handle, text, c_uint64, text, c_uint64],
+        "step_down": [handle, text, c_uint64],
         "watch_open": [handle, c_uint, text, new_handle],
         "watch_next": [handle, POINTER(POINTER(CNotice))],
         "ring_open": [handle, POINTER(RingOptions), new_handle],
@@ -109,6 +171,19 @@ def to_value(value: bytes | str) -> tuple[bytes, int]:
     return data, len(data)
 
 
+def to_optional_value(value: bytes | str | None) -> tuple[bytes | None, int]:
+    return (None, 0) if value is None else to_value(value)
+
+
+def to_number(name: str, number: int, least: int, bits: int) -> int:
+    """ctypes itself would drop the bits that do not fit."""
+    if not isinstance(number, int):
+        raise TypeError(f"{name} must be an int, not {type(number).__name__}")
+    if not least <= number < 2 ** bits:
+        raise Error(Code.INVALID_ARGUMENT, f"{name} is {number}; give a number from {least} to {2 ** bits - 1}")
+    return number
+
+
 def to_list(texts: Iterable[str]) -> Any:
     """A single text counts as a list of one, not of its letters."""
     items = [to_text(text) for text in ([texts] if isinstance(texts, str) else texts)]
@@ -122,11 +197,11 @@ def to_tags(tags: Mapping[str, str] | None) -> Any:
     return to_list(f"{key}={value}" for key, value in (tags or {}).items())
 
 
-def to_ttl_ms(seconds: float | None) -> int:
+def to_ms(seconds: float | None, what: str = "time to live") -> int:
     if seconds is None:
         return 0
     if not 0 < seconds < 2 ** 53:
-        raise Error(Code.INVALID_ARGUMENT, f"{seconds} is no time to live; give seconds above 0, or None")
+        raise Error(Code.INVALID_ARGUMENT, f"{seconds} is no {what}; give seconds above 0, or None")
     return math.ceil(seconds * 1000)
 
 
@@ -145,7 +220,7 @@ def from_text(text: bytes) -> str:
     return text.decode(errors="surrogateescape")  # peers may send any bytes
 
 
-def from_value(holder: Entry | CNotice) -> bytes:
+def from_value(holder: Entry | CNotice | CKvValue) -> bytes:
     return ctypes.string_at(holder.value, holder.value_bytes)
 
 
@@ -153,8 +228,25 @@ def from_entries(entries: Entries) -> dict[str, bytes]:
     return {from_text(entry.key): from_value(entry) for entry in entries.items[:entries.count]}
 
 
+def from_tags(entries: Entries) -> dict[str, str]:
+    return {key: from_text(value) for key, value in from_entries(entries).items()}
+
+
+def from_strings(strings: Strings) -> tuple[str, ...]:
+    return tuple(map(from_text, strings.items[:strings.count]))
+
+
+def from_kv_values(values: KvValues) -> list[KvValue]:
+    return [KvValue(None if one.value is None else from_value(one), from_text(one.version)) for one in values.items[:values.count]]
+
+
+def from_instance(one: CInstance) -> Instance:
+    return Instance(from_text(one.service), from_text(one.id), from_text(one.member), from_text(one.address), one.port,
+                    one.weight, from_strings(one.tags), from_tags(one.meta), one.health.decode())
+
+
 def from_member(member: CMember) -> Member:
-    tags = {key: from_text(value) for key, value in from_entries(member.tags).items()}
+    tags = from_tags(member.tags)
     return Member(from_text(member.name), from_text(member.address), member.status.decode(), from_text(member.zone), tags,
                   bool(member.is_self))
 

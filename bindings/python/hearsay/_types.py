@@ -1,8 +1,9 @@
-"""Members and notices: copies that do not change."""
+"""Members, services, leaders and notices: copies that do not change."""
 from dataclasses import dataclass, field
 from typing import Literal, Union
 
 Status = Literal["alive", "suspect", "leaving", "left", "failed"]
+Health = Literal["passing", "warning", "critical"]
 
 
 @dataclass(frozen=True)
@@ -13,6 +14,40 @@ class Member:
     zone: str  # "": none
     tags: dict[str, str] = field(hash=False)
     is_self: bool
+
+
+@dataclass(frozen=True)
+class KvValue:
+    value: bytes | None  # None: a deletion, in the history
+    version: str
+
+
+@dataclass(frozen=True)
+class Instance:
+    service: str
+    id: str
+    member: str
+    address: str  # where to connect: an IP address or a host name
+    port: int
+    weight: int  # with its present health
+    tags: tuple[str, ...]
+    meta: dict[str, str] = field(hash=False)
+    health: Health  # the worse of its own and its member's
+
+
+@dataclass(frozen=True)
+class QueryResult:
+    answers: dict[str, bytes] = field(hash=False)  # by member
+    silent: tuple[str, ...]  # up to 64 members that may not have received the query
+    asked: int
+
+
+@dataclass(frozen=True)
+class Leader:
+    name: str  # of the election
+    address: str
+    member: str  # that has won, or that announces the winner
+    epoch: int  # rises with each new leader
 
 
 @dataclass(frozen=True)
@@ -43,6 +78,28 @@ class KvChange:
 
 
 @dataclass(frozen=True)
+class ServiceChange:
+    """The instances of a service have changed. Read them with Host.instances."""
+    service: str
+
+
+@dataclass(frozen=True)
+class Query:
+    """Answer it with Host.answer."""
+    name: str
+    payload: bytes
+    member: str  # that asks
+    ticket: int
+
+
+@dataclass(frozen=True)
+class LeaderChange:
+    """It may be outdated when you get it, so ask Host.leader before you act as the leader."""
+    name: str
+    address: str | None  # None: nobody leads any more
+
+
+@dataclass(frozen=True)
 class LogLine:
     level: str  # "debug", "info", "warning" or "error"
     text: str
@@ -54,4 +111,4 @@ class Missed:
     reason: str
 
 
-Notice = Union[MemberChange, Event, StateChange, KvChange, LogLine, Missed]
+Notice = Union[MemberChange, Event, StateChange, KvChange, ServiceChange, Query, LeaderChange, LogLine, Missed]

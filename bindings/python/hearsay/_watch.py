@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from . import _c
 from ._errors import Error
 from ._handle import Handle
-from ._types import Event, KvChange, LogLine, MemberChange, Missed, Notice, StateChange
+from ._types import Event, KvChange, LeaderChange, LogLine, MemberChange, Missed, Notice, Query, ServiceChange, StateChange
 
 CLOSE_NOTICED_SECONDS = 0.25  # a thread that waits looks this often whether another one has closed the watch
 
@@ -68,6 +68,12 @@ def _from_notice(notice: _c.CNotice) -> Notice:
             return StateChange(name)
         case _c.KV:
             return KvChange(name, None if notice.value is None else value, what == "present")
+        case _c.SERVICE:
+            return ServiceChange(name)
+        case _c.QUERY:
+            return Query(name, value, what, notice.ticket)
+        case _c.LEADER:
+            return LeaderChange(name, None if notice.value is None else _c.from_text(value))
         case _c.LOG:
             return LogLine(what, _c.from_text(value))
     return Missed(_c.from_text(value))

@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <unistd.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
@@ -51,6 +53,58 @@ class CInterface : public testing::Test {
   hearsay_host* ada = nullptr;
 };
 
+TEST(CSettings, a_setting_that_would_not_do_what_it_says_is_refused) {
+  const hearsay_options options = on_loopback("bob");
+  for (const auto& [pair, cause] : {std::pair{"lable=blue", "did you mean label?"},
+                                    {"dns=127.0.0.1", "no such setting"},
+                                    {"label", "has no value"},
+                                    {"profile=wan", "given twice"},
+                                    {"swim.probe_interval=2", "say the unit"},
+                                    {"swim.gossip_fanout=99", "choose 0 to 64"},
+                                    {"tags=a=1,b=2", "one entry"},
+                                    {"zones.gateway=no", "without a zone"}}) {
+    const char* const pairs[] = {pair, nullptr};
+    hearsay_host* host = nullptr;
+    EXPECT_EQ(hearsay_start_with(&options, pairs, &host), HEARSAY_INVALID_CONFIG) << pair;
+    EXPECT_THAT(hearsay_last_error(), HasSubstr(cause));
+  }
+}
+
+TEST_F(CInterface, a_write_with_one_outdated_version_changes_nothing) {
+  const hearsay_kv_change changes[] = {{"a", "1", 1, 0, nullptr, nullptr}, {"b", "2", 1, 0, "", nullptr}};
+  const hearsay_kv_value* written = nullptr;
+  ASSERT_EQ(hearsay_kv_write(ada, changes, 2, &written), HEARSAY_OK);
+  EXPECT_EQ(hearsay_kv_write(ada, changes, 2, nullptr), HEARSAY_WRONG_STATE);
+  const hearsay_kv_values* values = nullptr;
+  ASSERT_EQ(hearsay_kv_versions(ada, "a", &values), HEARSAY_OK);
+  ASSERT_EQ(values->count, 1u);
+  EXPECT_STREQ(owned(values)->items[0].version, owned(written)->version);
+}
+
+TEST(CElections, a_voter_keeps_its_vote_across_a_restart) {
+  const std::string folder = testing::TempDir() + "hearsay_c_votes_" + std::to_string(::getpid());
+  hearsay_options options = on_loopback("bob");
+  options.data_dir = folder.c_str();
+  const char* const voters[] = {"bob", nullptr};
+  const hearsay_election election{"jobs", voters, "here:1", 1000, 0};
+  std::uint64_t epoch = 0;
+  for (int run = 0; run < 2; ++run) {
+    hearsay_host* host = nullptr;
+    hearsay_watch* watch = nullptr;
+    const hearsay_leader* leader = nullptr;
+    ASSERT_EQ(hearsay_start(&options, &host), HEARSAY_OK) << hearsay_last_error();
+    ASSERT_EQ(hearsay_watch_open(host, HEARSAY_LEADER, nullptr, &watch), HEARSAY_OK);
+    ASSERT_EQ(hearsay_join_election(host, &election), HEARSAY_OK) << hearsay_last_error();
+    while (hearsay_read_leader(host, "jobs", &leader) != HEARSAY_OK) ASSERT_TRUE(next_of(watch));
+    EXPECT_GT(leader->epoch, epoch);
+    epoch = owned(leader)->epoch;
+    hearsay_close(host);
+    hearsay_watch_close(watch);
+    EXPECT_TRUE(std::filesystem::exists(folder + "/vote-jobs.json"));
+  }
+  std::filesystem::remove_all(folder);
+}
+
 TEST_F(CInterface, a_null_pointer_is_an_error_that_names_the_parameter) {
   const hearsay_members nothing{};
   const hearsay_members* members = &nothing;
@@ -76,7 +130,7 @@ TEST_F(CInterface, wrong_options_are_named) {
   const char* const junk[] = {"junk!", nullptr};
   EXPECT_THAT(refusal(&hearsay_options::name, nullptr), HasSubstr("name is NULL"));
   EXPECT_THAT(refusal(&hearsay_options::advertise, "junk!"), HasSubstr("advertise: "));
-  EXPECT_THAT(refusal(&hearsay_options::profile, "junk!"), HasSubstr("local, lan or wan"));
+  EXPECT_THAT(refusal(&hearsay_options::profile, "junk!"), HasSubstr(R"("local", "lan", "wan")"));
   EXPECT_THAT(refusal(&hearsay_options::tags, junk), HasSubstr("key=value"));
   EXPECT_THAT(refusal(&hearsay_options::keys, junk), HasSubstr("base64"));
   EXPECT_THAT(refusal(&hearsay_options::zone, "junk!"), HasSubstr("zone"));
@@ -87,7 +141,7 @@ TEST_F(CInterface, numbers_out_of_range_are_refused) {
   EXPECT_EQ(hearsay_kv_put(ada, "key", "1", 1, UINT64_MAX), HEARSAY_INVALID_ARGUMENT);
   hearsay_watch* watch = nullptr;
   EXPECT_EQ(hearsay_watch_open(ada, 0, nullptr, &watch), HEARSAY_INVALID_ARGUMENT);
-  EXPECT_EQ(hearsay_watch_open(ada, 64, nullptr, &watch), HEARSAY_INVALID_ARGUMENT);
+  EXPECT_EQ(hearsay_watch_open(ada, 1u << 20, nullptr, &watch), HEARSAY_INVALID_ARGUMENT);
   const hearsay_ring_options options{17, 0, 0, nullptr};
   hearsay_ring* ring = nullptr;
   EXPECT_NE(hearsay_ring_open(ada, &options, &ring), HEARSAY_OK);

@@ -1,5 +1,6 @@
 #include "runtime/c/call.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <string_view>
 
@@ -45,6 +46,11 @@ hearsay_code code_of(Errc code) {
 
 std::string bytes_of(const void* data, std::size_t bytes, const char* name) {
   return bytes == 0 ? std::string() : std::string(static_cast<const char*>(required(data, name)), bytes);
+}
+
+Duration from_ms(std::uint64_t ms) {
+  constexpr std::uint64_t kCenturyMs = std::uint64_t{100} * 365 * 24 * 3600 * 1000;
+  return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(ms, kCenturyMs)));
 }
 
 std::vector<std::string> texts_of(const char* const* list) {

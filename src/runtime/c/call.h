@@ -10,8 +10,12 @@
 #include "hearsay/c.h"
 #include "hearsay/member.h"
 #include "hearsay/result.h"
+#include "hearsay/time.h"
 
 namespace hearsay::c {
+
+// How long a function waits for the end of its command.
+inline constexpr Duration kCallPatience = std::chrono::seconds(30);
 
 // Keeps the text for hearsay_last_error, and returns the code.
 hearsay_code failed(hearsay_code code, const char* text) noexcept;
@@ -45,6 +49,9 @@ T*& cleared(T** result, const char* name) {
   return *required(result, name) = nullptr;
 }
 std::string bytes_of(const void* data, std::size_t bytes, const char* name);
+inline std::string or_empty(const char* text) { return text == nullptr ? "" : text; }
+// A time that a Duration cannot hold becomes one that is only too long, which the service refuses with its limit.
+Duration from_ms(std::uint64_t ms);
 // From lists that end with NULL. The list itself may be NULL.
 std::vector<std::string> texts_of(const char* const* list);
 Tags tags_of(const char* const* list);

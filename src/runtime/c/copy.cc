@@ -21,15 +21,25 @@ hearsay_entry Copy::entry(std::string_view key, std::string_view value) {
   return {text(key), text(value), value.size()};
 }
 
-hearsay_member Copy::member(const Member& member) {
-  auto* tags = array<hearsay_entry>(member.tags.size());
+hearsay_entries Copy::entries(const Tags& tags) {
+  auto* items = array<hearsay_entry>(tags.size());
   std::size_t count = 0;
-  for (const auto& [key, value] : member.tags) tags[count++] = entry(key, value);
+  for (const auto& [key, value] : tags) items[count++] = entry(key, value);
+  return {items, count};
+}
+
+hearsay_strings Copy::strings(const std::vector<std::string>& texts) {
+  auto* items = array<const char*>(texts.size());
+  for (std::size_t i = 0; i < texts.size(); ++i) items[i] = text(texts[i]);
+  return {items, texts.size()};
+}
+
+hearsay_member Copy::member(const Member& member) {
   return {.name = text(member.name),
           .address = text(to_string(member.address)),
           .status = name_of(member.status),
           .zone = text(member.zone),
-          .tags = {tags, count},
+          .tags = entries(member.tags),
           .is_self = member.is_self ? 1 : 0};
 }
 

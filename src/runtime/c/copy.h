@@ -22,6 +22,8 @@ class Copy {
   const char* text(std::string_view bytes);
   hearsay_entry entry(std::string_view key, std::string_view value);
   hearsay_member member(const Member& member);
+  hearsay_entries entries(const Tags& tags);
+  hearsay_strings strings(const std::vector<std::string>& texts);
   // Zeroed structs.
   template <class T>
   T* array(std::size_t count) {

@@ -11,12 +11,10 @@
 #include "hearsay/c.h"
 #include "hearsay/host.h"
 #include "runtime/c/call.h"
+#include "runtime/c/elections.h"
 #include "runtime/c/queue.h"
 
 namespace hearsay::c {
-
-// How long a function waits for the end of its command.
-inline constexpr Duration kCallPatience = std::chrono::seconds(30);
 
 inline constexpr std::size_t kFirstLinesMax = 100;
 
@@ -25,7 +23,8 @@ struct Running {
   // No watch exists while the host starts, and it logs the most then.
   std::vector<std::pair<LogLevel, std::string>> first_lines;
   std::vector<std::weak_ptr<Queue>> log_readers;
-  std::unique_ptr<Host> host;  // last, because it logs until it has stopped
+  std::unique_ptr<Host> host;  // after these, because it logs until it has stopped
+  std::unique_ptr<Elections> elections;
 };
 
 }  // namespace hearsay::c

@@ -3,52 +3,17 @@
 #include <future>
 #include <string>
 
-#include "base/base64.h"
 #include "runtime/c/copy.h"
 #include "runtime/c/handle.h"
+#include "runtime/c/options.h"
 
 namespace hearsay::c {
 
 namespace {
 
-Profile profile_named(std::string_view name) {
-  for (const Profile profile : {Profile::local, Profile::lan, Profile::wan}) {
-    if (name == name_of(profile)) return profile;
-  }
-  throw_no_value(
-      {Errc::invalid_config, "there is no profile \"" + std::string(name) + "\"", "use local, lan or wan"});
-}
-
-Address address_in(const char* option, const char* text, std::uint16_t default_port) {
-  const auto address = parse_address(text, default_port);
-  if (!address)
-    throw_no_value({Errc::invalid_config, option + (": " + address.error().cause), address.error().cure});
-  return *address;
-}
-
-HostOptions options_of(const hearsay_options& given) {
-  HostOptions options;
-  if (given.profile != nullptr) options.config = Config::of(profile_named(given.profile));
-  options.config.name = required(given.name, "name");
-  if (given.bind != nullptr) options.bind = address_in("bind", given.bind, kGossipPort);
-  if (given.advertise != nullptr) {
-    const std::uint16_t port = options.bind.port != 0 ? options.bind.port : kGossipPort;
-    options.config.advertise = address_in("advertise", given.advertise, port);
-  }
-  options.seeds = texts_of(given.seeds);
-  options.config.tags = tags_of(given.tags);
-  for (const std::string& text : texts_of(given.keys)) {
-    auto key = base::from_base64(text);
-    if (!key) throw_no_value({Errc::invalid_config, "a key is not in base64", "make one with `hearsay keygen`"});
-    options.config.crypto.keys.push_back(*std::move(key));
-  }
-  if (given.data_dir != nullptr) options.data_dir = given.data_dir;
-  if (given.cluster != nullptr) options.config.cluster = given.cluster;
-  if (given.zone != nullptr) options.config.zone = given.zone;
-  return options;
-}
-
-std::shared_ptr<Running> start(HostOptions options) {
+std::shared_ptr<Running> start(const hearsay_options& given, const char* const* pairs) {
+  std::vector<std::string> warnings;
+  HostOptions options = options_of(given, pairs, warnings);
   auto running = std::make_shared<Running>();
   options.log = [self = running.get()](LogLevel level, std::string_view line) {
     const std::lock_guard lock(self->mutex);
@@ -58,7 +23,9 @@ std::shared_ptr<Running> start(HostOptions options) {
       if (const auto queue = reader.lock()) queue->put(HEARSAY_LOG, name_of(level), "", line);
     }
   };
-  running->host = Host::start(std::move(options)).value();
+  for (const std::string& warning : warnings) options.log(LogLevel::warning, warning);
+  running->host = Host::start(options).value();
+  running->elections = std::make_unique<Elections>(*running->host, options);
   return running;
 }
 
@@ -91,11 +58,16 @@ void set_tag(Host& host, const std::string& key, const char* value) {
 extern "C" {
 
 hearsay_code hearsay_start_version(int version, const hearsay_options* options, hearsay_host** host) {
+  return hearsay_start_with_version(version, options, nullptr, host);
+}
+
+hearsay_code hearsay_start_with_version(int version, const hearsay_options* options, const char* const* settings,
+                                        hearsay_host** host) {
   if (host != nullptr) *host = nullptr;
   if (version / 100 != HEARSAY_VERSION / 100) return wrong_version(version);
   return call([&] {
     auto& result = cleared(host, "host");
-    result = new hearsay_host{start(options_of(*required(options, "options")))};
+    result = new hearsay_host{start(*required(options, "options"), settings)};
   });
 }
 

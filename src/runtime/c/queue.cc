@@ -21,7 +21,7 @@ Queue::Queue() : fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
 Queue::~Queue() { ::close(fd_); }
 
 void Queue::put(hearsay_kind kind, std::string_view what, std::string_view name,
-                std::optional<std::string_view> value, const Member* member) {
+                std::optional<std::string_view> value, const Member* member, std::uint64_t ticket) {
   const std::lock_guard lock(mutex_);
   if (waiting_.size() >= kWaitingNoticesMax || bytes_ >= kWaitingNoticeBytesMax) {
     if (waiting_.back().notice->kind == HEARSAY_MISSED) return;
@@ -29,9 +29,10 @@ void Queue::put(hearsay_kind kind, std::string_view what, std::string_view name,
     what = name = "";
     value = "notices were dropped, because the watch was not read in time";
     member = nullptr;
+    ticket = 0;
   }
   Copy copy;
-  hearsay_notice notice{kind, copy.text(what), copy.text(name), nullptr, 0, nullptr};
+  hearsay_notice notice{kind, copy.text(what), copy.text(name), nullptr, 0, nullptr, ticket};
   if (value) {
     notice.value = copy.text(*value);
     notice.value_bytes = value->size();

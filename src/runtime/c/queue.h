@@ -29,7 +29,7 @@ class Queue {
 
   int fd() const { return fd_; }
   void put(hearsay_kind kind, std::string_view what, std::string_view name, std::optional<std::string_view> value,
-           const Member* member = nullptr);
+           const Member* member = nullptr, std::uint64_t ticket = 0);
   // The oldest notice, for hearsay_free; null if none waits.
   const hearsay_notice* take();
 

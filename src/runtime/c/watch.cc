@@ -3,8 +3,10 @@
 #include <future>
 #include <string>
 
+#include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
+#include "hearsay/leader.h"
 #include "hearsay/zones.h"
 #include "runtime/c/handle.h"
 
@@ -21,8 +23,8 @@ namespace hearsay::c {
 
 namespace {
 
-constexpr unsigned kAllKinds =
-    HEARSAY_MEMBER | HEARSAY_EVENT | HEARSAY_STATE | HEARSAY_KV | HEARSAY_LOG | HEARSAY_MISSED;
+constexpr unsigned kAllKinds = HEARSAY_MEMBER | HEARSAY_EVENT | HEARSAY_STATE | HEARSAY_KV | HEARSAY_LOG |
+                               HEARSAY_MISSED | HEARSAY_SERVICE | HEARSAY_QUERY | HEARSAY_LEADER;
 
 void put_notice(Queue& queue, unsigned kinds, const Notice& notice) {
   if ((kinds & HEARSAY_MEMBER) != 0) {
@@ -35,6 +37,16 @@ void put_notice(Queue& queue, unsigned kinds, const Notice& notice) {
     queue.put(HEARSAY_EVENT, "", event->name, event->payload);
   if (const auto* state = notice.as<StateChanged>(); state != nullptr && (kinds & HEARSAY_STATE) != 0)
     queue.put(HEARSAY_STATE, "", state->member, "");
+  if (const auto* service = notice.as<ServiceChanged>(); service != nullptr && (kinds & HEARSAY_SERVICE) != 0)
+    queue.put(HEARSAY_SERVICE, "", service->service, "");
+  if (const auto* query = notice.as<QueryAsked>();
+      query != nullptr && query->ticket != 0 && (kinds & HEARSAY_QUERY) != 0)
+    queue.put(HEARSAY_QUERY, query->from, query->name, query->payload, nullptr, query->ticket);
+  if (const auto* change = notice.as<LeaderChanged>(); change != nullptr && (kinds & HEARSAY_LEADER) != 0) {
+    const Leader& leader = change->leader;
+    queue.put(HEARSAY_LEADER, name_of(leader.state), leader.name,
+              leader.leads() ? std::optional<std::string_view>(leader.address) : std::nullopt);
+  }
 }
 
 // Throws NoValue if the host refuses the watch.
