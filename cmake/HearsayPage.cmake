@@ -1,4 +1,4 @@
-# The library hearsay_page: the page of web/ as bytes (src/agent/page_files.h). cmake/page.cmake makes its source.
+# The library hearsay_page: the page of web/ as bytes (src/agent/api/page_files.h). cmake/page.cmake makes its source.
 set(HEARSAY_PAGE AUTO CACHE STRING "Build the page that agents serve: ON, OFF, or AUTO, if npm is there and works")
 set(hearsay_page_dir ${PROJECT_BINARY_DIR}/page)
 find_program(hearsay_npm npm NO_CACHE)

@@ -64,7 +64,7 @@ else()
   set(fields "{kHtml, sizeof kHtml}, {kGzip, sizeof kGzip}, \"${hash}\", \"${policy}\", {}")
 endif()
 file(WRITE ${WORK}/page_files.cc "// Written by cmake/page.cmake.
-#include \"agent/page_files.h\"
+#include \"agent/api/page_files.h\"
 ${arrays}
 hearsay::agent::PageFiles hearsay::agent::page_files() { return {${fields}}; }
 ")

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "agent/serf_rpc/filters.h"
+#include "agent/serf/rpc/filters.h"
 #include "fuzz/fuzz.h"
 #include "rpc/request.h"
 

@@ -7,7 +7,7 @@
 
 #include "agent/agent_parts.h"
 #include "agent/config/services.h"
-#include "agent/own_keys.h"
+#include "agent/member/own_keys.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "base/listed.h"

@@ -10,7 +10,7 @@
 
 #include "agent/config/config.h"
 #include "agent/config/live_settings.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
 #include "hearsay/address.h"
 #include "hearsay/result.h"
 

@@ -5,7 +5,7 @@
 #include "agent/api/files.h"
 #include "agent/config/servers.h"
 #include "agent/config/services.h"
-#include "agent/serf_config/snapshot.h"
+#include "agent/serf/config/snapshot.h"
 #include "agent/text.h"
 #include "agent/version.h"
 #include "runtime/host/on_loop.h"

@@ -3,11 +3,11 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
-#include "agent/access.h"
 #include "agent/agent.h"
-#include "agent/boot.h"
+#include "agent/api/access.h"
 #include "agent/config/environment.h"
-#include "agent/serf_config/snapshot.h"
+#include "agent/process/boot.h"
+#include "agent/serf/config/snapshot.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"

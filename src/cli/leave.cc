@@ -4,8 +4,8 @@
 #include <boost/json/value.hpp>
 #include <thread>
 
+#include "agent/api/views.h"
 #include "agent/checks/local_services.h"
-#include "agent/views.h"
 #include "cli/api_client.h"
 #include "cli/command.h"
 #include "cli/console/progress.h"

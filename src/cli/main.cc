@@ -6,7 +6,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "agent/signals.h"
+#include "agent/process/signals.h"
 #include "cli/run.h"
 
 int main(int count, char** words) {

@@ -2,7 +2,7 @@
 //
 // An agent asks for the PTR records of "_serf_CLUSTER._tcp.local". Each agent of that cluster answers with a PTR to
 // its instance, the instance's SRV with the port, an A or AAAA with the address, and a TXT, without which Serf
-// ignores the answer. Sources: Serf, cmd/serf/command/agent/mdns.go; hashicorp/mdns.
+// ignores the answer. Sources: Serf, cmd/serf/command/agent/member/mdns.go; hashicorp/mdns.
 #pragma once
 
 #include <string>

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/page_files.h"
-#include "agent/views.h"
+#include "agent/api/page_files.h"
+#include "agent/api/views.h"
 #include "http/json.h"
 #include "sim/simulated_cluster.h"
 

@@ -94,13 +94,13 @@ def source(*patterns):
 
 
 def test_every_route_is_in_the_page():
-    routes = {" ".join(route) for route in re.findall(r'\{"([A-Z]+)", "(/v1/[^"]+)"', source("agent/*.cc", "agent/api/*.cc", "agent/overview/*.cc"))}
+    routes = {" ".join(route) for route in re.findall(r'\{"([A-Z]+)", "(/v1/[^"]+)"', source("agent/api/*.cc", "agent/overview/*.cc"))}
     assert len(routes) > 30
     assert not routes - Page(HTTP.read_text()).routes()
 
 
 def test_fields_that_seldom_appear_are_in_the_page_as_well():
-    names = re.findall(r'(?:\w\["|\{")([a-z]\w*)"(?:\] =|, )', source("agent/*views.cc", "agent/api/*.cc"))
+    names = re.findall(r'(?:\w\["|\{")([a-z]\w*)"(?:\] =|, )', source("agent/api/*.cc"))
     names += re.findall(r'\bto\.(?:text|number|flag|list)\("(\w+)"', source("base/types/*.cc", "agent/handlers/*.cc"))
     assert len(names) > 200
     page = re.sub("```.*?```", "", HTTP.read_text(), flags=re.S)

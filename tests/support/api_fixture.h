@@ -15,7 +15,7 @@
 #include <map>
 #include <thread>
 
-#include "agent/api.h"
+#include "agent/api/api.h"
 #include "hearsay/events.h"
 #include "hearsay/state.h"
 #include "http/client.h"

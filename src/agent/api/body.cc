@@ -1,6 +1,6 @@
 #include "agent/api/body.h"
 
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "base/base64.h"
 #include "http/json.h"
 

@@ -3,7 +3,7 @@
 
 #include "agent/api/body.h"
 #include "agent/api/service_api.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "hearsay/events.h"
 #include "http/json.h"
 

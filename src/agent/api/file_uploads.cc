@@ -7,7 +7,7 @@
 
 #include "agent/api/body.h"
 #include "agent/api/files.h"
-#include "agent/local_files.h"
+#include "agent/member/local_files.h"
 #include "agent/text.h"
 #include "http/json.h"
 #include "runtime/transfer/upload.h"

@@ -6,9 +6,9 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
-#include "agent/local_files.h"
+#include "agent/api/views.h"
+#include "agent/member/local_files.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "http/json.h"
 #include "runtime/transfer/waiting.h"
 

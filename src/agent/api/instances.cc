@@ -6,8 +6,8 @@
 
 #include "agent/api/body.h"
 #include "agent/api/services.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "base/ascii.h"
 #include "hearsay/queries.h"
 #include "http/json.h"

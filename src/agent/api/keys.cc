@@ -6,7 +6,7 @@
 #include <map>
 
 #include "agent/api/service_api.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "base/base64.h"
 #include "hearsay/keys.h"
 #include "http/json.h"

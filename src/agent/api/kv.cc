@@ -10,8 +10,8 @@
 #include "agent/api/kv_stream.h"
 #include "agent/api/kv_views.h"
 #include "agent/api/service_api.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "agent/api/kv_views.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "http/json.h"
 
 namespace hearsay::agent {

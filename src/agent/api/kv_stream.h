@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster.h"
+#include "agent/member/cluster.h"
 #include "hearsay/kv.h"
 #include "http/server.h"
 

@@ -4,8 +4,8 @@
 
 #include "agent/api/body.h"
 #include "agent/api/service_api.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/leader.h"
 #include "http/json.h"
 

@@ -3,12 +3,12 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
+#include "agent/api/filter_notes.h"
 #include "agent/api/json_list.h"
 #include "agent/api/service_api.h"
-#include "agent/filter_notes.h"
-#include "agent/tag_pattern.h"
+#include "agent/api/tag_pattern.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "base/glob.h"
 #include "base/listed.h"
 #include "base/words.h"
@@ -66,7 +66,8 @@ json::array notes_on_filter(const Filter& filter, const std::vector<Member>& mem
 }
 
 Result<Filter> read_filter(const http::Request& request) {
-  static constexpr std::string_view kStatuses[] = {"alive", "suspect", "leaving", "left", "failed", "unreachable"};
+  static constexpr std::string_view kStatusWords[] = {"alive", "suspect", "leaving",
+                                                      "left",  "failed",  "unreachable"};
   static constexpr std::string_view kParameters[] = {"status", "name", "tag", "zone"};
   Filter filter;
   for (const auto& [key, value] : request.query) {
@@ -91,9 +92,9 @@ Result<Filter> read_filter(const http::Request& request) {
         const std::size_t comma = std::min(rest.find(','), rest.size());
         const std::string_view one = rest.substr(0, comma);
         rest.remove_prefix(std::min(comma + 1, rest.size()));
-        const std::string_view status = base::find_word(one, kStatuses);
+        const std::string_view status = base::find_word(one, kStatusWords);
         if (status.empty()) {
-          const auto near = closest(one, kStatuses);
+          const auto near = closest(one, kStatusWords);
           return fail(Errc::invalid_argument, in_quotes(one) + " is not a status",
                       near.empty() ? "use alive, suspect, leaving, left, failed or unreachable"
                                    : "did you mean " + std::string(near) + "?");

@@ -8,7 +8,7 @@
 #include "agent/api/body.h"
 #include "agent/api/json_list.h"
 #include "agent/api/services.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "hearsay/state.h"
 #include "http/json.h"
 

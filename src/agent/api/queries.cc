@@ -3,9 +3,9 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
+#include "agent/api/filter_notes.h"
 #include "agent/api/service_api.h"
-#include "agent/filter_notes.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/access.h"
-#include "agent/cluster.h"
+#include "agent/api/access.h"
+#include "agent/member/cluster.h"
 #include "http/server.h"
 
 namespace hearsay::agent {

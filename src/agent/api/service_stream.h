@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "agent/api/service_news.h"
-#include "agent/cluster.h"
+#include "agent/member/cluster.h"
 #include "hearsay/catalogue.h"
 #include "http/server.h"
 

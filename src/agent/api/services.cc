@@ -10,8 +10,8 @@
 #include "agent/api/json_list.h"
 #include "agent/api/service_news.h"
 #include "agent/api/service_stream.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/coordinates.h"
 #include "http/json.h"
 

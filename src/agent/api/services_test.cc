@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "agent/log.h"
+#include "agent/log/log.h"
 #include "hearsay/coordinates.h"
 #include "hearsay/state.h"
 #include "support/api_fixture.h"

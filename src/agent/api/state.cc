@@ -5,7 +5,7 @@
 #include "agent/api/body.h"
 #include "agent/api/json_list.h"
 #include "agent/api/service_api.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "base/base64.h"
 #include "hearsay/state.h"
 #include "http/json.h"

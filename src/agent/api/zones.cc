@@ -6,7 +6,7 @@
 
 #include "agent/api/body.h"
 #include "agent/api/service_api.h"
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "http/json.h"
 
 namespace hearsay::agent {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "agent/checks/url.h"
-#include "agent/secrets.h"
+#include "agent/config/secrets.h"
 #include "agent/text.h"
 #include "base/ascii.h"
 #include "base/base64.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "agent/checks/definition.h"
-#include "agent/cluster.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
+#include "agent/member/cluster.h"
 
 namespace boost::asio {
 class io_context;

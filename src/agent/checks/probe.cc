@@ -11,7 +11,7 @@
 #include "agent/checks/grpc_probe.h"
 #include "agent/checks/http_probe.h"
 #include "agent/checks/tcp_probe.h"
-#include "agent/secrets.h"
+#include "agent/config/secrets.h"
 #include "base/check.h"
 #include "runtime/disk/json.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster.h"
+#include "agent/member/cluster.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/state.h"
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "agent/checks/definition.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
 #include "hearsay/time.h"
 
 namespace hearsay::agent {

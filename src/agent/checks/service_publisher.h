@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "agent/cluster.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
+#include "agent/member/cluster.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/state_values.h"
 

@@ -6,9 +6,9 @@
 
 #include "agent/config/consistency.h"
 #include "agent/config/file.h"
+#include "agent/config/secrets.h"
 #include "agent/config/settings.h"
-#include "agent/secrets.h"
-#include "agent/serf_config/translate.h"
+#include "agent/serf/config/translate.h"
 
 namespace hearsay::agent {
 namespace {

@@ -1,7 +1,7 @@
 // Reads an agent's configuration from TOML files, the environment and the command line's flags. The result is an
 // AgentConfig and a list of all faults.
 //
-// The profile gives the defaults. Serf's files (agent/serf_config), ours, the environment and flags override them,
+// The profile gives the defaults. Serf's files (agent/serf/config), ours, the environment and flags override them,
 // in this order. Tags are merged with earlier ones, and peers to join are added to them. All keys are in one table
 // (agent/config/settings.h), which is used for reading, printing, suggestions and docs/reference/settings.md.
 #pragma once
@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/access.h"
+#include "agent/api/access.h"
 #include "agent/checks/definition.h"
 #include "agent/handlers/handler.h"
 #include "agent/leader/election.h"
@@ -34,7 +34,7 @@ inline constexpr std::uint16_t kSerfRpcPort = 7373;
 enum class LogFormat : std::uint8_t { text, json };
 const char* name_of(LogFormat format);
 
-// Finding peers by multicast DNS (agent/mdns.h).
+// Finding peers by multicast DNS (agent/member/mdns.h).
 struct DiscoverConfig {
   std::string name;       // of the cluster; empty: off
   std::string interface;  // empty: it is chosen
@@ -61,7 +61,7 @@ struct AgentConfig : host::MemberConfig {
   std::string files_dir;  // empty: in data_dir
   FileLimits file_limits;
   Tags state_keys;                // published at every start
-  bool state_automatic = true;    // ... with what the agent knows about itself (agent/own_keys.h)
+  bool state_automatic = true;    // ... with what the agent knows about itself (agent/member/own_keys.h)
   bool state_load = false;        // ... and the machine's load
   std::vector<Handler> handlers;  // in the order of the file
   std::uint16_t handlers_max = 16;

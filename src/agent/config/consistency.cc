@@ -3,11 +3,11 @@
 #include <sys/stat.h>
 
 #include "agent/config/elections.h"
+#include "agent/config/published.h"
 #include "agent/config/servers.h"
 #include "agent/config/services.h"
-#include "agent/published.h"
-#include "agent/serf_config/tags_file.h"
-#include "agent/syslog.h"
+#include "agent/log/syslog.h"
+#include "agent/serf/config/tags_file.h"
 #include "agent/text.h"
 #include "dns/multicast.h"
 #include "runtime/disk/file.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "agent/config/published.h"
+#include "agent/config/secrets.h"
 #include "agent/config/servers.h"
 #include "agent/config/settings.h"
-#include "agent/published.h"
-#include "agent/secrets.h"
 #include "agent/text.h"
 #include "base/types/zone_tags.h"
 #include "hearsay/keys.h"

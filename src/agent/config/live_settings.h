@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster.h"
 #include "agent/config/config.h"
+#include "agent/member/cluster.h"
 #include "runtime/disk/data_dir.h"
 
 namespace hearsay::agent {

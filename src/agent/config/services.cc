@@ -6,7 +6,7 @@
 
 #include "agent/checks/definition.h"
 #include "agent/checks/definition_keys.h"
-#include "agent/datacenters.h"
+#include "agent/member/datacenters.h"
 #include "hearsay/state.h"
 #include "http/json.h"
 #include "settings/tables.h"

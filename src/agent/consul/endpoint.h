@@ -13,12 +13,12 @@
 #include <variant>
 #include <vector>
 
-#include "agent/cluster.h"
 #include "agent/consul/indexes.h"
 #include "agent/consul/objects.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/request.h"
 #include "agent/consul/rows.h"
+#include "agent/member/cluster.h"
 #include "http/server.h"
 
 namespace hearsay::agent {

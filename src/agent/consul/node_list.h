@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/datacenters.h"
+#include "agent/member/datacenters.h"
 #include "hearsay/member.h"
 #include "http/message.h"
 

@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/access.h"
+#include "agent/api/access.h"
 #include "agent/consul/endpoint.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/access.h"
-#include "agent/cluster.h"
+#include "agent/api/access.h"
+#include "agent/member/cluster.h"
 #include "hearsay/address.h"
 #include "hearsay/result.h"
 #include "hearsay/service.h"

@@ -14,10 +14,10 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster.h"
-#include "agent/datacenters.h"
 #include "agent/dns/directory.h"
 #include "agent/dns/outside_names.h"
+#include "agent/member/cluster.h"
+#include "agent/member/datacenters.h"
 #include "base/rng.h"
 #include "hearsay/catalogue.h"
 

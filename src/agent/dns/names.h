@@ -6,7 +6,8 @@
 //   HEX.addr[.DC].DOMAIN               an address: 0a000001 is 10.0.0.1
 //   4.3.2.1.in-addr.arpa               who has an address; IPv6 is below ip6.arpa
 //
-// DC is a data centre (agent/datacenters.h), which may also be written "DC.dc". A name without one stands for all.
+// DC is a data centre (agent/member/datacenters.h), which may also be written "DC.dc". A name without one stands
+// for all.
 #pragma once
 
 #include <cstdint>

@@ -4,8 +4,8 @@
 #include <map>
 #include <numeric>
 
-#include "agent/datacenters.h"
 #include "agent/dns/directory.h"
+#include "agent/member/datacenters.h"
 #include "base/ascii.h"
 #include "dns/name.h"
 

@@ -20,13 +20,13 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster.h"
 #include "agent/config/config.h"
 #include "agent/handlers/notices.h"
 #include "agent/handlers/orphans.h"
 #include "agent/handlers/program.h"
 #include "agent/handlers/saved_news.h"
-#include "agent/query_desk.h"
+#include "agent/member/cluster.h"
+#include "agent/member/query_desk.h"
 #include "hearsay/kv.h"
 
 namespace hearsay::agent {

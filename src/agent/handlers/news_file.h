@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agent/handlers/handlers.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
 #include "runtime/net/aside.h"
 
 namespace hearsay::agent {

@@ -13,10 +13,10 @@
 #include <memory>
 #include <string>
 
-#include "agent/cluster.h"
 #include "agent/leader/election.h"
 #include "agent/leader/etcd.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
+#include "agent/member/cluster.h"
 #include "runtime/net/clock.h"
 
 namespace hearsay::agent {

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "agent/checks/listeners.h"
-#include "agent/cluster.h"
 #include "agent/leader/election.h"
 #include "agent/leader/vote_files.h"
-#include "agent/log.h"
+#include "agent/log/log.h"
+#include "agent/member/cluster.h"
 
 namespace hearsay::agent {
 

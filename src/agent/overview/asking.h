@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/cluster.h"
+#include "agent/member/cluster.h"
 
 namespace hearsay::agent::overview {
 

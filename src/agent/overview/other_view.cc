@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "agent/api/body.h"
+#include "agent/api/views.h"
 #include "agent/overview/summary.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "agent/api/body.h"
+#include "agent/api/views.h"
 #include "agent/overview/other_view.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/keys.h"
 #include "hearsay/state.h"
 #include "http/json.h"

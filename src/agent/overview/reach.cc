@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
 

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "agent/views.h"
+#include "agent/api/views.h"
 #include "http/json.h"
 
 namespace hearsay::agent::overview {

@@ -8,8 +8,8 @@
 #include <map>
 #include <utility>
 
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "agent/views.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
