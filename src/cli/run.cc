@@ -8,8 +8,8 @@
 
 #include "agent/version.h"
 #include "cli/command_line.h"
-#include "cli/manual.h"
-#include "cli/suggestions.h"
+#include "cli/help/manual.h"
+#include "cli/help/suggestions.h"
 #include "experiments/ranks.h"
 
 namespace hearsay::cli {

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "cli/overview_text.h"
+#include "cli/overview/text.h"
 
 namespace hearsay::cli::top {
 namespace {

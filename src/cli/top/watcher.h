@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "cli/api_client.h"
+#include "cli/client/api_client.h"
 
 namespace hearsay::cli::top {
 

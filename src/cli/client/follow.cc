@@ -1,0 +1,66 @@
+#include "cli/client/follow.h"
+
+#include <boost/json/value.hpp>
+#include <optional>
+
+#include "cli/client/api_client.h"
+#include "http/json.h"
+
+namespace hearsay::cli {
+namespace {
+
+constexpr std::chrono::seconds kConnectTimeout{10};
+// The agent sends something at least every 15 s.
+constexpr std::chrono::seconds kSilenceMax{45};
+constexpr int kRetryMs = 2000;
+
+}  // namespace
+
+int follow(const ClientOptions& options, const Stream& stream, Terminal& terminal) {
+  const auto client = ApiClient::create(options);
+  if (!client) return report(terminal, stream.command, client.error());
+  const auto say = [&](const std::string& text) { terminal.err("hearsay " + stream.command + ": " + text + "\n"); };
+  std::optional<console::Interrupts> own;
+  if (stream.interrupts == nullptr) own.emplace();
+  const console::Interrupts& interrupts = own ? *own : *stream.interrupts;
+  bool ever_open = false;
+  bool lost = false;
+  for (;;) {
+    const auto ended = client->client().events(
+        {"GET", stream.target(ever_open), {}, kConnectTimeout}, kSilenceMax, interrupts.fd(),
+        [&] {
+          if (lost) say("connected again" + stream.again);
+          ever_open = true;
+          lost = false;
+        },
+        [&](const http::Client::Event& event) {
+          if (event.name == "bye") say("the agent stops");
+          return event.name == "bye" || stream.take(event);
+        });
+    if (ended || interrupts.wait(0)) return kDone;
+    if (!ever_open && !stream.patient) return report(terminal, stream.command, ApiClient::with_cure(ended.error()));
+    if (!lost) say(printable(ended.error().cause) + "; trying again every 2 s, Ctrl-C exits");
+    lost = true;
+    if (interrupts.wait(kRetryMs)) return kDone;
+  }
+}
+
+int follow(const ClientOptions& options, unsigned last, const std::function<void(const std::string&)>& show,
+           Terminal& terminal) {
+  const auto take = [&](const http::Client::Event& event) {
+    if (event.name == "notice") {
+      show(event.data);
+    } else if (event.name == "dropped") {
+      const auto dropped = http::parse_json(event.data);
+      const std::int64_t count = dropped ? number_at(*dropped, "dropped") : 0;
+      terminal.err("hearsay monitor: " + std::to_string(count) +
+                   " notices are missing here: this reader was too slow\n");
+    }
+    return true;
+  };
+  const auto target = [last](bool again) { return "/v1/monitor?last=" + std::to_string(again ? 0 : last); };
+  return follow(options, {"monitor", target, take, "; `hearsay members` shows what has changed meanwhile"},
+                terminal);
+}
+
+}  // namespace hearsay::cli

@@ -1,0 +1,181 @@
+// `hearsay file sync`: keeps a directory equal to the cluster's files. It changes only when the agent has all of
+// them.
+#include <sys/stat.h>
+
+#include <CLI/CLI.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <map>
+#include <tuple>
+
+#include "agent/handlers/orphans.h"
+#include "base/rng.h"
+#include "cli/file/client.h"
+#include "cli/sync/dir_sync.h"
+#include "http/json.h"
+#include "runtime/disk/file.h"
+#include "runtime/net/seal.h"
+#include "runtime/transfer/hashing.h"
+#include "runtime/transfer/local_file.h"
+
+namespace hearsay::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int kFileSyncPauseMs = 500;
+
+struct FileSyncOptions : SyncOptions {
+  std::optional<std::string> spread;
+};
+
+void declare_file_sync(CLI::App& app, FileSyncOptions& options) {
+  add_sync_options(app, options, "only files below this, which becomes no part of the names: web/");
+  app.add_option("--spread", options.spread,
+                 "wait a random time up to this before a change, so that not all machines restart at once")
+      ->type_name("TIME");
+}
+
+// A value is the JSON that describes a file.
+class AgentFiles final : public FileContents {
+ public:
+  AgentFiles(const ApiClient& client, const console::Interrupts& interrupts)
+      : client_(client), interrupts_(interrupts) {}
+
+  bool is_in(const std::string& path, const std::string& value) override {
+    const json::value file = *http::parse_json(value);
+    struct stat now {};
+    if (::stat(path.c_str(), &now) != 0 || now.st_size != number_at(file, "size") ||
+        (now.st_mode & 0777) != mode_of_file(file))
+      return false;
+    Hashed& known = hashed_[text_at(file, "name")];
+    const Stamp stamp{now.st_ino, now.st_mtim.tv_sec, now.st_mtim.tv_nsec};
+    if (known.stamp != stamp) known = {stamp, sha256_of(path)};
+    return known.sha256 == text_at(file, "sha256");
+  }
+  Result<void> write(int fd, const std::string& value, const std::string& what) override {
+    return fetch_contents(client_, *http::parse_json(value), interrupts_,
+                          [&](std::string_view bytes) -> Result<void> {
+                            if (!disk::write_all(fd, bytes))
+                              return disk::io_fault("cannot write " + what, errno, "directory");
+                            return {};
+                          });
+  }
+  std::optional<mode_t> mode_of(const std::string& value) override {
+    return mode_of_file(*http::parse_json(value));
+  }
+  bool is_shared() const override { return true; }
+
+ private:
+  using Stamp = std::tuple<ino_t, time_t, long>;
+  struct Hashed {
+    Stamp stamp{};
+    std::string sha256;
+  };
+  // Empty: it cannot be read.
+  std::string sha256_of(const std::string& path) const {
+    auto source = transfer::Source::open(path);
+    for (transfer::Sha256 sha256; source && !interrupts_.wait(0);) {
+      const auto bytes = source->read(services::files::kPieceBytes);
+      if (!bytes) break;
+      if (bytes->empty()) return services::files::to_hex(sha256.finish());
+      sha256.add(as_bytes(*bytes));
+    }
+    return "";
+  }
+
+  const ApiClient& client_;
+  const console::Interrupts& interrupts_;
+  std::map<std::string, Hashed> hashed_;  // by name
+};
+
+// What the directory should have, or why that cannot be said yet.
+struct Wanted {
+  Files files{};
+  std::string waits_for{};  // empty: `files` is complete
+  std::string trouble{};
+  std::int64_t bytes_here = 0;
+};
+
+Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
+  const auto ready = client.fetch({"GET", "/v1/ready", ""});
+  const auto answer = client.call("GET", "/v1/files?count=false&prefix=" + http::percent_encode(prefix));
+  if (!answer) return {{}, "the agent", describe(answer.error())};
+  // An agent that has just started may know only some of the names.
+  if (!ready) return {{}, "the agent", "it has not joined its cluster yet"};
+  Wanted wanted;
+  for (const auto& file : list_at(*answer, "files")) {
+    const std::string name = text_at(file, "name"), state = text_at(file, "state");
+    if (!name.starts_with(prefix) || (state == "unwanted" && text_at(file, "trouble").empty())) continue;
+    wanted.bytes_here += number_at(file, "bytes_here");
+    if (state != "held" && wanted.trouble.empty()) {
+      wanted.waits_for = name;
+      wanted.trouble = text_at(file, "trouble");
+    }
+    json::object value;
+    for (const char* key : {"name", "size", "mode", "sha256", "id"}) value[key] = at(file, key);
+    wanted.files[name.substr(prefix.size())] = json::serialize(value);
+  }
+  return wanted;
+}
+
+int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
+  using std::chrono::steady_clock;
+  const auto spread = agent::parse_duration(options.spread.value_or("0"));
+  if (!spread)
+    return wrong_usage(terminal, "file sync", "\"" + *options.spread + "\" is not a duration",
+                       "write for example --spread 5m");
+  const auto client = ApiClient::create(options);
+  if (!client) return report(terminal, "file sync", client.error());
+  const console::Interrupts interrupts;
+  AgentFiles contents(*client, interrupts);
+  auto sync = DirSync::open(
+      options, {"file sync", "file", "files " + (options.prefix.empty() ? "/" : options.prefix), contents},
+      interrupts, terminal);
+  if (!sync) return sync.error();
+  const auto say = [&](const std::string& text) { terminal.err("hearsay file sync: " + printable(text) + "\n"); };
+  base::Rng rng(net::random_seed());
+  TransferPatience patience(std::nullopt);
+  std::optional<Files> applied;
+  std::optional<steady_clock::time_point> due;
+  std::string told;
+  do {
+    if (agent::inherits_orphans()) agent::reap_orphans();
+    const Wanted wanted = read_wanted(*client, options.prefix);
+    if (!wanted.waits_for.empty()) {
+      const std::string text =
+          "waiting for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);
+      const std::string without_numbers = text.substr(0, text.find_first_of("0123456789", text.find(": ")));
+      if (std::exchange(told, without_numbers) != without_numbers) say(text);
+      if (options.once && patience.is_over(wanted.bytes_here, !wanted.trouble.empty())) return kFailed;
+      continue;
+    }
+    told.clear();
+    if (wanted.files == applied) {
+      due.reset();
+      if (sync->again() && *sync->again() <= steady_clock::now()) sync->try_again();
+      continue;
+    }
+    if (!due) {
+      // A machine that has just started takes the files at once.
+      const auto pause =
+          std::chrono::floor<std::chrono::seconds>(rng.within(applied || options.once ? *spread : Duration{}));
+      if (pause.count() > 0) say("there is a new version; it is taken in " + agent::duration_text(pause));
+      due = steady_clock::now() + pause;
+    }
+    if (steady_clock::now() < *due) continue;
+    due.reset();
+    applied = wanted.files;
+    const bool well = sync->replace(wanted.files);
+    if (options.once) return well ? kDone : kFailed;
+  } while (!interrupts.wait(kFileSyncPauseMs));
+  return options.once ? kFailed : kDone;
+}
+
+}  // namespace
+
+Command file_sync_command() {
+  return {"file sync", "Keep a directory equal to the cluster's files", &declare_file_sync, &run_file_sync};
+}
+
+}  // namespace hearsay::cli

@@ -1,0 +1,164 @@
+#include "cli/kv/changes.h"
+
+#include <boost/json/value.hpp>
+#include <iterator>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "agent/api/kv_views.h"
+#include "agent/text.h"
+#include "base/base64.h"
+#include "cli/client/api_client.h"
+#include "cli/kv/copy.h"
+#include "hearsay/kv.h"
+#include "http/json.h"
+
+namespace hearsay::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view kMark = "\xef\xbb\xbf";  // byte order mark, which Windows writes before UTF-8
+constexpr std::string_view kBlank = " \t\r\n";
+
+Failure<Error> wrong(std::string cause) { return fail(Errc::invalid_argument, std::move(cause)); }
+
+// Converts an entry of Consul to ours. Leaves others unchanged.
+Result<json::value> ours(json::value entry) {
+  if (!entry.is_object()) return wrong("it is not an entry, {\"key\": ..., \"value\": ...}");
+  const bool is_capital = entry.get_object().contains("Flags");  // Consul's HTTP API uses capitals
+  if (!is_capital && !entry.get_object().contains("flags")) return entry;
+  const json::value& value = at(entry, is_capital ? "Value" : "value");
+  json::object out{{"key", text_at(entry, is_capital ? "Key" : "key")}};
+  if (!value.is_null() && !(value.is_string() && base::from_base64(std::string_view(value.get_string()))))
+    return wrong("its value is not base64, and entries with \"flags\" have that from Consul");
+  out["base64"] = value.is_null() ? json::value("") : value;
+  return json::value(std::move(out));
+}
+
+// The change that an entry describes; null: the entry has expired.
+Result<json::value> change_of(const json::value& entry) {
+  if (!at(entry, "key").is_string())
+    return wrong(R"(it has no "key"; an entry looks like {"key": "a", "value": "1"})");
+  const std::string key = text_at(entry, "key");
+  if (const auto fault = fault_of_kv_key(key)) return Failure(*fault);
+  const auto& base64 = at(entry, "base64");
+  if (!at(entry, "value").is_string() && !at(entry, "value").is_null() && base64.is_null())
+    return wrong("its \"value\" is not a string, and needs quotes");
+  if (!at(entry, "value").is_string() && !(base64.is_string() && base::from_base64(text_at(entry, "base64"))))
+    return wrong("it has no \"value\" and no \"base64\"");
+  if (at(entry, "value").is_string() && base64.is_string()) return wrong("it has a \"value\" and a \"base64\"");
+  const std::string value = value_of(entry);
+  if (value.size() > kKvValueBytesMax) return wrong("the value is " + std::to_string(value.size()) + " bytes long");
+  json::object change{{"key", key}};
+  agent::put_value(value, change);
+  if (number_at(entry, "siblings") > 0) change["replaces"] = json::array();
+  if (at(entry, "ends_ms").is_int64()) {
+    const auto now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
+    const std::int64_t left = number_at(entry, "ends_ms") - now;
+    if (left < 1000) return json::value();
+    if (left > kKvTtlMax / std::chrono::milliseconds(1)) return wrong("its time to live is over ten years");
+    change["ttl_ms"] = left;
+  }
+  return json::value(std::move(change));
+}
+
+class Reader {
+ public:
+  // `where`: the place for error messages, such as "line 7".
+  Result<void> add(Result<json::value> entry, const std::string& where) {
+    if (entry) entry = ours(*std::move(entry));
+    auto change = entry ? change_of(*entry) : std::move(entry);
+    if (!change) {
+      return fail(Errc::invalid_argument, where + ": " + change.error().cause,
+                  "nothing was written; correct it, or take it out");
+    }
+    if (change->is_null()) {
+      ++changes.expired;
+      return {};
+    }
+    json::object& object = change->get_object();
+    const std::string key = text_at(*change, "key");
+    const auto [before, is_new] = seen_.emplace(key, where);
+    if (!is_new && !object.contains("replaces")) {
+      return fail(Errc::invalid_argument,
+                  where + ": the key \"" + key + "\" appears in " + before->second + " already",
+                  "nothing was written; take one of the two out");
+    }
+    if (is_new) object.erase("replaces");  // the first value replaces the present ones, later ones become siblings
+    changes.all.push_back(std::move(object));
+    return {};
+  }
+  Result<void> add_all(const json::array& entries) {
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      if (auto added = add(entries[i], "entry " + std::to_string(i + 1)); !added) return added;
+    }
+    return {};
+  }
+
+  KvChanges changes;
+
+ private:
+  std::map<std::string, std::string> seen_;  // where each key was found
+};
+
+// The entries of a text that is one JSON document. Fails if it is lines of JSON.
+Result<json::array> entries_of(std::string_view text) {
+  auto document = http::parse_json(text);
+  if (!document) return Failure(document.error());
+  if (document->is_array()) return std::move(document->get_array());
+  const json::value& listed = at(*document, "entries");
+  return listed.is_array() ? listed.get_array() : json::array{*document};
+}
+
+}  // namespace
+
+Result<KvChanges> read_kv_changes(std::istream& text) {
+  Reader reader;
+  std::string line;
+  bool is_first = true;
+  for (std::size_t number = 1; std::getline(text, line); ++number) {
+    if (number == 1 && line.starts_with(kMark)) line.erase(0, kMark.size());
+    if (number == 1 && (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff") ||
+                        line.substr(0, 2).find('\0') != std::string::npos)) {
+      return fail(Errc::invalid_argument, "this is UTF-16, as PowerShell writes it, and not UTF-8",
+                  "`iconv -f UTF-16 -t UTF-8 FILE | hearsay kv import`, or save it as UTF-8");
+    }
+    const std::size_t begin = line.find_first_not_of(kBlank);
+    if (begin == std::string::npos) continue;
+    auto entry = http::parse_json(line);
+    if (!entry && http::clean_text(line) != line) {
+      return fail(Errc::invalid_argument, "line " + std::to_string(number) + " is not UTF-8",
+                  "save the file as UTF-8, or `iconv -f CP1252 -t UTF-8 FILE | hearsay kv import`");
+    }
+    if (std::exchange(is_first, false) && (line[begin] == '[' || !entry)) {
+      std::string all = line + "\n";
+      all.append(std::istreambuf_iterator<char>(text), {});
+      auto entries = entries_of(all);
+      if (entries) {
+        if (const std::string repeated = disk::describe_repeated_key(all); !repeated.empty())
+          return wrong(repeated);
+        if (auto added = reader.add_all(*entries); !added) return Failure(added.error());
+        return std::move(reader.changes);
+      }
+      if (line[begin] == '[') {
+        return fail(Errc::invalid_argument, entries.error().cause, "nothing was written; is the file whole?");
+      }
+      if (line[begin] == '{' && line.find_last_not_of(kBlank) == begin) {
+        return fail(
+            Errc::invalid_argument, entries.error().cause,
+            "nothing was written; several entries must be in a list, or each on one line, as `jq -c` prints them");
+      }
+    }
+    if (const std::string repeated = entry ? disk::describe_repeated_key(line) : ""; !repeated.empty())
+      entry = wrong(repeated);
+    if (auto added = reader.add(std::move(entry), "line " + std::to_string(number)); !added)
+      return Failure(added.error());
+  }
+  if (text.bad()) return fail(Errc::io, "it cannot be read to its end", "is it a file?");
+  return std::move(reader.changes);
+}
+
+}  // namespace hearsay::cli

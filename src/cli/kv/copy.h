@@ -1,0 +1,52 @@
+// Knows the versions of all entries under a prefix, and is updated by the agent's stream of changes
+// (/v1/kv?watch=true).
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "cli/client/api_client.h"
+#include "http/client.h"
+
+namespace hearsay::cli {
+
+// The value of an entry from the API, which has it as text or in base64.
+std::string value_of(const boost::json::value& entry);
+// Prints a value unchanged. On a terminal, escapes control characters.
+void print_value(Terminal& terminal, std::string_view value);
+// The beginning of the value. If it is no text, its length.
+std::string short_value(const boost::json::value& entry);
+// The time in this field, down to the second: "2026-12-20 05:40:00".
+std::string second_of(const boost::json::value& entry, std::string_view field = "written");
+// Reads all entries under a prefix, page by page.
+Result<void> each_entry(const ApiClient& client, const std::string& prefix, bool values,
+                        const std::function<void(const boost::json::value&)>& take);
+// The target of the stream.
+std::string watch_target(const std::string& prefix);
+
+class KvCopy {
+ public:
+  // Call when a stream begins, which sends all entries again.
+  void begin();
+  // Applies an event, and calls `tell` with each new change, deletions included.
+  void take(const http::Client::Event& event, const std::function<void(const boost::json::value&)>& tell);
+
+  std::uint64_t stream() const { return stream_; }
+  // The copy is complete, as of one moment.
+  bool is_current() const { return current_; }
+
+ private:
+  struct Entry {
+    std::string version;
+    std::uint64_t stream = 0;
+  };
+  bool current_ = false;
+  std::uint64_t stream_ = 0;
+  std::map<std::string, Entry> entries_;
+};
+
+}  // namespace hearsay::cli

@@ -1,0 +1,206 @@
+// `hearsay kv export` and `hearsay kv import`: the shared configuration as lines of JSON.
+#include <CLI/CLI.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <fstream>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "agent/text.h"
+#include "cli/client/api_client.h"
+#include "cli/client/follow.h"
+#include "cli/command.h"
+#include "cli/console/progress.h"
+#include "cli/kv/changes.h"
+#include "cli/kv/copy.h"
+#include "cli/options.h"
+#include "hearsay/files.h"
+#include "hearsay/kv.h"
+#include "hearsay/kv_signed.h"
+#include "http/json.h"
+#include "services/files/record.h"
+
+namespace hearsay::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct KvLinesOptions : ClientOptions {
+  std::string what;  // a prefix, or a file
+  std::optional<std::string> replace;
+};
+
+void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("PREFIX", options.what, "only keys with this prefix: app/")->type_name("");
+}
+
+int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
+  std::map<std::string, std::string> lines;  // by key
+  bool is_current = false;
+  const auto target = [&](bool) {
+    lines.clear();
+    return watch_target(options.what) + "&raw=true";
+  };
+  const auto take = [&](const http::Client::Event& event) {
+    is_current = event.name == "current";
+    const auto change = event.name == "change" ? http::parse_json(event.data) : fail(Errc::refused, "");
+    if (!change) return !is_current;
+    const std::string key = text_at(*change, "key");
+    if (number_at(*change, "siblings") == 0) lines.erase(key);  // all values of this key follow
+    if (!at(*change, "deleted").is_bool()) lines[key] += event.data + "\n";
+    return true;
+  };
+  const int status = follow(options, {"kv export", target, take, ""}, terminal);
+  if (status != kDone) return status;
+  if (!is_current) return kFailed;  // interrupted
+  for (const auto& [key, values] : lines) terminal.out(values);
+  return kDone;
+}
+
+void declare_kv_import(CLI::App& app, KvLinesOptions& options) {
+  add_client_options(app, options);
+  app.add_option("FILE", options.what,
+                 "as `kv export` or `consul kv export` writes it; - or none: standard input is read")
+      ->type_name("");
+  app.add_option("--replace", options.replace, "delete keys with this prefix and are not in it; \"\": all others")
+      ->type_name("PREFIX");
+}
+
+struct Imported {
+  std::size_t writes = 0;
+  std::size_t outdated = 0;  // signed values that existed already, or were older than the present ones
+  std::size_t replaced = 0;  // values that a later one of the same key replaced, because the key keeps only one
+};
+
+// Makes all changes, in as few writes as possible. Errors: those of the agent.
+Result<Imported> write_changes(const ApiClient& client, std::vector<json::object>& changes, Terminal& terminal) {
+  constexpr std::size_t kWriteBytes = std::size_t{512} << 10;  // a single change may be larger
+  Imported done;
+  console::Progress progress(terminal);
+  std::size_t most = kKvChangesMax;
+  for (std::size_t next = 0; next < changes.size();) {
+    std::string body;
+    std::size_t count = 0;
+    for (; next + count < changes.size() && count < most; ++count) {
+      const json::object& change = changes[next + count];
+      const std::string text = json::serialize(change);
+      // A write may have each key only once.
+      if (count > 0 && (change.contains("replaces") || body.size() + text.size() > kWriteBytes)) break;
+      body += (count == 0 ? "" : ",") + text;
+    }
+    const auto answer = client.call("POST", "/v1/kv", "{\"changes\":[" + body + "]}", kLong);
+    json::object& first = changes[next];
+    const Errc fault = answer ? Errc() : answer.error().code;
+    if (answer) {
+      ++done.writes;
+      most = std::min(2 * most, kKvChangesMax);
+    } else if (fault == Errc::outdated && count > 1) {
+      most = count / 2;  // perhaps only some of them are outdated, so try fewer at a time
+      continue;
+    } else if (fault == Errc::outdated) {
+      ++done.outdated;
+    } else if (fault == Errc::invalid_argument && first.erase("replaces") > 0) {
+      ++done.replaced;
+      continue;
+    } else {
+      Error error = answer.error();
+      error.cause += "; " + std::to_string(next) + " of " + std::to_string(changes.size()) + " changes are made";
+      return Failure(std::move(error));
+    }
+    next += count;
+    progress.show("import", static_cast<double>(next) / static_cast<double>(changes.size()));
+  }
+  return done;
+}
+
+// A backup has no files. An old announcement would replace a good file by one that no member has.
+bool announces_file(const json::value& entry) {
+  if (!text_at(entry, "key").starts_with(kFileKeyPrefix)) return false;
+  const std::string value = text_at(entry, "value");
+  const auto is_signed = read_signed(value);
+  return (is_signed && is_signed->deleted) || services::files::decode_record(is_signed ? is_signed->value : value);
+}
+
+// Adds deletions of all keys under the prefix that are not among the changes. Returns their number.
+Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix,
+                                  std::vector<json::object>& changes) {
+  if (changes.empty()) {  // usually the command before the pipe has failed
+    return fail(Errc::invalid_argument, "there is nothing to import, and every existing key would be deleted",
+                "`hearsay kv delete` deletes keys by their names");
+  }
+  std::set<std::string> stay;
+  for (const json::object& change : changes) stay.emplace(change.at("key").as_string());
+  const std::size_t before = changes.size();
+  const auto listed = each_entry(client, prefix, false, [&](const json::value& entry) {
+    const std::string key = text_at(entry, "key");
+    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix))
+      changes.push_back({{"key", key}, {"delete", true}});
+  });
+  if (!listed) return Failure(listed.error());
+  return changes.size() - before;
+}
+
+int run_kv_import(const KvLinesOptions& options, Terminal& terminal) {
+  const bool from_file = !options.what.empty() && options.what != "-";
+  std::ifstream file;
+  if (from_file) file.open(options.what);
+  if (from_file && !file) {
+    return report(terminal, "kv import",
+                  {Errc::io, "cannot read " + options.what, "check the path, and who may read it"});
+  }
+  auto changes = read_kv_changes(from_file ? file : std::cin);
+  if (!changes) return report(terminal, "kv import", changes.error());
+  const auto client = ApiClient::create(options);
+  if (!client) return report(terminal, "kv import", client.error());
+  if (const auto files =
+          std::erase_if(changes->all, [](const json::object& change) { return announces_file(change); })) {
+    terminal.err(
+        "hearsay kv import: note: " +
+        counted(static_cast<std::int64_t>(files), "key announces a file, and is", "keys announce files, and are") +
+        " left out; `hearsay file put` brings files back\n");
+  }
+  const auto deleted =
+      options.replace ? add_deletions(*client, *options.replace, changes->all) : Result<std::size_t>(0);
+  if (!deleted) return report(terminal, "kv import", deleted.error());
+  const auto done = write_changes(*client, changes->all, terminal);
+  if (!done) return report(terminal, "kv import", done.error());
+  const std::size_t values = changes->all.size() - done->outdated - *deleted;
+  if (options.json) {
+    terminal.out(http::pretty(json::object{{"values", values},
+                                           {"writes", done->writes},
+                                           {"expired", changes->expired},
+                                           {"deleted", *deleted},
+                                           {"outdated", done->outdated},
+                                           {"replaced", done->replaced}}) +
+                 "\n");
+    return kDone;
+  }
+  const auto also = [](std::size_t count, const char* one, const char* many) {
+    return count == 0 ? "" : "; " + counted(static_cast<std::int64_t>(count), one, many);
+  };
+  terminal.out(
+      counted(static_cast<std::int64_t>(values), "value is written", "values are written") +
+      (done->writes > 1 ? ", in " + std::to_string(done->writes) + " writes" : "") +
+      (changes->expired > 0 ? "; the time of " + std::to_string(changes->expired) + " more was over" : "") +
+      also(*deleted, "key that was not among them is deleted", "keys that were not among them are deleted") +
+      also(done->outdated, "signed value was there already, or a later one",
+           "signed values were there already, or later ones") +
+      also(done->replaced, "value has gone, as its key keeps the latest only",
+           "values have gone, as their keys keep the latest only") +
+      "\n");
+  return kDone;
+}
+
+}  // namespace
+
+Command kv_export_command() {
+  return {"kv export", "Print the configuration as lines of JSON", &declare_kv_export, &run_kv_export};
+}
+Command kv_import_command() {
+  return {"kv import", "Import keys from an export", &declare_kv_import, &run_kv_import};
+}
+
+}  // namespace hearsay::cli

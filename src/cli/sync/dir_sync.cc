@@ -1,0 +1,226 @@
+#include "cli/sync/dir_sync.h"
+
+#include <CLI/CLI.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "agent/handlers/program.h"
+#include "agent/text.h"
+#include "cli/client/api_client.h"
+#include "hearsay/state.h"
+#include "http/json.h"
+
+namespace hearsay::cli {
+
+namespace asio = boost::asio;
+namespace json = boost::json;
+
+void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help) {
+  add_client_options(app, options);
+  app.add_option("DIR", options.dir, "the directory; other files in it are left alone")->required()->type_name("");
+  const auto take_prefix = [&options](const std::string& prefix) {
+    options.prefix = prefix.empty() || prefix.ends_with('/') ? prefix : prefix + '/';
+  };
+  app.add_option_function<std::string>("--prefix", take_prefix, prefix_help)->type_name("PREFIX");
+  app.add_option(
+         "--check", options.check,
+         "runs before a change: $HEARSAY_DIR is the new version, which is refused unless the command exits with 0")
+      ->type_name("COMMAND");
+  app.add_option("--then", options.then, "runs after a change, for example `systemctl reload nginx`")
+      ->type_name("COMMAND");
+  app.add_option("--command-timeout", options.timeout,
+                 "how long either command may take; newer changes wait for it (default 1m)")
+      ->type_name("TIME");
+  app.add_flag("--once", options.once, "exit when the directory is up to date");
+}
+
+Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
+                                   Terminal& terminal) {
+  const auto timeout = agent::parse_duration(options.timeout);
+  if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
+    return Failure(wrong_usage(terminal, kind.command, "\"" + options.timeout + "\" is not a valid command timeout",
+                               "write for example --command-timeout 30s"));
+  }
+  auto dir = LinkedDir::open(options.dir, kind.spares_above);
+  if (!dir) return Failure(report(terminal, kind.command, dir.error()));
+  if (dir->is_open_to_all()) {
+    terminal.err("hearsay " + kind.command + ": note: everybody who shares the mount " + printable(dir->path()) +
+                 " may write to it, and change what programs read there\n");
+  }
+  return DirSync(options, std::move(kind), *timeout, *std::move(dir), interrupts, terminal);
+}
+
+// Reports each fault once, until it changes.
+bool DirSync::tell_faults(FileFaults faults) {
+  for (const auto& [path, fault] : faults) {
+    const auto told = told_.find(path);
+    if (told == told_.end() || told->second != fault) say(options_.prefix + path + " is left out: " + fault);
+  }
+  told_ = std::move(faults);
+  return told_.empty();
+}
+
+std::optional<DirSync::Failed> DirSync::run(const std::string& command, const std::string& dir) const {
+  agent::Environment environment{{"HEARSAY_DIR", dir}, {"HEARSAY_HTTP_ADDR", options_.http}};
+  // The shell waits for the command, which may clean up after SIGTERM.
+  agent::Job job{
+      {"/bin/sh", "-c", "exec 2>&1; trap 'exit 143' TERM\n" + command}, std::move(environment), "", timeout_};
+  agent::Ended ended;
+  asio::io_context loop;
+  asio::thread_pool starter(1);
+  const auto program = agent::Program::start(loop, starter, std::move(job), [&](agent::Ended how) {
+    ended = std::move(how);
+    loop.stop();
+  });
+  asio::posix::stream_descriptor signals(loop, ::dup(interrupts_.fd()));
+  signals.async_wait(asio::posix::descriptor_base::wait_read, [&](const boost::system::error_code& error) {
+    if (!error) program->hurry({}, std::chrono::seconds(5));
+  });
+  loop.run();
+  starter.join();
+  if (ended.well()) return std::nullopt;
+  if (!ended.fault.empty()) return Failed{ended.fault, ""};
+  const int status = ended.signal != 0 ? 128 + ended.signal : ended.status;
+  const std::string how = !ended.late           ? "exited with status " + std::to_string(status)
+                          : interrupts_.wait(0) ? "was ended"
+                                                : "was ended after " + agent::duration_text(timeout_);
+  return Failed{"`" + command + "` " + how, std::move(ended.output)};
+}
+
+bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pause_max) {
+  std::string text = failure.why;
+  const bool is_last = options_.once || interrupts_.wait(0);
+  const bool is_known = !is_last && failure == failed_;
+  if (is_known) text += " once more";
+  if (!is_last) look_again(pause_max);
+  say(text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
+  for (std::string_view rest = is_known ? std::string_view() : failure.output; !rest.empty();) {
+    const std::size_t end = std::min(rest.find('\n'), rest.size());
+    terminal_.err("  " + printable(rest.substr(0, end)) + "\n");
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  failed_ = std::move(failure);
+  return false;
+}
+
+bool DirSync::run_then() {
+  if (auto failure = options_.then.empty() ? std::nullopt : run(options_.then, dir_.path()))
+    return fail_for_now(*std::move(failure), "it runs again");
+  if (!options_.then.empty()) dir_.set_told();
+  done_well();
+  return true;
+}
+
+void DirSync::publish_refusal(const std::optional<std::string>& why) {
+  if (!why && !std::exchange(is_refusal_known_, false)) return;
+  const auto client = ApiClient::create(options_);
+  if (!client) return;
+  const std::string key(state_keys::kKvRefused);
+  const std::string own = kind_.refused + ": ";
+  json::object change;
+  if (why) {
+    is_refusal_known_ = true;
+    change["set"] = json::object{{key, http::clean_text(own + why->substr(0, 200))}};
+  } else {
+    // It may be that of another directory on this machine.
+    const auto published = client->call("GET", "/v1/state?key=" + key);
+    const auto self = client->call("GET", "/v1/info");
+    if (!published || !self) return;
+    const std::string name = text_at(at(*self, "self"), "name");
+    const auto is_own = [&](const json::value& state) {
+      return text_at(state, "member") == name && text_at(at(at(state, "keys"), key), "value").starts_with(own);
+    };
+    if (std::ranges::none_of(list_at(*published, "states"), is_own)) return;
+    change["delete"] = json::array{json::string(key)};
+  }
+  // Without the right to change something here, only the own output tells.
+  static_cast<void>(client->call("PATCH", "/v1/state", json::serialize(change)));
+}
+
+bool DirSync::apply(FileChanges changes) {
+  wanted_.change(std::move(changes));
+  dir_.compare_some(wanted_, kind_.contents);
+  const bool well = update(false);
+  uncompared_ = wanted_.changed() ? wanted_.files().size() : 0;
+  compare_at_ = std::chrono::steady_clock::now() + kComparePause;
+  return well;
+}
+
+bool DirSync::replace(const Files& files) {
+  dir_.forget(wanted_);
+  wanted_ = {};
+  return apply({files.begin(), files.end()});
+}
+
+std::optional<std::chrono::steady_clock::time_point> DirSync::again() const {
+  if (uncompared_ == 0) return again_;
+  return std::min(again_.value_or(compare_at_), compare_at_);
+}
+
+void DirSync::try_again() {
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_due = again_ && *again_ <= now;
+  uncompared_ -= std::min(uncompared_, LinkedDir::kSmallFilesMax);
+  compare_at_ = now + kComparePause;
+  if (dir_.compare_some(wanted_, kind_.contents) || is_due) update(is_due);
+}
+
+bool DirSync::write() {
+  const auto version = dir_.write(wanted_, kind_.contents);
+  if (!version) return fail_for_now(version.error());
+  if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version)) {
+    dir_.refuse();
+    publish_refusal(failure->why);
+    return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
+  }
+  if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
+  terminal_.out(printable(dir_.path()) + " is up to date: " +
+                counted(static_cast<std::int64_t>(wanted_.files().size()), "file", "files") + "\n");
+  publish_refusal(std::nullopt);
+  again_.reset();  // a new version does not wait for the retry of the previous one
+  return run_then();
+}
+
+bool DirSync::update(bool is_due) {
+  if (dir_.is_lost()) {
+    auto made = LinkedDir::open(options_.dir, kind_.spares_above);
+    if (!made) return fail_for_now(made.error());
+    dir_.forget(wanted_);
+    dir_ = *std::move(made);
+  }
+  bool is_blocked = false;
+  const bool is_whole = tell_faults(wanted_.admit([&](const std::string& name) {
+    std::string obstacle = dir_.obstacle(name);
+    is_blocked = is_blocked || !obstacle.empty();
+    return obstacle;
+  }));
+  const Files& files = wanted_.files();
+  if (files.empty() && is_blocked) {
+    look_again(kAgainMax);
+    return false;
+  }
+  // An agent that has lost its disk has no entries at first. Programs must not lose their configuration because of
+  // that.
+  if (files.empty()) {
+    done_well();
+    return say("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
+               " stays as it is; if it shall be empty, end this and delete it");
+  }
+  if (!dir_.holds(wanted_, kind_.contents)) {
+    if (!is_due) again_.reset();
+    if (!write()) return false;
+  } else if (!options_.then.empty() && !dir_.is_told()) {
+    if ((again_ && !is_due) || !run_then()) return false;
+  }
+  if (!is_blocked) {
+    done_well();
+  } else if (is_due || !again_) {
+    look_again(kAgainMax);  // another program's file may have been moved away
+  }
+  return is_whole;
+}
+
+}  // namespace hearsay::cli

@@ -1,0 +1,121 @@
+// Keeps a directory equal to what the cluster has, and runs commands before and after each change. What fails is
+// tried again. For `hearsay kv sync` and `hearsay file sync`.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cli/command.h"
+#include "cli/console/interrupts.h"
+#include "cli/options.h"
+#include "cli/sync/linked_dir.h"
+
+namespace hearsay::cli {
+
+struct SyncOptions : ClientOptions {
+  std::string dir;
+  std::string prefix;
+  std::string check;
+  std::string then;
+  std::string timeout = "1m";
+  bool once = false;
+};
+
+void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help);
+
+class DirSync {
+ public:
+  // What differs between the commands.
+  struct Kind {
+    std::string command;  // "kv sync"
+    std::string entry;    // "key"
+    std::string refused;  // what it is called in state_keys::kKvRefused
+    FileContents& contents;
+    std::size_t spares_above = SIZE_MAX;  // see LinkedDir::open
+  };
+  // Reports why not, and returns the exit status. The arguments outlive the result.
+  static Result<DirSync, int> open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
+                                   Terminal& terminal);
+
+  // By path below the directory. False: something failed, and was reported.
+  bool apply(FileChanges changes);
+  // The same with all files.
+  bool replace(const Files& files);
+  // When to call try_again(), which retries failed work and compares a large directory; none: there is no such
+  // work.
+  std::optional<std::chrono::steady_clock::time_point> again() const;
+  void try_again();
+
+ private:
+  DirSync(const SyncOptions& options, Kind kind, Duration timeout, LinkedDir dir,
+          const console::Interrupts& interrupts, Terminal& terminal)
+      : options_(options),
+        kind_(std::move(kind)),
+        timeout_(timeout),
+        dir_(std::move(dir)),
+        interrupts_(interrupts),
+        terminal_(terminal) {}
+
+  // The first retry after a failure comes after this time. Each later one waits twice as long.
+  static constexpr std::chrono::seconds kAgainFirst{10};
+  static constexpr std::chrono::minutes kAgainMax{5};
+  static constexpr std::chrono::seconds kDiskAgainMax{30};  // checking for free space costs next to nothing
+
+  static constexpr std::chrono::seconds kComparePause{1};
+
+  // The reason of a failure, and the output of the command.
+  struct Failed {
+    std::string why;
+    std::string output;
+    bool operator==(const Failed&) const = default;
+  };
+  bool say(const std::string& text) {
+    terminal_.err("hearsay " + kind_.command + ": " + printable(text) + "\n");
+    return false;
+  }
+  bool update(bool is_due);
+  bool write();
+  bool run_then();
+  bool tell_faults(FileFaults faults);
+  // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
+  // it does not any more.
+  void publish_refusal(const std::optional<std::string>& why);
+  std::optional<Failed> run(const std::string& command, const std::string& dir) const;
+  // Reports a failure, with `again` and the time until the retry.
+  bool fail_for_now(Failed failure, const std::string& again, Duration pause_max = kAgainMax);
+  bool fail_for_now(const Error& error) {
+    return fail_for_now({error.cause + "; " + error.cure, ""}, dir_.path() + " stays as it is; it is written again",
+                        kDiskAgainMax);
+  }
+  void look_again(Duration pause_max) {
+    pause_ = again_ ? std::min<Duration>(2 * pause_, pause_max) : kAgainFirst;
+    again_ = std::chrono::steady_clock::now() + pause_;
+  }
+  void done_well() {
+    publish_refusal(std::nullopt);  // the present version may be the old one again
+    again_.reset();
+    failed_.reset();
+  }
+
+  const SyncOptions& options_;
+  const Kind kind_;
+  const Duration timeout_;
+  LinkedDir dir_;
+  const console::Interrupts& interrupts_;
+  Terminal& terminal_;
+  WantedFiles wanted_;
+  // After a change, all files of a large directory are compared, some each second.
+  std::size_t uncompared_ = 0;
+  std::chrono::steady_clock::time_point compare_at_{};
+  FileFaults told_;
+  bool is_refusal_known_ = true;  // an earlier run may have published one
+  std::optional<std::chrono::steady_clock::time_point> again_;
+  Duration pause_{};
+  std::optional<Failed> failed_;  // the last failure
+};
+
+}  // namespace hearsay::cli
