@@ -180,7 +180,7 @@ struct NodeInfo {
   bool has_left = false;
   bool defunct = false;
   Counters counters;
-  std::vector<Told> services;  // the figures of each service: StateFigures, ...
+  std::vector<ServiceReport> services;  // the figures of each service: StateFigures, ...
 
   // The StateFigures by their names in hearsay 0.1. New programs use of<StateFigures>().
   std::uint32_t generation = 0;
@@ -192,7 +192,7 @@ struct NodeInfo {
   // The figures of one service; all zero if it is switched off.
   template <SelfDescribing T>
   T of() const {
-    for (const Told& told : services) {
+    for (const ServiceReport& told : services) {
       if (const T* figures = told.as<T>()) return *figures;
     }
     return {};

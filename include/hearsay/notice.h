@@ -246,14 +246,14 @@ inline constexpr bool kIsNotice<T, std::variant<All...>> = (std::is_same_v<T, Al
 struct Notice {
   Now at{};
   std::variant<MemberChange, NameConflict, CommandDone, Warning, Defunct, KeyAnswer, KeysChanged, LinkChange,
-               Explanation, CatchUp, PartOfAnswer, Told>
+               Explanation, CatchUp, PartOfAnswer, ServiceReport>
       body;
 
   // The content if it has this type: one of those above, or what a service reports. Null if it is something else.
   template <class T>
   const T* as() const {
     if constexpr (SelfDescribing<T>) {
-      const auto* told = std::get_if<Told>(&body);
+      const auto* told = std::get_if<ServiceReport>(&body);
       return told == nullptr ? nullptr : told->as<T>();
     } else {
       static_assert(

@@ -100,11 +100,11 @@ concept SelfDescribing = requires(const T& what, Fields& to) {
   { what.line() } -> std::same_as<std::string>;
 };
 
-// A notice of a service: a value of any type that describes itself.
-class Told {
+// A notice or the figures of a service: a value of any type that describes itself.
+class ServiceReport {
  public:
   template <SelfDescribing T>
-  Told(T what)  // NOLINT(google-explicit-constructor): a notice is one of these
+  ServiceReport(T what)  // NOLINT(google-explicit-constructor): a notice is one of these
       : what_(std::move(what)), description_(&kDescription<T>) {}
 
   // Null: it has another type.
@@ -130,6 +130,7 @@ class Told {
   std::any what_;
   const Description* description_;
 };
+using Told = ServiceReport;  // its name up to 0.3
 
 // Merges the next part of the same command into one that waits for a slow reader, if their type supports that (as
 // KvUpdates does).

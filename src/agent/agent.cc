@@ -101,7 +101,7 @@ void Agent::Impl::configure_handlers(const std::vector<Leader>& leaders) {
   handlers->configure(config, leaders);
 }
 
-void Agent::Impl::on_handler_notice(Told told) {
+void Agent::Impl::on_handler_notice(ServiceReport told) {
   if (const auto* original = told.as<HandlerEnded>()) {
     HandlerEnded shown = *original;
     shown.ended.last_words = secrets.hide(shown.ended.last_words);
@@ -163,7 +163,7 @@ void Agent::Impl::on_notice(const Notice& notice) {
     return;
   }
   if (const auto* keep = notice.as<KeepVote>()) {
-    if (voted_elections) voted_elections->keep(*keep);
+    if (voted_elections) voted_elections->save_vote(*keep);
     return;
   }
   if (api && api->answer_overview(notice)) return;

@@ -27,7 +27,7 @@
 #include "agent/serf/config/tags_file.h"
 #include "agent/serf/rpc/api.h"
 #include "runtime/host/persistence.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
 
@@ -62,7 +62,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   // Publishes new ones, and deletes those that are no longer configured.
   void publish_own_keys();
   void configure_handlers(const std::vector<Leader>& leaders);
-  void on_handler_notice(Told told);
+  void on_handler_notice(ServiceReport told);
   void watch_load();
   void on_settings_changed();
   void reload(const std::function<void(Result<Reloaded>)>& done);
@@ -103,7 +103,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<http::Server> server;
   std::optional<Address> http;
   std::optional<Address> https;
-  net::Aside<Loaded> reader;
+  net::BackgroundTask<Loaded> reader;
   NewsFile news_file;
 
   bool ending = false;

@@ -86,7 +86,7 @@ Result<void> Agent::Impl::start_http() {
   services = std::make_unique<LocalServices>(loop, *cluster, log,
                                              config.data_dir.empty() ? "" : config.data_dir + "/services.json");
   api->add_services(services.get());
-  files = std::make_unique<LocalFiles>(loop, *host, config, log, [weak = weak_from_this()](Told told) {
+  files = std::make_unique<LocalFiles>(loop, *host, config, log, [weak = weak_from_this()](ServiceReport told) {
     if (const auto self = weak.lock()) self->on_notice({{{}, wall_now()}, std::move(told)});
   });
   api->add(make_files_api(*cluster, *files));
@@ -171,13 +171,14 @@ Result<void> Agent::Impl::start_handlers() {
                             : config.http_socket.empty() ? ""
                                                          : "unix:" + config.http_socket;
   if (!place.empty()) environment["HEARSAY_HTTP_ADDR"] = place;
-  handlers =
-      std::make_shared<Handlers>(loop, *cluster, std::move(environment), [weak = weak_from_this()](Told told) {
-        if (const auto self = weak.lock()) self->on_handler_notice(std::move(told));
-      });
+  handlers = std::make_shared<Handlers>(loop, *cluster, std::move(environment),
+                                        [weak = weak_from_this()](ServiceReport told) {
+                                          if (const auto self = weak.lock())
+                                            self->on_handler_notice(std::move(told));
+                                        });
   configure_handlers({});
   api->set_figures([this] {
-    std::vector<Told> all{handlers->figures(), log.figures()};
+    std::vector<ServiceReport> all{handlers->figures(), log.figures()};
     if (files->engine()) all.emplace_back(files->engine()->figures());
     if (dns) all.push_back(dns->figures());
     if (consul) all.push_back(consul->figures());

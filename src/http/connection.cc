@@ -4,8 +4,8 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "http/admission.h"
 #include "http/caller.h"
+#include "http/origin_check.h"
 #include "http/silence.h"
 
 namespace hearsay::http {

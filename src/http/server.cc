@@ -15,7 +15,7 @@
 #include "http/connection.h"
 #include "http/silence.h"
 #include "http/unix_socket.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 namespace hearsay::http {
 namespace asio = boost::asio;
@@ -75,7 +75,7 @@ struct Server::State::Listener {
   std::string path;               // of a Unix socket
   UnixSocket file;                // the file at `path`; `local` owns its descriptor
   std::string fault;              // the last reported reason why it could not be made again
-  net::Aside<Repair> repairs;
+  net::BackgroundTask<Repair> repairs;
   const std::shared_ptr<Clients> clients = std::make_shared<Clients>();
 };
 

@@ -141,7 +141,7 @@ Released Handled::release(Time now) {
     if (const auto* query = notice.as<QueryAsked>()) {
       QueryAsked shortened = *query;
       shortened.patience -= std::clamp<Duration>(now - notice.at.steady, Duration{}, shortened.patience);
-      notice.body = Told(std::move(shortened));
+      notice.body = ServiceReport(std::move(shortened));
     }
     released.notices.push_back(std::move(notice));
   }

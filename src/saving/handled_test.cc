@@ -11,7 +11,7 @@ class HandledTest : public testing::Test {
  protected:
   using Names = std::vector<std::string>;
   static UserEvent event(std::uint64_t time, std::string name) { return {{time}, std::move(name), ""}; }
-  bool admit(Told told) { return handled.admit({{now, {}}, std::move(told)}); }
+  bool admit(ServiceReport told) { return handled.admit({{now, {}}, std::move(told)}); }
   SavedEvents begin_write(EventProgress progress = {{1}, false}) {
     return handled.take(now, ++writes, std::move(progress), clock);
   }

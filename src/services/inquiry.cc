@@ -29,13 +29,13 @@ std::uint32_t whole_ms(Duration duration) {
 }
 
 wire::EvidenceAnswer::What on_wire(What what) {
-  using Told = wire::EvidenceAnswer::What;
-  return what == What::suspected ? Told::suspected : what == What::confirmed ? Told::confirmed : Told::failed;
+  using OnWire = wire::EvidenceAnswer::What;
+  return what == What::suspected ? OnWire::suspected : what == What::confirmed ? OnWire::confirmed : OnWire::failed;
 }
 
 What from_wire(wire::EvidenceAnswer::What what) {
-  using Told = wire::EvidenceAnswer::What;
-  return what == Told::suspected ? What::suspected : what == Told::confirmed ? What::confirmed : What::failed;
+  using OnWire = wire::EvidenceAnswer::What;
+  return what == OnWire::suspected ? What::suspected : what == OnWire::confirmed ? What::confirmed : What::failed;
 }
 
 // The accusations against a member during its last trouble, oldest first.
@@ -60,10 +60,10 @@ std::vector<const Notice*> last_trouble(const std::vector<Notice>& history, std:
 const MemberChange& change_in(const Notice& notice) { return std::get<MemberChange>(notice.body); }
 
 wire::EvidenceAnswer::Source on_wire(Source source) {
-  using Told = wire::EvidenceAnswer::Source;
-  if (source == Source::own_probe || is_finding(source)) return Told::own_probe;
-  if (source == Source::own_timer) return Told::own_timer;
-  return source == Source::push_pull ? Told::push_pull : Told::gossip;
+  using OnWire = wire::EvidenceAnswer::Source;
+  if (source == Source::own_probe || is_finding(source)) return OnWire::own_probe;
+  if (source == Source::own_timer) return OnWire::own_timer;
+  return source == Source::push_pull ? OnWire::push_pull : OnWire::gossip;
 }
 
 Source from_wire(wire::EvidenceAnswer::Source source) {
@@ -72,9 +72,9 @@ Source from_wire(wire::EvidenceAnswer::Source source) {
 }
 
 wire::EvidenceAnswer::Finding finding_of(Source source) {
-  using Told = wire::EvidenceAnswer::Finding;
-  if (source == Source::refused) return Told::refused;
-  return source == Source::unreachable ? Told::unreachable : Told::none;
+  using OnWire = wire::EvidenceAnswer::Finding;
+  if (source == Source::refused) return OnWire::refused;
+  return source == Source::unreachable ? OnWire::unreachable : OnWire::none;
 }
 
 Testimony testimony_of(std::string witness, const wire::EvidenceAnswer& answer) {

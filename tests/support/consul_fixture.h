@@ -168,7 +168,7 @@ class ConsulTest : public testing::Test {
   void tell_service(const std::string& service) {
     ServiceChanged changed;
     changed.service = service;
-    server_->on_notice({kNow, Told(changed)});
+    server_->on_notice({kNow, ServiceReport(changed)});
   }
 
   // ---- the keys ----
@@ -248,7 +248,7 @@ class ConsulTest : public testing::Test {
     if (const auto* fire = std::any_cast<FireEvent>(&command)) {
       events_.push_back({{++version_}, fire->name, fire->payload});
       answer(boxed(FiredEvent{{version_}, false}));
-      return server_->on_notice({kNow, Told(events_.back())});
+      return server_->on_notice({kNow, ServiceReport(events_.back())});
     }
     if (const auto* service = std::any_cast<RegisterService>(&command)) {
       const ServiceInstance& given = service->instance;

@@ -3,7 +3,7 @@
 
 #include <boost/json/value.hpp>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "hearsay/state_values.h"
 #include "http/json.h"
 
@@ -75,7 +75,7 @@ json::object aggregate_view(const Aggregate& found, double share) {
           {"left_out_count", found.left_out_count}};
 }
 
-class AggregatesApi final : public ServiceApi {
+class AggregatesApi final : public RouteGroup {
  public:
   explicit AggregatesApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -103,7 +103,7 @@ class AggregatesApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_aggregates_api(Cluster& cluster) {
+std::unique_ptr<RouteGroup> make_aggregates_api(Cluster& cluster) {
   return std::make_unique<AggregatesApi>(cluster);
 }
 

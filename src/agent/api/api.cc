@@ -50,7 +50,7 @@ Api::Api(Cluster& cluster, LiveSettings& live, std::function<void()> on_left)
     : cluster_(cluster),
       live_(live),
       on_left_(std::move(on_left)),
-      apis_(all_apis(cluster)),
+      apis_(all_route_groups(cluster)),
       routes_(own_routes()) {
   for (const auto& api : apis_) {
     for (Route& route : api->routes()) routes_.push_back(std::move(route));
@@ -63,7 +63,7 @@ void Api::add_services(LocalServices* local) {
   add(std::move(api));
 }
 
-void Api::add(std::unique_ptr<ServiceApi> api) {
+void Api::add(std::unique_ptr<RouteGroup> api) {
   for (Route& route : api->routes()) routes_.push_back(std::move(route));
   apis_.push_back(std::move(api));
 }
@@ -157,7 +157,7 @@ http::ServerCounters Api::server_counters() const {
 
 NodeInfo Api::with_own_figures(NodeInfo info) const {
   if (!figures_) return info;
-  for (Told& figures : figures_()) info.services.push_back(std::move(figures));
+  for (ServiceReport& figures : figures_()) info.services.push_back(std::move(figures));
   return info;
 }
 
@@ -236,7 +236,7 @@ void Api::monitor(const Request& request, const std::string&, Reply reply) {
 }
 
 void Api::on_notice(const Notice& notice) {
-  const auto* told = std::get_if<Told>(&notice.body);
+  const auto* told = std::get_if<ServiceReport>(&notice.body);
   if (told != nullptr && services_ != nullptr) services_->on_notice(*told);
   if (overview_) overview_->on_notice(notice);
   if (streams_.empty()) return;

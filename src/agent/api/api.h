@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "agent/api/info_views.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/services.h"
 #include "agent/api/views.h"
 #include "agent/config/live_settings.h"
@@ -43,7 +43,7 @@ class Api {
   // Adds the routes of services. `local` may be null, and must outlive the server.
   void add_services(LocalServices* local);
 
-  void add(std::unique_ptr<ServiceApi> api);
+  void add(std::unique_ptr<RouteGroup> api);
 
   // Adds the routes of agent/overview, and begins to remember the last hour.
   void add_overview(boost::asio::io_context& loop);
@@ -51,7 +51,7 @@ class Api {
   bool answer_overview(const Notice& notice);
 
   // The agent's own figures, shown beside those of the services.
-  void set_figures(std::function<std::vector<Told>()> figures) { figures_ = std::move(figures); }
+  void set_figures(std::function<std::vector<ServiceReport>()> figures) { figures_ = std::move(figures); }
 
   // Without it, the agent's own user and root may change something, and everybody may read. Ends the streams and
   // waiting requests that are no longer allowed.
@@ -103,10 +103,10 @@ class Api {
   Access access_;
   std::function<bool()> has_catalogue_;  // null: always
   AgentFacts facts_;
-  std::function<std::vector<Told>()> figures_;
+  std::function<std::vector<ServiceReport>()> figures_;
   http::Server* server_ = nullptr;
   ServicesApi* services_ = nullptr;  // one of apis_
-  std::vector<std::unique_ptr<ServiceApi>> apis_;
+  std::vector<std::unique_ptr<RouteGroup>> apis_;
   std::shared_ptr<overview::Overview> overview_;
   std::vector<Route> routes_;
   std::vector<std::shared_ptr<http::EventStream>> streams_;

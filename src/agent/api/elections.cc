@@ -1,7 +1,7 @@
 // /v1/elections: shows the elections by voters in which this agent takes part, and why a voter does not vote.
 #include <boost/json/value.hpp>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "hearsay/voting.h"
 #include "http/json.h"
 
@@ -28,7 +28,7 @@ json::object election_view(const ElectionStatus& election) {
           {"troubles", texts(election.troubles)}};
 }
 
-class ElectionsApi final : public ServiceApi {
+class ElectionsApi final : public RouteGroup {
  public:
   explicit ElectionsApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -51,6 +51,6 @@ class ElectionsApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_elections_api(Cluster& cluster) { return std::make_unique<ElectionsApi>(cluster); }
+std::unique_ptr<RouteGroup> make_elections_api(Cluster& cluster) { return std::make_unique<ElectionsApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -2,7 +2,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "hearsay/events.h"
 #include "http/json.h"
@@ -42,7 +42,7 @@ Result<Fired> read_event(const std::string& body) {
 
 json::object view(const FiredEvent& fired) { return {{"time", fired.time.value}, {"crowded", fired.crowded}}; }
 
-class EventsApi final : public ServiceApi {
+class EventsApi final : public RouteGroup {
  public:
   explicit EventsApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -89,6 +89,6 @@ class EventsApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_events_api(Cluster& cluster) { return std::make_unique<EventsApi>(cluster); }
+std::unique_ptr<RouteGroup> make_events_api(Cluster& cluster) { return std::make_unique<EventsApi>(cluster); }
 
 }  // namespace hearsay::agent

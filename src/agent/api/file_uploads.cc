@@ -63,7 +63,7 @@ Result<UploadPlan> read_upload_plan(const std::string& body) {
   return read.map([&] { return plan; });
 }
 
-class FileUploadsApi final : public ServiceApi {
+class FileUploadsApi final : public RouteGroup {
  public:
   FileUploadsApi(Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {}
 
@@ -118,7 +118,7 @@ class FileUploadsApi final : public ServiceApi {
   }
 
   void keep_whole(const UploadPlan& plan, const std::string& body, const Reply& reply) {
-    files_.aside(
+    files_.in_background(
         [store = files_.engine()->store(), bytes = body] {
           return transfer::Upload::begin(store, bytes.size()).and_then([&](const auto& upload) {
             return upload->append(as_bytes(bytes)).and_then([&] { return upload->finish(); });
@@ -150,7 +150,7 @@ class FileUploadsApi final : public ServiceApi {
     }
     const std::string id = std::to_string(net::random_seed());
     running_.emplace(id, Running{plan, boost::asio::steady_timer(files_.loop())});
-    files_.aside(
+    files_.in_background(
         [store = files_.engine()->store(), size = plan.size] { return transfer::Upload::begin(store, size); },
         [this, id, reply](Result<std::unique_ptr<transfer::Upload>>& upload) {
           if (!upload) return give_up(id, upload.error(), reply);
@@ -168,21 +168,21 @@ class FileUploadsApi final : public ServiceApi {
     }
     running->received += request.body.size();
     const auto upload = std::move(running->upload);
-    files_.aside([upload, bytes = request.body] { return upload->append(as_bytes(bytes)); },
-                 [this, id, upload, reply](const Result<void>& done) {
-                   wait_for_more(id, upload);
-                   if (!done) return give_up(id, done.error(), reply);
-                   reply->respond(http::ok_json(json::object{{"received", running_.at(id).received}}));
-                 });
+    files_.in_background([upload, bytes = request.body] { return upload->append(as_bytes(bytes)); },
+                         [this, id, upload, reply](const Result<void>& done) {
+                           wait_for_more(id, upload);
+                           if (!done) return give_up(id, done.error(), reply);
+                           reply->respond(http::ok_json(json::object{{"received", running_.at(id).received}}));
+                         });
   }
 
   void finish(const http::Request& /*request*/, const std::string& id, const Reply& reply) {
     Running* running = find(id, reply);
     if (running == nullptr) return;
-    files_.aside([upload = running->upload] { return upload->finish(); },
-                 [this, plan = running->plan, reply](const Result<services::files::Record>& record) {
-                   announce(plan, record, reply);
-                 });
+    files_.in_background([upload = running->upload] { return upload->finish(); },
+                         [this, plan = running->plan, reply](const Result<services::files::Record>& record) {
+                           announce(plan, record, reply);
+                         });
     drop(id);
   }
 
@@ -253,7 +253,7 @@ class FileUploadsApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_file_uploads_api(Cluster& cluster, LocalFiles& files) {
+std::unique_ptr<RouteGroup> make_file_uploads_api(Cluster& cluster, LocalFiles& files) {
   return std::make_unique<FileUploadsApi>(cluster, files);
 }
 

@@ -29,7 +29,7 @@ json::object file_status_view(const FileStatus& status) {
           {"line", http::clean_text(status.line())}};
 }
 
-class FilesApi final : public ServiceApi {
+class FilesApi final : public RouteGroup {
  public:
   FilesApi(Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {}
 
@@ -137,7 +137,7 @@ class FilesApi final : public ServiceApi {
     }
     const services::files::Contents wanted = found->first;
     const std::uint64_t from = std::min(*offset, wanted.size);
-    files_.aside(
+    files_.in_background(
         [store = files_.engine()->store(), wanted, from] {
           auto bytes = store->read(wanted, static_cast<std::uint32_t>(from / kPiece), kFilePartBytes / kPiece);
           if (bytes) bytes->erase(0, from % kPiece);
@@ -186,7 +186,7 @@ Error lacks_signature(const std::string& name) {
           "name your private key with --key FILE"};
 }
 
-std::unique_ptr<ServiceApi> make_files_api(Cluster& cluster, LocalFiles& files) {
+std::unique_ptr<RouteGroup> make_files_api(Cluster& cluster, LocalFiles& files) {
   return std::make_unique<FilesApi>(cluster, files);
 }
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "hearsay/files.h"
 #include "services/files/view.h"
 
@@ -17,8 +17,8 @@ class LocalFiles;
 inline constexpr std::size_t kFilePartBytes = std::size_t{4} << 20;
 
 // The cluster and the files outlive the results.
-std::unique_ptr<ServiceApi> make_files_api(Cluster& cluster, LocalFiles& files);
-std::unique_ptr<ServiceApi> make_file_uploads_api(Cluster& cluster, LocalFiles& files);
+std::unique_ptr<RouteGroup> make_files_api(Cluster& cluster, LocalFiles& files);
+std::unique_ptr<RouteGroup> make_file_uploads_api(Cluster& cluster, LocalFiles& files);
 
 boost::json::object file_view(const FileInfo& file);
 services::files::Reader reader_of(const Cluster& cluster);

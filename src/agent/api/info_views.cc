@@ -113,7 +113,7 @@ json::object node_view(const NodeInfo& info, Now now) {
   json::array conflicts;
   for (const NameConflict& conflict : info.conflicts) conflicts.push_back(conflict_view(conflict));
   out["conflicts"] = std::move(conflicts);
-  for (const Told& service : info.services) {
+  for (const ServiceReport& service : info.services) {
     json::object own;
     add_fields(service, own);
     out[text_view(service.kind())] = std::move(own);
@@ -239,7 +239,7 @@ std::string metrics_text(const AgentFacts& facts, const Figures& figures) {
   out.add(numbers_of(info));
   out.add("cut_off", "1: most members failed within a minute; perhaps it is this node that is cut off",
           info.cut_off ? 1u : 0u);
-  for (const Told& service : info.services) {
+  for (const ServiceReport& service : info.services) {
     MetricFields fields(service.kind(), out);
     service.fields(fields);
   }

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <map>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "base/base64.h"
 #include "hearsay/keys.h"
@@ -182,7 +182,7 @@ json::object rotation_view(const std::string& fingerprint, const std::vector<Rot
   return out;
 }
 
-class KeysApi final : public ServiceApi {
+class KeysApi final : public RouteGroup {
  public:
   explicit KeysApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -258,6 +258,6 @@ class KeysApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_keys_api(Cluster& cluster) { return std::make_unique<KeysApi>(cluster); }
+std::unique_ptr<RouteGroup> make_keys_api(Cluster& cluster) { return std::make_unique<KeysApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -9,7 +9,7 @@
 #include "agent/api/kv_polls.h"
 #include "agent/api/kv_stream.h"
 #include "agent/api/kv_views.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
 #include "hearsay/kv.h"
@@ -113,7 +113,7 @@ std::string tag_of(std::string_view field) {
   return std::string(field);
 }
 
-class KvApi final : public ServiceApi {
+class KvApi final : public RouteGroup {
  public:
   explicit KvApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -360,6 +360,6 @@ class KvApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_kv_api(Cluster& cluster) { return std::make_unique<KvApi>(cluster); }
+std::unique_ptr<RouteGroup> make_kv_api(Cluster& cluster) { return std::make_unique<KvApi>(cluster); }
 
 }  // namespace hearsay::agent

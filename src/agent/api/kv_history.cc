@@ -4,7 +4,7 @@
 #include "agent/api/body.h"
 #include "agent/api/json_list.h"
 #include "agent/api/kv_views.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/text.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
@@ -37,7 +37,7 @@ http::BodyWriter values_writer(const std::string& key, NextItem values) {
   return json_with_list(json::object{{"key", http::clean_text(key)}}, "values", std::move(values));
 }
 
-class KvHistoryApi final : public ServiceApi {
+class KvHistoryApi final : public RouteGroup {
  public:
   explicit KvHistoryApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -98,7 +98,7 @@ class KvHistoryApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_kv_history_api(Cluster& cluster) {
+std::unique_ptr<RouteGroup> make_kv_history_api(Cluster& cluster) {
   return std::make_unique<KvHistoryApi>(cluster);
 }
 

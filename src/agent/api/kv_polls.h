@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "hearsay/kv.h"
 
 namespace hearsay::agent {

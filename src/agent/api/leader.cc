@@ -3,7 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
 #include "hearsay/leader.h"
@@ -60,7 +60,7 @@ Result<TakeLead> read_lead(const std::string& body) {
   return lead;
 }
 
-class LeaderApi final : public ServiceApi {
+class LeaderApi final : public RouteGroup {
  public:
   explicit LeaderApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -158,6 +158,6 @@ class LeaderApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_leader_api(Cluster& cluster) { return std::make_unique<LeaderApi>(cluster); }
+std::unique_ptr<RouteGroup> make_leader_api(Cluster& cluster) { return std::make_unique<LeaderApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -5,7 +5,7 @@
 #include "agent/api/body.h"
 #include "agent/api/filter_notes.h"
 #include "agent/api/json_list.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/tag_pattern.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
@@ -110,7 +110,7 @@ Result<Filter> read_filter(const http::Request& request) {
   return filter;
 }
 
-class MembersApi final : public ServiceApi {
+class MembersApi final : public RouteGroup {
  public:
   explicit MembersApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -239,6 +239,6 @@ class MembersApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_members_api(Cluster& cluster) { return std::make_unique<MembersApi>(cluster); }
+std::unique_ptr<RouteGroup> make_members_api(Cluster& cluster) { return std::make_unique<MembersApi>(cluster); }
 
 }  // namespace hearsay::agent

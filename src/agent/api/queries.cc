@@ -4,7 +4,7 @@
 
 #include "agent/api/body.h"
 #include "agent/api/filter_notes.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
@@ -134,7 +134,7 @@ class Listener {
   json::array said_;
 };
 
-class QueriesApi final : public ServiceApi {
+class QueriesApi final : public RouteGroup {
  public:
   explicit QueriesApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -165,6 +165,6 @@ class QueriesApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_queries_api(Cluster& cluster) { return std::make_unique<QueriesApi>(cluster); }
+std::unique_ptr<RouteGroup> make_queries_api(Cluster& cluster) { return std::make_unique<QueriesApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -3,7 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/text.h"
 #include "hearsay/ring.h"
 #include "http/json.h"
@@ -66,7 +66,7 @@ json::object owner_view(const Member& member) {
           {"status", name_of(member.status)}};
 }
 
-class RingApi final : public ServiceApi {
+class RingApi final : public RouteGroup {
  public:
   explicit RingApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -147,6 +147,6 @@ class RingApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_ring_api(Cluster& cluster) { return std::make_unique<RingApi>(cluster); }
+std::unique_ptr<RouteGroup> make_ring_api(Cluster& cluster) { return std::make_unique<RingApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -1,7 +1,7 @@
 // /v1/rtt: estimated round trips between members.
 #include <boost/json/value.hpp>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "hearsay/coordinates.h"
 #include "http/json.h"
 
@@ -12,7 +12,7 @@ namespace json = boost::json;
 
 std::int64_t microseconds(Duration duration) { return duration / std::chrono::microseconds(1); }
 
-class RttApi final : public ServiceApi {
+class RttApi final : public RouteGroup {
  public:
   explicit RttApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -62,6 +62,6 @@ class RttApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_rtt_api(Cluster& cluster) { return std::make_unique<RttApi>(cluster); }
+std::unique_ptr<RouteGroup> make_rtt_api(Cluster& cluster) { return std::make_unique<RttApi>(cluster); }
 
 }  // namespace hearsay::agent

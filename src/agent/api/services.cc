@@ -80,7 +80,7 @@ class CatalogueApi final : public ServicesApi {
     return all;
   }
 
-  void on_notice(const Told& notice) override {
+  void on_notice(const ServiceReport& notice) override {
     // The notice may be older than a request that waits, so its own version does not count.
     if (const auto* changed = notice.as<ServiceChanged>())
       news_.tell(changed->service, version_of(changed->service));

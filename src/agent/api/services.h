@@ -6,16 +6,16 @@
 #include <memory>
 #include <vector>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/checks/local_services.h"
 #include "hearsay/catalogue.h"
 
 namespace hearsay::agent {
 
-class ServicesApi : public ServiceApi {
+class ServicesApi : public RouteGroup {
  public:
   // Takes every notice of the node's services. ServiceChanged answers those who wait for it.
-  virtual void on_notice(const Told& notice) = 0;
+  virtual void on_notice(const ServiceReport& notice) = 0;
 };
 
 // Both must outlive it. Without `local`, requests about this agent's own instances are refused.

@@ -4,7 +4,7 @@
 
 #include "agent/api/body.h"
 #include "agent/api/json_list.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "base/base64.h"
 #include "hearsay/state.h"
@@ -127,7 +127,7 @@ json::object watch_view(const StateHolders& holders, const std::optional<Error>&
           {"error", error ? json::value(error_view(*error)) : json::value()}};
 }
 
-class StateApi final : public ServiceApi {
+class StateApi final : public RouteGroup {
  public:
   explicit StateApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -140,7 +140,7 @@ class StateApi final : public ServiceApi {
   }
 
   // Adds the changed values.
-  void add_to(const Told& notice, json::object& out) override {
+  void add_to(const ServiceReport& notice, json::object& out) override {
     const auto* changed = notice.as<StateChanged>();
     if (changed == nullptr) return;
     // Leaves out large values; the reader can ask for them.
@@ -244,6 +244,6 @@ class StateApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_state_api(Cluster& cluster) { return std::make_unique<StateApi>(cluster); }
+std::unique_ptr<RouteGroup> make_state_api(Cluster& cluster) { return std::make_unique<StateApi>(cluster); }
 
 }  // namespace hearsay::agent

@@ -130,7 +130,7 @@ json::object catch_up_view(const CatchUp& catch_up) {
   return out;
 }
 
-void add_fields(const Told& told, json::object& out) {
+void add_fields(const ServiceReport& told, json::object& out) {
   JsonFields fields(out);
   told.fields(fields);
 }
@@ -191,7 +191,7 @@ json::object member_view(const Member& member, Now now) {
 }
 
 std::string_view kind_of(const Notice& notice) {
-  if (const auto* told = std::get_if<Told>(&notice.body)) return told->kind();
+  if (const auto* told = std::get_if<ServiceReport>(&notice.body)) return told->kind();
   if (const auto* change = std::get_if<MemberChange>(&notice.body)) return name_of(change->what);
   if (std::holds_alternative<NameConflict>(notice.body)) return "conflict";
   if (std::holds_alternative<CommandDone>(notice.body)) return "command";
@@ -226,7 +226,7 @@ json::object notice_view(const Notice& notice) {
     out["link"] = link_view(link->link, notice.at);
   } else if (const auto* told = std::get_if<Explanation>(&notice.body)) {
     out["member"] = clean_text(told->member);
-  } else if (const auto* told_by_service = std::get_if<Told>(&notice.body)) {
+  } else if (const auto* told_by_service = std::get_if<ServiceReport>(&notice.body)) {
     add_fields(*told_by_service, out);
   } else if (const auto* catch_up = std::get_if<CatchUp>(&notice.body)) {
     out["catch_up"] = catch_up_view(*catch_up);

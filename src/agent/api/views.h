@@ -16,7 +16,7 @@ boost::json::object member_view(const Member& member, Now now);
 // The same for the stream of notices: {"at","kind","member","line",...}.
 boost::json::object notice_view(const Notice& notice);
 // Adds the fields of a service's notice. Bytes that are no text are also added in base64.
-void add_fields(const Told& told, boost::json::object& out);
+void add_fields(const ServiceReport& told, boost::json::object& out);
 boost::json::object link_view(const Link& link, Now now);
 boost::json::object conflict_view(const NameConflict& conflict);
 boost::json::object catch_up_view(const CatchUp& catch_up);

@@ -5,7 +5,7 @@
 #include <boost/json/value.hpp>
 
 #include "agent/api/body.h"
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/api/views.h"
 #include "http/json.h"
 
@@ -30,7 +30,7 @@ json::object zone_view(const ZoneInfo& zone, Now now) {
       {"fault_line", explain_fault(zone)}};
 }
 
-class ZonesApi final : public ServiceApi {
+class ZonesApi final : public RouteGroup {
  public:
   explicit ZonesApi(Cluster& cluster) : cluster_(cluster) {}
 
@@ -56,6 +56,6 @@ class ZonesApi final : public ServiceApi {
 
 }  // namespace
 
-std::unique_ptr<ServiceApi> make_zones_api(Cluster& cluster) { return std::make_unique<ZonesApi>(cluster); }
+std::unique_ptr<RouteGroup> make_zones_api(Cluster& cluster) { return std::make_unique<ZonesApi>(cluster); }
 
 }  // namespace hearsay::agent

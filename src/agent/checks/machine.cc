@@ -9,7 +9,7 @@
 
 #include "agent/checks/machine_figures.h"
 #include "agent/checks/machine_judge.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 #include "runtime/net/clock.h"
 
 namespace hearsay::agent {
@@ -102,8 +102,8 @@ struct Machine::Impl : std::enable_shared_from_this<Machine::Impl> {
   net::SystemClock clock;
   ClockJumps jumps;
   SteadyHealth memory;
-  net::Aside<DiskFigures> disk_reader;
-  net::Aside<SystemFigures> system_reader;
+  net::BackgroundTask<DiskFigures> disk_reader;
+  net::BackgroundTask<SystemFigures> system_reader;
 };
 
 Machine::Machine(boost::asio::io_context& loop, std::string disk, std::function<void()> changed)

@@ -37,7 +37,7 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
   void withdraw(const std::string& id);
 
  private:
-  struct Told {
+  struct SentInstance {
     ServiceInstance instance;
     std::uint64_t number = 0;
     bool was_refused = false;
@@ -50,7 +50,7 @@ class ServicePublisher : public std::enable_shared_from_this<ServicePublisher> {
   Cluster& cluster_;
   Log& log_;
   std::function<void(const std::string& id)> failed_;
-  std::map<std::string, Told> told_;
+  std::map<std::string, SentInstance> told_;
   std::uint64_t numbers_ = 0;
   Health health_ = Health::passing;
   std::optional<Health> told_health_;  // none: the key is not ours

@@ -301,7 +301,7 @@ void Server::stop(std::chrono::milliseconds grace, std::function<void()> done) {
   impl_->reads->end_all();
 }
 
-Told Server::figures() const {
+ServiceReport Server::figures() const {
   ConsulFigures figures = impl_->counted;
   figures.waiting = impl_->reads->waiting();
   figures.woken = impl_->reads->woken();

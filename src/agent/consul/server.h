@@ -72,7 +72,7 @@ class Server {
   void on_notice(const Notice& notice);
   // Answers waiting reads. Other requests may finish within `grace`. Then calls `done` once.
   void stop(std::chrono::milliseconds grace, std::function<void()> done);
-  Told figures() const;
+  ServiceReport figures() const;
 
   struct Impl;
 

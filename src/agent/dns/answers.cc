@@ -77,9 +77,9 @@ class DnsAnswering {
 
   void run() {
     if (lookup_.kind == DnsLookup::Kind::foreign) return answer_.set_code(dns::Code::refused);
-    if (!tell()) answer_.set_code(dns::Code::name_error);
+    if (!answer_question()) answer_.set_code(dns::Code::name_error);
     if (answer_.count(Section::answer) == aliases_without_address_ && !answer_.truncated())
-      tell_authority(Section::authority, zone_.negative_ttl);
+      write_soa(Section::authority, zone_.negative_ttl);
   }
 
  private:
@@ -96,20 +96,20 @@ class DnsAnswering {
     if (!fits) answer_.set_truncated();
     return fits;
   }
-  void tell_authority(Section section, std::uint32_t ttl);
-  void tell_domain();
+  void write_soa(Section section, std::uint32_t ttl);
+  void answer_domain();
   // These return whether the name exists.
-  bool tell();
-  bool tell_member(const std::string& datacenter);
-  bool tell_owner();
-  bool tell_service();
-  bool tell_addresses();
-  bool tell_places();
+  bool answer_question();
+  bool answer_member(const std::string& datacenter);
+  bool answer_reverse();
+  bool answer_service();
+  bool answer_addresses();
+  bool answer_srv();
   std::string name_of_service_at(const Address& machine);
   void sort_for_client(Picked& picked);
-  // Replaces what was told. False: not all fit. `with_addresses`: leaves room for the address of each.
-  using Told = std::vector<std::pair<const InstanceRecord*, dns::Answer::Place>>;
-  bool tell_targets(const Picked& picked, const DnsWeights& weights, bool with_addresses, Told& told);
+  // Replaces what was written. False: not all fit. `with_addresses`: leaves room for the address of each.
+  using SrvTargets = std::vector<std::pair<const InstanceRecord*, dns::Answer::Place>>;
+  bool write_srv_records(const Picked& picked, const DnsWeights& weights, bool with_addresses, SrvTargets& written);
   // `owners`: the names that are in the additional section already.
   void add_addresses_of_alias(const DnsAddresses& alias, dns::Answer::Place owner, std::set<std::string>& owners);
 
@@ -124,23 +124,23 @@ class DnsAnswering {
   std::size_t aliases_without_address_ = 0;  // in the answer section; their addresses have another type
 };
 
-bool DnsAnswering::tell() {
+bool DnsAnswering::answer_question() {
   const auto datacenter = directory_.pick_datacenter(lookup_.datacenter);
   if (!datacenter) return false;
   switch (lookup_.kind) {
     case DnsLookup::Kind::domain:
-      tell_domain();
+      answer_domain();
       return true;
     case DnsLookup::Kind::name_server:
     case DnsLookup::Kind::address:
-      tell_addresses();
+      answer_addresses();
       return true;
     case DnsLookup::Kind::member:
-      return tell_member(*datacenter) || directory_.has_member_below(lookup_.name, *datacenter);
+      return answer_member(*datacenter) || directory_.has_member_below(lookup_.name, *datacenter);
     case DnsLookup::Kind::service:
-      return tell_service();
+      return answer_service();
     case DnsLookup::Kind::owner:
-      return tell_owner();
+      return answer_reverse();
     case DnsLookup::Kind::datacenter:
       return directory_.pick_datacenter(lookup_.name).has_value() || directory_.has_datacenter_below(lookup_.name);
     case DnsLookup::Kind::branch:
@@ -152,14 +152,14 @@ bool DnsAnswering::tell() {
   return false;
 }
 
-void DnsAnswering::tell_authority(Section section, std::uint32_t ttl) {
+void DnsAnswering::write_soa(Section section, std::uint32_t ttl) {
   const std::string numbers = big_endian_text({unix_seconds_, 3600, 600, 86400, zone_.negative_ttl});
   answer_.add(section, lookup_.domain, Type::soa, ttl,
               {kNameServer, lookup_.domain, kHostmaster, lookup_.domain, numbers});
 }
 
-void DnsAnswering::tell_domain() {
-  if (wants(Type::soa)) tell_authority(Section::answer, zone_.ttl);
+void DnsAnswering::answer_domain() {
+  if (wants(Type::soa)) write_soa(Section::answer, zone_.ttl);
   if (!wants(Type::ns)) return;
   std::vector<std::pair<std::string, Address>> servers;
   for (const DnsMember* member : directory_.some_members(kOtherNameServers)) {
@@ -172,10 +172,10 @@ void DnsAnswering::tell_domain() {
   }
 }
 
-bool DnsAnswering::tell_member(const std::string& datacenter) {
+bool DnsAnswering::answer_member(const std::string& datacenter) {
   const DnsMember* member = directory_.member(lookup_.name, datacenter);
   if (member == nullptr) return false;
-  tell_addresses();
+  answer_addresses();
   if (!wants(Type::txt)) return true;
   for (const auto& [key, value] : member->tags) {
     if (!add(Type::txt, {text_data(key, value)})) break;
@@ -183,7 +183,7 @@ bool DnsAnswering::tell_member(const std::string& datacenter) {
   return true;
 }
 
-bool DnsAnswering::tell_owner() {
+bool DnsAnswering::answer_reverse() {
   const DnsMember* member = directory_.member_at(lookup_.address);
   const std::string name = member != nullptr ? directory_.name_of(member->name, member->address, member->datacenter)
                                              : name_of_service_at(lookup_.address);
@@ -203,13 +203,13 @@ std::string DnsAnswering::name_of_service_at(const Address& machine) {
   return services.empty() ? "" : dns_name_of(machine, services.front().datacenter);
 }
 
-bool DnsAnswering::tell_service() {
-  if (question_.type == Type::srv ? tell_places() : tell_addresses()) return true;
+bool DnsAnswering::answer_service() {
+  if (question_.type == Type::srv ? answer_srv() : answer_addresses()) return true;
   // Below "_tcp.DOMAIN" are names such as "_web._tcp.DOMAIN".
   return (lookup_.tag.empty() && lookup_.name.starts_with('_')) || resolution_.has_tag_below(lookup_);
 }
 
-bool DnsAnswering::tell_addresses() {
+bool DnsAnswering::answer_addresses() {
   const auto found = resolution_.resolve(lookup_);
   if (!found) return false;
   if (found->wait) {
@@ -254,7 +254,7 @@ void DnsAnswering::sort_for_client(Picked& picked) {
   std::ranges::transform(order, picked.begin(), &decltype(order)::value_type::second);
 }
 
-bool DnsAnswering::tell_places() {
+bool DnsAnswering::answer_srv() {
   Picked picked = resolution_.pick_instances(lookup_);
   std::size_t numbers = 0;
   for (const InstanceRecord* instance : picked) {
@@ -272,25 +272,25 @@ bool DnsAnswering::tell_places() {
   });
   if (picked.empty()) return false;
   const DnsWeights weights(picked);
-  Told told;
-  if (!tell_targets(picked, weights, false, told)) {
+  SrvTargets written;
+  if (!write_srv_records(picked, weights, false, written)) {
     answer_.set_truncated();
     // HAProxy takes its servers from a cut answer, too. A random part would replace them with each answer.
     sort_for_client(picked);
-    tell_targets(picked, weights, true, told);
-    picked.resize(told.size());
+    write_srv_records(picked, weights, true, written);
+    picked.resize(written.size());
     rng_.shuffle(std::span(picked));
-    tell_targets(picked, weights, true, told);
+    write_srv_records(picked, weights, true, written);
   }
   std::vector<bool> has_address(numbers);
-  for (const auto& [instance, target] : told) {
+  for (const auto& [instance, target] : written) {
     if (!instance->address.valid() || has_address[instance->same_target]) continue;
     has_address[instance->same_target] = true;
     answer_.add(Section::additional, target, type_of(instance->address), zone_.ttl,
                 {as_text(instance->address.ip_view())});
   }
   std::set<std::string> owners;
-  for (const auto& [instance, target] : told) {
+  for (const auto& [instance, target] : written) {
     if (instance->alias) add_addresses_of_alias(*aliases[instance->same_target], target, owners);
   }
   return true;
@@ -312,13 +312,14 @@ void DnsAnswering::add_addresses_of_alias(const DnsAddresses& alias, dns::Answer
     answer_.add(Section::additional, owner, type_of(address), zone_.ttl, {as_text(address.ip_view())});
 }
 
-bool DnsAnswering::tell_targets(const Picked& picked, const DnsWeights& weights, bool with_addresses, Told& told) {
+bool DnsAnswering::write_srv_records(const Picked& picked, const DnsWeights& weights, bool with_addresses,
+                                     SrvTargets& written) {
   constexpr std::uint16_t kPriority = 1;
   constexpr std::size_t kNumberBytes = 6;
   std::size_t address_bytes = 0;
   answer_.clear();
-  told.clear();
-  told.reserve(picked.size());
+  written.clear();
+  written.reserve(picked.size());
   for (const InstanceRecord* instance : picked) {
     const auto numbers = big_endian<3>({kPriority, weights.of(*instance), instance->port});
     const std::string_view domain = instance->inside ? lookup_.domain : std::string_view();
@@ -331,7 +332,7 @@ bool DnsAnswering::tell_targets(const Picked& picked, const DnsWeights& weights,
                      {{numbers.data(), numbers.size()}, instance->target, domain})) {
       return false;
     }
-    told.emplace_back(instance, answer_.data_place() + kNumberBytes);
+    written.emplace_back(instance, answer_.data_place() + kNumberBytes);
   }
   return true;
 }

@@ -138,6 +138,6 @@ DnsApi::~DnsApi() = default;
 
 void DnsApi::on_notice(const Notice& notice) { impl_->directory.on_notice(notice); }
 Address DnsApi::bound() const { return impl_->server->bound(); }
-Told DnsApi::figures() const { return DnsFigures{impl_->server->counters()}; }
+ServiceReport DnsApi::figures() const { return DnsFigures{impl_->server->counters()}; }
 
 }  // namespace hearsay::agent

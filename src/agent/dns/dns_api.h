@@ -56,7 +56,7 @@ class DnsApi {
   // REQUIRES: gets all notices of the node. Otherwise, answers about members become outdated.
   void on_notice(const Notice& notice);
   Address bound() const;
-  Told figures() const;
+  ServiceReport figures() const;
 
  private:
   struct Impl;

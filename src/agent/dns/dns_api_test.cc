@@ -216,7 +216,7 @@ TEST_F(DnsApiTest, figures_count_the_questions) {
   start();
   answers("n1.node.consul", Type::a);
   answers("n9.node.consul", Type::a);
-  const Told told = api_->figures();
+  const ServiceReport told = api_->figures();
   EXPECT_EQ(told.kind(), "dns");
   EXPECT_EQ(told.as<DnsFigures>()->datagrams, 2u);
   EXPECT_EQ(told.as<DnsFigures>()->unknown, 1u);

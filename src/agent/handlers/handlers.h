@@ -34,7 +34,7 @@ namespace hearsay::agent {
 // Belongs to the loop's thread.
 class Handlers : public std::enable_shared_from_this<Handlers> {
  public:
-  using Tell = std::function<void(Told)>;
+  using Tell = std::function<void(ServiceReport)>;
   // All programs also get this environment. The cluster must outlive this object.
   Handlers(boost::asio::io_context& loop, Cluster& cluster, Environment environment, Tell tell)
       : loop_(loop), cluster_(cluster), environment_(std::move(environment)), tell_(std::move(tell)) {}

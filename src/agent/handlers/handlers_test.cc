@@ -44,10 +44,12 @@ class HandlersTest : public testing::Test {
  protected:
   HandlersTest() : directory_(testing::TempDir() + "handlers." + std::to_string(::getpid())) {
     std::filesystem::create_directories(directory_);
-    handlers_ = std::make_shared<Handlers>(loop_, cluster_, Environment{{"OUT", file()}}, [this](const Told& told) {
-      if (told.as<HandlerEnded>() != nullptr) ++ended_;
-      if (told.as<HandlerWarning>() != nullptr) warnings_.push_back(told.line());
-    });
+    handlers_ = std::make_shared<Handlers>(loop_, cluster_, Environment{{"OUT", file()}},
+                                           [this](const ServiceReport& told) {
+                                             if (told.as<HandlerEnded>() != nullptr) ++ended_;
+                                             if (told.as<HandlerWarning>() != nullptr)
+                                               warnings_.push_back(told.line());
+                                           });
   }
   ~HandlersTest() override { std::filesystem::remove_all(directory_); }
 

@@ -8,7 +8,7 @@
 
 #include "agent/handlers/handlers.h"
 #include "agent/log/log.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
 
@@ -26,7 +26,7 @@ class NewsFile {
   std::string path() const { return data_dir_ + "/news.json"; }
   const std::string data_dir_;
   Log& log_;
-  net::Aside<Result<void>> writer_;
+  net::BackgroundTask<Result<void>> writer_;
 };
 
 }  // namespace hearsay::agent

@@ -77,7 +77,7 @@ Elector::Answer Elector::ask(const std::string& address) {
 }
 
 Elector::Answer Elector::campaign(Time asked, const std::string& address) {
-  const auto lease = lease_.id == 0 ? etcd_.grant(election_.lease) : etcd_.keep(lease_.id);
+  const auto lease = lease_.id == 0 ? etcd_.grant(election_.lease) : etcd_.renew(lease_.id);
   if (!lease) return Failure(lease.error());
   lease_ = lease->lasts == Duration{} ? Etcd::Lease{} : *lease;
   if (lease_.id == 0) return std::nullopt;  // it has expired; the next turn requests another one

@@ -229,7 +229,7 @@ Result<Etcd::Lease> Etcd::grant(Duration lasts) {
   return lease_of(*answer);
 }
 
-Result<Etcd::Lease> Etcd::keep(std::int64_t lease) {
+Result<Etcd::Lease> Etcd::renew(std::int64_t lease) {
   const auto answer = call("lease/keepalive", {{"ID", std::to_string(lease)}});
   if (!answer) return Failure(answer.error());
   const json::object* result = inner(*answer, "result");

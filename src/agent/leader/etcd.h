@@ -41,7 +41,7 @@ class Etcd {
     Duration lasts{};  // as etcd says; zero: it is over
   };
   Result<Lease> grant(Duration lasts);
-  Result<Lease> keep(std::int64_t lease);
+  Result<Lease> renew(std::int64_t lease);
   Result<void> revoke(std::int64_t lease);
 
   struct Entry {

@@ -13,7 +13,7 @@ constexpr std::chrono::hours kWithoutEnd{24 * 365 * 100};
 }  // namespace
 
 VoteFiles::VoteFiles(boost::asio::io_context& loop, std::string data_dir, std::string member)
-    : data_dir_(std::move(data_dir)), member_(std::move(member)), aside_(loop) {}
+    : data_dir_(std::move(data_dir)), member_(std::move(member)), task_(loop) {}
 
 void VoteFiles::load(const std::string& election, Done done) {
   push({[file = disk::VoteFile(data_dir_, election, member_)] { return file.load(); }, std::move(done)});
@@ -33,7 +33,7 @@ void VoteFiles::push(Job job) {
 }
 
 void VoteFiles::run_first() {
-  aside_.run(jobs_.front().work, kWithoutEnd, [this](const std::optional<Found>& found) {
+  task_.run(jobs_.front().work, kWithoutEnd, [this](const std::optional<Found>& found) {
     const Done done = std::move(jobs_.front().done);
     jobs_.pop_front();
     if (!jobs_.empty()) run_first();

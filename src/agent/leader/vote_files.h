@@ -10,7 +10,7 @@
 #include <string>
 
 #include "hearsay/voting.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
 
@@ -36,7 +36,7 @@ class VoteFiles {
   std::string data_dir_;
   std::string member_;
   std::deque<Job> jobs_;  // the first one runs
-  net::Aside<Found> aside_;
+  net::BackgroundTask<Found> task_;
 };
 
 }  // namespace hearsay::agent

@@ -85,7 +85,7 @@ void VotedElections::join(Entry& entry, std::optional<KeptVote> kept) {
                });
 }
 
-void VotedElections::keep(const KeepVote& keep) {
+void VotedElections::save_vote(const KeepVote& keep) {
   if (!files_) return;
   files_->save(keep.name, keep.vote, [this, name = keep.name, number = keep.number](const VoteFiles::Found& saved) {
     cluster_.ask(VoteKept{name, number, saved ? "" : describe(saved.error())});

@@ -29,7 +29,7 @@ class VotedElections : public std::enable_shared_from_this<VotedElections> {
 
   // Ignores elections in etcd. A leader goes on leading through a change.
   void configure(const std::vector<Election>& elections);
-  void keep(const KeepVote& keep);
+  void save_vote(const KeepVote& keep);
   // Resigns, so that the next leader need not wait until the lease ends. The agent goes on voting, because that
   // leader may need its vote. Then calls `done` on the loop.
   void stop(std::function<void()> done);

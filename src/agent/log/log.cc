@@ -140,7 +140,7 @@ LogLevel level_of(const Notice& notice) {
   if (const auto* zone = notice.as<ZoneChanged>()) return zone->cut_off ? LogLevel::warning : LogLevel::info;
   if (const auto* leader = notice.as<LeaderChanged>())
     return leader->leader.leads() && leader->leader.rival.empty() ? LogLevel::info : LogLevel::warning;
-  if (std::holds_alternative<Told>(notice.body) || std::holds_alternative<PartOfAnswer>(notice.body))
+  if (std::holds_alternative<ServiceReport>(notice.body) || std::holds_alternative<PartOfAnswer>(notice.body))
     return LogLevel::debug;
   if (std::holds_alternative<Defunct>(notice.body)) return LogLevel::error;
   return LogLevel::warning;

@@ -5,7 +5,7 @@
 namespace hearsay::agent {
 
 LocalFiles::LocalFiles(boost::asio::io_context& loop, Host& host, const AgentConfig& config, Log& log,
-                       std::function<void(Told)> tell)
+                       std::function<void(ServiceReport)> tell)
     : loop_(loop), signers_(config.node.kv.signers) {
   if (!config.files_enabled) {
     why_not_ = {Errc::wrong_state, "this agent holds no files: files.enabled is false", "ask another agent"};

@@ -21,7 +21,7 @@ class LocalFiles {
  public:
   // If the directory cannot be used, that is logged, and the agent runs without files. `tell` gets notices.
   LocalFiles(boost::asio::io_context& loop, Host& host, const AgentConfig& config, Log& log,
-             std::function<void(Told)> tell);
+             std::function<void(ServiceReport)> tell);
   ~LocalFiles();
   LocalFiles(const LocalFiles&) = delete;
   LocalFiles& operator=(const LocalFiles&) = delete;
@@ -36,7 +36,7 @@ class LocalFiles {
   // Runs `work` on another thread, then `then` with its result on the loop. `then` never leaves the loop's thread.
   // REQUIRES: engine()
   template <class Work, class Then>
-  void aside(Work work, Then then) {
+  void in_background(Work work, Then then) {
     const auto result = std::make_shared<std::optional<decltype(work())>>();
     const std::uint64_t number = ++numbers_;
     waiting_->emplace(number, [result, then = std::move(then)] { then(**result); });

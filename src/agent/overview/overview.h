@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/overview/reach.h"
 #include "agent/overview/shared_answers.h"
 #include "agent/overview/spread.h"

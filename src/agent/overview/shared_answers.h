@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/service_api.h"
+#include "agent/api/route_group.h"
 #include "agent/overview/asking.h"
 
 namespace hearsay::agent::overview {

@@ -88,7 +88,7 @@ Timeline::Timeline(WallTime started)
     : started_(started),
       run_(fmt::format("{:x}-", ms_of(started.time_since_epoch()))),
       complete_since_(started),
-      shelves_{Shelf{kMemberNoticeBytesMax}, Shelf{kOtherNoticeBytesMax}} {}
+      categories_{Category{kMemberNoticeBytesMax}, Category{kOtherNoticeBytesMax}} {}
 
 std::optional<Timeline::Entry> Timeline::add(const Notice& notice, std::optional<Status> before) {
   const std::string_view kind = kind_of(notice);
@@ -104,19 +104,19 @@ std::optional<Timeline::Entry> Timeline::add(const Notice& notice, std::optional
                    {"line", shortened(describe(notice))}};
   add_subject(notice, before, out);
   Entry entry{"notice", id, json::serialize(out)};
-  Shelf& shelf = shelves_[*group == Group::joins || *group == Group::verdicts ? 0 : 1];
-  shelf.notices.push_back({last_, notice.at.wall, entry.json});
-  shelf.bytes += entry.json.size() + kKeptOverheadBytes;
-  while (shelf.bytes > shelf.bytes_max) forget_oldest(shelf);
+  Category& category = categories_[*group == Group::joins || *group == Group::verdicts ? 0 : 1];
+  category.notices.push_back({last_, notice.at.wall, entry.json});
+  category.bytes += entry.json.size() + kKeptOverheadBytes;
+  while (category.bytes > category.bytes_max) forget_oldest(category);
   return entry;
 }
 
-void Timeline::forget_oldest(Shelf& shelf) {
-  const Kept& oldest = shelf.notices.front();
+void Timeline::forget_oldest(Category& category) {
+  const Kept& oldest = category.notices.front();
   forgotten_ = std::max(forgotten_, oldest.number);
   complete_since_ = std::max(complete_since_, oldest.at);
-  shelf.bytes -= oldest.json.size() + kKeptOverheadBytes;
-  shelf.notices.pop_front();
+  category.bytes -= oldest.json.size() + kKeptOverheadBytes;
+  category.notices.pop_front();
 }
 
 Timeline::Entry Timeline::add_sample(const NodeInfo& info, WallTime at) {
@@ -139,8 +139,8 @@ Timeline::Entry Timeline::add_sample(const NodeInfo& info, WallTime at) {
     const std::uint64_t oldest = samples_.front().number;
     samples_.pop_front();
     forgotten_ = std::max(forgotten_, oldest);
-    for (Shelf& shelf : shelves_) {
-      while (!shelf.notices.empty() && shelf.notices.front().number < oldest) forget_oldest(shelf);
+    for (Category& category : categories_) {
+      while (!category.notices.empty() && category.notices.front().number < oldest) forget_oldest(category);
     }
   }
   return entry_of(sample);
@@ -167,8 +167,8 @@ Timeline::Rest Timeline::after(std::string_view id) const {
     }
   }
   std::map<std::uint64_t, Entry> in_order;
-  for (const Shelf& shelf : shelves_) {
-    for (const Kept& kept : shelf.notices) {
+  for (const Category& category : categories_) {
+    for (const Kept& kept : category.notices) {
       if (kept.number > seen) in_order.emplace(kept.number, Entry{"notice", id_of(kept.number), kept.json});
     }
   }

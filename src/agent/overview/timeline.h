@@ -54,7 +54,7 @@ class Timeline {
     WallTime at{};
     std::string json;
   };
-  struct Shelf {
+  struct Category {
     std::size_t bytes_max = 0;
     std::size_t bytes = 0;
     std::deque<Kept> notices{};
@@ -70,14 +70,14 @@ class Timeline {
 
   std::string id_of(std::uint64_t number) const { return run_ + std::to_string(number); }
   Entry entry_of(const Sample& sample) const;
-  void forget_oldest(Shelf& shelf);
+  void forget_oldest(Category& category);
 
   WallTime started_;
   std::string run_;  // the beginning of all ids
   std::uint64_t last_ = 0;
   std::uint64_t forgotten_ = 0;  // the highest number that is gone
   WallTime complete_since_;
-  std::array<Shelf, 2> shelves_;  // about members; the rest
+  std::array<Category, 2> categories_;  // about members; the rest
   std::deque<Sample> samples_;
   // At the last sample, and since then.
   Clock::time_point sampled_ = Clock::now();

@@ -16,7 +16,7 @@
 #include "agent/process/signals.h"
 #include "agent/process/systemd.h"
 #include "agent/text.h"
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 namespace hearsay::agent {
 namespace {
@@ -202,7 +202,7 @@ class Process {
   asio::steady_timer trim_{loop_};
   Systemd systemd_;
   const std::string log_path_ = log_file_path();
-  net::Aside<Result<void>> log_opener_{loop_};
+  net::BackgroundTask<Result<void>> log_opener_{loop_};
   std::unique_ptr<Agent> agent_;
   [[maybe_unused]] std::int64_t least_unused_ = 0;  // since the last trim
   [[maybe_unused]] std::chrono::steady_clock::time_point next_trim_{};

@@ -78,7 +78,7 @@ struct Describer {
     if (!done.error) return head + "done value=" + std::to_string(done.value);
     return head + "failed " + name_of(done.error->code) + ": " + done.error->cause;
   }
-  std::string operator()(const Told& told) const { return told.line(); }
+  std::string operator()(const ServiceReport& told) const { return told.line(); }
   std::string operator()(const PartOfAnswer& part) const {
     return "command " + std::to_string(part.id.value) + " has a part of its answer";
   }

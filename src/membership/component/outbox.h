@@ -201,7 +201,7 @@ class Outbox {
     return call;
   }
   void save_kv(Now now, std::shared_ptr<const KvToKeep> what) {
-    put(SaveKv{Notify{{now, Told(KeepKv{what})}}, std::move(what)});
+    put(SaveKv{Notify{{now, ServiceReport(KeepKv{what})}}, std::move(what)});
   }
   void notify(Notice notice) { put(std::move(notice)); }
   // Makes the node join these peers, without the notices that a command of the application causes.

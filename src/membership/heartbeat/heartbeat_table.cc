@@ -20,7 +20,7 @@ component::Peer peer_at(const Address& address) { return {address, true, broadca
 
 }  // namespace
 
-Ruling rule(const Told& told, const Held& held) {
+Ruling rule(const Received& told, const Held& held) {
   const bool down = !table::is_up(held.verdict);
   if (told.first_hand && !told.left) {
     const bool over = told.generation == held.generation &&

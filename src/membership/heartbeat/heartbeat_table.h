@@ -25,7 +25,7 @@
 namespace hearsay::heartbeat {
 
 // What a message says about a member, and what we hold.
-struct Told {
+struct Received {
   Incarnation generation;
   std::uint64_t heartbeat = 0;
   std::uint32_t facts = 0;
@@ -49,7 +49,7 @@ enum class Ruling : std::uint8_t {
   tell_it,     // it runs in a generation that is over, or began its counter anew: tell it
   left,        // it has left
 };
-Ruling rule(const Told& told, const Held& held);
+Ruling rule(const Received& told, const Held& held);
 
 // The replay window: which of a member's messages have arrived.
 struct Window {

@@ -10,8 +10,8 @@ using table::Verdict;
 TEST(HeartbeatRules, each_word_is_ruled_by_what_is_held) {
   struct Row {
     const char* rule;
-    Told told;  // generation, heartbeat, facts, left, has facts, first hand
-    Held held;  // generation, heartbeat, facts, verdict
+    Received told;  // generation, heartbeat, facts, left, has facts, first hand
+    Held held;      // generation, heartbeat, facts, verdict
     Ruling ruling;
   };
   const Row table[] = {

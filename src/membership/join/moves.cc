@@ -47,8 +47,9 @@ Moves::Entry Moves::find(std::string_view name) {
 }
 
 bool Moves::was_told(const Context& context, std::string_view name) const {
-  return std::ranges::any_of(
-      told_, [&](const Told& told) { return told.name == name && context.now.steady - told.at < kToldPause; });
+  return std::ranges::any_of(told_, [&](const ReportedConflict& told) {
+    return told.name == name && context.now.steady - told.at < kToldPause;
+  });
 }
 
 bool Moves::on_join(Context& context, const Origin& origin, const table::AliveClaim& newcomer) {

@@ -116,7 +116,7 @@ class Moves {
   std::vector<Move> moves_;
   std::deque<Move> ended_;  // claims point here until all components have seen them
   // Conflicts reported lately. Two nodes with one name cause a new one with every packet.
-  struct Told {
+  struct ReportedConflict {
     std::string name;
     Time at{};
     template <class Archive>
@@ -124,7 +124,7 @@ class Moves {
       archive(name, at);
     }
   };
-  std::vector<Told> told_;
+  std::vector<ReportedConflict> told_;
   std::size_t next_told_ = 0;
 };
 

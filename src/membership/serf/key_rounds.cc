@@ -206,7 +206,7 @@ void KeyRounds::name_left_out(Context& context, const KeyStep& step) {
   for (const std::string& name : run_->unsaved) add(name, kUnsaved);
   if (notice.members.empty()) return;
   context.out.notify({context.now, Warning{notice.line()}});
-  context.out.notify({context.now, Told(std::move(notice))});
+  context.out.notify({context.now, ServiceReport(std::move(notice))});
 }
 
 void KeyRounds::on_asked(Context& context, const KeyStep& step, KeyAnswers answers) {

@@ -44,7 +44,7 @@ void Correct::tell(Context& context, const Outcome& outcome) {
   const Duration interval = context.config.swim.probe_interval;
   // Just after a death, alive messages from before it are still on their way.
   if (context.now.steady - row.verdict_since < interval) return;
-  const bool told = std::ranges::any_of(told_, [&](const Told& entry) {
+  const bool told = std::ranges::any_of(told_, [&](const SentCorrection& entry) {
     return entry.member == outcome.member && context.now.steady - entry.at < interval;
   });
   // All slots were used in this interval. The member is told after its next alive message.

@@ -36,7 +36,7 @@ class Correct {
   }
 
  private:
-  struct Told {
+  struct SentCorrection {
     MemberId member;
     Time at{};
     template <class Archive>
@@ -59,7 +59,7 @@ class Correct {
 
   base::Rng rng_;
   PushPull* push_pull_;
-  std::array<Told, 32> told_{};  // latest members told; each at most once per probe interval
+  std::array<SentCorrection, 32> told_{};  // latest members told; each at most once per probe interval
   std::size_t next_ = 0;
   std::vector<Unheard> unheard_;
   Time hearing_ = kNever;

@@ -508,7 +508,7 @@ Result<void> KvFile::open_to_write() {
   return {};
 }
 
-Result<void> KvFile::keep(const KvToKeep& what) {
+Result<void> KvFile::write(const KvToKeep& what) {
   if (writer_ == nullptr) {
     if (auto opened = open_to_write(); !opened) return opened;
   }

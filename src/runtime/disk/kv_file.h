@@ -34,12 +34,12 @@ class KvFile {
   KvFile& operator=(const KvFile&) = delete;
 
   // Reads everything that was saved. Errors: invalid_argument (damaged; put the file aside), wrong_state (made by a
-  // later version), timed_out (locked by another program), io. REQUIRES: called before keep().
+  // later version), timed_out (locked by another program), io. REQUIRES: called before write().
   Result<Pieces> load();
   // Returns after everything is on the disk. Errors: as above; then nothing of `what` is saved, and the old
   // contents stay.
-  Result<void> keep(const KvToKeep& what);
-  // A warning for the log, to call after keep(): what to do so that the file does not grow without end. Each
+  Result<void> write(const KvToKeep& what);
+  // A warning for the log, to call after write(): what to do so that the file does not grow without end. Each
   // warning is given once; empty: nothing new.
   std::string take_warning() { return std::exchange(warning_, {}); }
 

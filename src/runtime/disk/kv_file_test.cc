@@ -85,7 +85,7 @@ TEST_F(KvFileTest, what_was_kept_is_there_in_the_next_life) {
     KvFile file(path_, "data_dir");
     EXPECT_THAT(file.load().value(), IsEmpty());
     EXPECT_FALSE(fs::exists(path_)) << "there is nothing to keep";
-    ASSERT_TRUE(file.keep({1, 9, entries, {}, {kKnown}}));
+    ASSERT_TRUE(file.write({1, 9, entries, {}, {kKnown}}));
   }
   const KvToKeep back = kept();
   EXPECT_EQ(back.entries, entries);
@@ -95,22 +95,22 @@ TEST_F(KvFileTest, what_was_kept_is_there_in_the_next_life) {
 
 TEST_F(KvFileTest, the_latest_counts_and_what_is_forgotten_is_gone) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1"), entry("b", "1"), entry("c", "1")}, {}, {kKnown}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1"), entry("b", "1"), entry("c", "1")}, {}, {kKnown}}));
   const KnownKv more{kKnown.writer, kKnown.life, 5, {}};
   const KnownKv other_life{kKnown.writer, 8, 5, {}};
-  ASSERT_TRUE(file.keep({2, 4, {entry("a", "2", 2)}, {"b", "never there"}, {more, other_life}}));
+  ASSERT_TRUE(file.write({2, 4, {entry("a", "2", 2)}, {"b", "never there"}, {more, other_life}}));
   EXPECT_EQ(kept().entries, (std::vector{entry("a", "2", 2), entry("c", "1")}));
   EXPECT_THAT(kept().known, ElementsAre(more, other_life));
   EXPECT_EQ(kept().life, 4u);
 }
 
 TEST_F(KvFileTest, entries_are_counted_again_after_an_older_release_has_written) {
-  ASSERT_TRUE(KvFile(path_, "data_dir").keep({1, 4, {entry("a", "1"), entry("b", "1"), entry("c", "1")}, {}, {}}));
+  ASSERT_TRUE(KvFile(path_, "data_dir").write({1, 4, {entry("a", "1"), entry("b", "1"), entry("c", "1")}, {}, {}}));
   ASSERT_EQ(as_others("UPDATE meta SET sum = CAST(sum AS INTEGER); DELETE FROM entries WHERE key = 'a'"), "");
   {
     KvFile file(path_, "data_dir");
     ASSERT_EQ(joined(file.load().value()).entries.size(), 2u);
-    ASSERT_TRUE(file.keep({1, 4, {entry("b", "2", 2)}, {}, {}}));
+    ASSERT_TRUE(file.write({1, 4, {entry("b", "2", 2)}, {}, {}}));
   }
   EXPECT_EQ(kept().entries.size(), 2u);
   ASSERT_EQ(as_others("DELETE FROM entries WHERE key = 'b'"), "");
@@ -134,20 +134,20 @@ TEST_F(KvFileTest, former_values_are_kept_until_they_are_forgotten) {
     return text;
   };
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 9, {}, {}, {}, former}));
+  ASSERT_TRUE(file.write({1, 9, {}, {}, {}, former}));
   EXPECT_EQ(in_text(kept().former), in_text(former));
-  ASSERT_TRUE(file.keep({1, 9, {}, {}, {}, {}, {1, 2, 5}}));
+  ASSERT_TRUE(file.write({1, 9, {}, {}, {}, {}, {1, 2, 5}}));
   EXPECT_EQ(in_text(kept().former), in_text({former[2]}));
   as_others("UPDATE former SET value = 'x'");
   EXPECT_FALSE(KvFile(path_, "data_dir").load());
 }
 
 TEST_F(KvFileTest, a_file_of_a_version_that_kept_no_former_values_is_read) {
-  ASSERT_TRUE(KvFile(path_, "data_dir").keep({1, 9, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(KvFile(path_, "data_dir").write({1, 9, {entry("a", "1")}, {}, {}}));
   as_others("DROP TABLE former");
   KvFile file(path_, "data_dir");
   EXPECT_EQ(joined(file.load().value()).entries.size(), 1u);
-  ASSERT_TRUE(file.keep({1, 9, {}, {}, {}, {{1, {"a", "0", {7, "n1", 3}}}}}));
+  ASSERT_TRUE(file.write({1, 9, {}, {}, {}, {{1, {"a", "0", {7, "n1", 3}}}}}));
   EXPECT_EQ(kept().former.size(), 1u);
 }
 
@@ -158,7 +158,7 @@ TEST_F(KvFileTest, much_comes_in_pieces) {
   for (std::size_t i = 0; i <= KvFile::kPieceBytes / kKvValueBytesMax; ++i)
     many.entries.push_back(entry("x" + std::to_string(i), std::string(kKvValueBytesMax, 'v')));
   many.known = {kKnown};
-  ASSERT_TRUE(file.keep(many));
+  ASSERT_TRUE(file.write(many));
   const auto pieces = KvFile(path_, "data_dir").load().value();
   EXPECT_EQ(pieces.size(), 3u);
   EXPECT_EQ(joined(pieces).entries.size(), many.entries.size());
@@ -167,7 +167,7 @@ TEST_F(KvFileTest, much_comes_in_pieces) {
 
 TEST_F(KvFileTest, only_its_owner_may_read_it) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1")}, {}, {}}));
   for (const auto& each : fs::directory_iterator(directory_))
     EXPECT_EQ(each.status().permissions(), fs::perms::owner_read | fs::perms::owner_write) << each.path();
 }
@@ -176,7 +176,7 @@ TEST_F(KvFileTest, only_its_owner_may_read_it) {
 TEST_F(KvFileTest, a_crash_leaves_all_that_was_kept) {
   KvFile file(path_, "data_dir");
   for (std::uint64_t i = 1; i <= 3; ++i) {
-    ASSERT_TRUE(file.keep({i, 0, {entry("a" + std::to_string(i), "1")}, {}, {}}));
+    ASSERT_TRUE(file.write({i, 0, {entry("a" + std::to_string(i), "1")}, {}, {}}));
     const fs::path copy = directory_ / "copy.db";
     fs::copy(path_, copy, fs::copy_options::overwrite_existing);
     fs::copy(path_.string() + "-wal", copy.string() + "-wal", fs::copy_options::overwrite_existing);
@@ -187,18 +187,18 @@ TEST_F(KvFileTest, a_crash_leaves_all_that_was_kept) {
 
 TEST_F(KvFileTest, others_read_and_copy_it_meanwhile) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1", std::uint64_t{1'700'000'000'000} << 16)}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1", std::uint64_t{1'700'000'000'000} << 16)}, {}, {}}));
   EXPECT_EQ(as_others("SELECT key, value, writer, datetime(time / 65536000, 'unixepoch') FROM entries"),
             "a|1|n1|2023-11-14 22:13:20|");
   const fs::path copy = directory_ / "copy.db";
   EXPECT_EQ(as_others("VACUUM INTO '" + copy.string() + "'"), "");
-  ASSERT_TRUE(file.keep({2, 0, {entry("b", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({2, 0, {entry("b", "1")}, {}, {}}));
   EXPECT_EQ(kept(copy).entries.size(), 1u);
   EXPECT_EQ(kept().entries.size(), 2u);
 }
 
 TEST_F(KvFileTest, what_others_changed_is_not_taken_for_ours) {
-  KvFile(path_, "data_dir").keep({1, 0, {entry("a", "1")}, {}, {kKnown}});
+  KvFile(path_, "data_dir").write({1, 0, {entry("a", "1")}, {}, {kKnown}});
   const fs::path whole = directory_ / "whole.db";
   fs::copy(path_, whole);
   for (const char* sql :
@@ -217,7 +217,7 @@ TEST_F(KvFileTest, what_others_changed_is_not_taken_for_ours) {
 
 // All later versions must read the files of released ones.
 TEST_F(KvFileTest, the_checksum_of_a_row_is_for_ever) {
-  KvFile(path_, "data_dir").keep({1, 5, {entry("a", "1")}, {}, {}});
+  KvFile(path_, "data_dir").write({1, 5, {entry("a", "1")}, {}, {}});
   EXPECT_EQ(as_others("SELECT sum FROM entries"), "-8882300413413948283|");
 }
 
@@ -227,7 +227,7 @@ TEST_F(KvFileTest, a_damaged_file_is_never_half_used) {
   for (int i = 0; i < 300; ++i)
     what.entries.push_back(entry("app/" + std::to_string(1000 + i), std::string(40, 'v')));
   what.entries.push_back(entry("large", std::string(9000, 'v')));
-  KvFile(path_, "data_dir").keep(what);
+  KvFile(path_, "data_dir").write(what);
   std::string whole;
   {
     std::ifstream file(path_, std::ios::binary);
@@ -270,7 +270,7 @@ TEST_F(KvFileTest, a_damaged_file_is_never_half_used) {
 }
 
 TEST_F(KvFileTest, a_file_of_a_later_version_is_left_alone) {
-  KvFile(path_, "data_dir").keep({1, 5, {entry("a", "1")}, {}, {}});
+  KvFile(path_, "data_dir").write({1, 5, {entry("a", "1")}, {}, {}});
   ASSERT_EQ(as_others("INSERT INTO meta VALUES (2, 5, -6991854167913026775)"), "");
   const auto loaded = KvFile(path_, "data_dir").load();
   ASSERT_FALSE(loaded);
@@ -303,57 +303,57 @@ TEST_F(KvFileTest, a_file_that_could_not_be_made_is_not_a_lost_one) {
   KvFile file(path_, "data_dir");
   for (const rlim_t bytes : {0u, 4096u, 30000u}) {
     const SmallFiles limit(bytes);
-    const auto refused = file.keep({1, 0, {entry("a", std::string(40000, 'v'))}, {}, {}});
+    const auto refused = file.write({1, 0, {entry("a", std::string(40000, 'v'))}, {}, {}});
     ASSERT_FALSE(refused);
     EXPECT_THAT(refused.error().cure, HasSubstr("LimitFSIZE")) << bytes;
     EXPECT_TRUE(KvFile(path_, "data_dir").load()) << bytes;
   }
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1")}, {}, {}}));
   EXPECT_EQ(kept().entries.size(), 1u);
 }
 
 TEST_F(KvFileTest, what_the_disk_refuses_is_not_kept_in_part) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1")}, {}, {}}));
   KvToKeep much{2, 0, {}, {}, {kKnown}};
   for (int i = 0; i < 3000; ++i) much.entries.push_back(entry("b" + std::to_string(i), std::string(4000, 'v')));
   const auto refused = [&] {
     const SmallFiles limit(1 << 20);
-    return file.keep(much);
+    return file.write(much);
   }();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::io);
   EXPECT_THAT(refused.error().cause, AllOf(HasSubstr("cannot write"), HasSubstr("kv.db"), HasSubstr("too large")));
   EXPECT_EQ(kept().entries.size(), 1u);
   EXPECT_THAT(kept().known, IsEmpty());
-  ASSERT_TRUE(file.keep(much)) << "there is room again";
+  ASSERT_TRUE(file.write(much)) << "there is room again";
   EXPECT_EQ(kept().entries.size(), 3001u);
 }
 
 TEST_F(KvFileTest, what_is_in_the_way_is_named_with_a_cure) {
-  const auto nowhere = KvFile(directory_ / "no" / "kv.db", "data_dir").keep({1, 0, {entry("a", "1")}, {}, {}});
+  const auto nowhere = KvFile(directory_ / "no" / "kv.db", "data_dir").write({1, 0, {entry("a", "1")}, {}, {}});
   ASSERT_FALSE(nowhere);
   EXPECT_THAT(nowhere.error().cure, HasSubstr("data_dir"));
   std::ofstream(directory_ / "precious") << "precious";
   fs::create_symlink(directory_ / "precious", path_);
   EXPECT_THAT(KvFile(path_, "data_dir").load().error().cause, HasSubstr("link"));
-  EXPECT_FALSE(KvFile(path_, "data_dir").keep({1, 0, {entry("a", "1")}, {}, {}}));
+  EXPECT_FALSE(KvFile(path_, "data_dir").write({1, 0, {entry("a", "1")}, {}, {}}));
   EXPECT_EQ(fs::file_size(directory_ / "precious"), 8u);
 }
 
 TEST_F(KvFileTest, changes_go_to_no_other_file_than_the_one_that_was_read) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1")}, {}, {}}));
   fs::remove(path_);
-  const auto gone = file.keep({2, 0, {entry("b", "1")}, {}, {}});
+  const auto gone = file.write({2, 0, {entry("b", "1")}, {}, {}});
   ASSERT_FALSE(gone);
   EXPECT_THAT(gone.error().cause, HasSubstr("removed or replaced"));
   EXPECT_THAT(gone.error().cure, HasSubstr("restart"));
 
   KvFile late(directory_ / "late.db", "data_dir");
   ASSERT_TRUE(late.load());
-  ASSERT_TRUE(KvFile(directory_ / "late.db", "data_dir").keep({1, 0, {entry("a", "1")}, {}, {}}));
-  EXPECT_FALSE(late.keep({1, 0, {entry("b", "1")}, {}, {}}));
+  ASSERT_TRUE(KvFile(directory_ / "late.db", "data_dir").write({1, 0, {entry("a", "1")}, {}, {}}));
+  EXPECT_FALSE(late.write({1, 0, {entry("b", "1")}, {}, {}}));
 }
 
 // While it exists, the file system refuses locks.
@@ -376,13 +376,13 @@ class RefusedLocks {
 };
 
 TEST_F(KvFileTest, where_files_cannot_be_locked_it_is_read_and_not_called_damaged) {
-  ASSERT_TRUE(KvFile(path_, "data_dir").keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(KvFile(path_, "data_dir").write({1, 0, {entry("a", "1")}, {}, {}}));
   const RefusedLocks refused;
   KvFile file(path_, "data_dir");
   const auto read = file.load();
   ASSERT_TRUE(read) << read.error().cause;
   EXPECT_EQ(joined(*read).entries.size(), 1u);
-  const auto written = file.keep({2, 0, {entry("b", "1")}, {}, {}});
+  const auto written = file.write({2, 0, {entry("b", "1")}, {}, {}});
   ASSERT_FALSE(written);
   EXPECT_EQ(written.error().code, Errc::io);
   EXPECT_THAT(written.error().cause, HasSubstr("refuses to lock"));
@@ -395,7 +395,7 @@ TEST_F(KvFileTest, a_reader_that_does_not_end_is_told_of_once) {
   std::vector<std::string> warnings;
   const auto write = [&](int count) {
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(file.keep({++number, 0, {entry("a", large, number)}, {}, {}}));
+      ASSERT_TRUE(file.write({++number, 0, {entry("a", large, number)}, {}, {}}));
       if (auto warning = file.take_warning(); !warning.empty()) warnings.push_back(std::move(warning));
     }
   };
@@ -415,15 +415,15 @@ TEST_F(KvFileTest, a_reader_that_does_not_end_is_told_of_once) {
 
 TEST_F(KvFileTest, a_process_that_locks_it_is_waited_for_and_then_named) {
   KvFile file(path_, "data_dir");
-  ASSERT_TRUE(file.keep({1, 0, {entry("a", "1")}, {}, {}}));
+  ASSERT_TRUE(file.write({1, 0, {entry("a", "1")}, {}, {}}));
   sqlite3* other = nullptr;
   sqlite3_open(path_.c_str(), &other);
   ASSERT_EQ(sqlite3_exec(other, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr), SQLITE_OK);
-  const auto locked = file.keep({2, 0, {entry("b", "1")}, {}, {}});
+  const auto locked = file.write({2, 0, {entry("b", "1")}, {}, {}});
   sqlite3_close(other);
   ASSERT_FALSE(locked);
   EXPECT_THAT(locked.error().cause, HasSubstr("another program"));
-  EXPECT_TRUE(file.keep({3, 0, {entry("b", "1")}, {}, {}}));
+  EXPECT_TRUE(file.write({3, 0, {entry("b", "1")}, {}, {}}));
 }
 
 }  // namespace

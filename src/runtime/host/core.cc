@@ -86,7 +86,7 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
     if (!place) return place.error();
     wanted_ = place->address;
   }
-  const Sight seen = sight();
+  const LocalAddresses seen = local_addresses();
   const Address reached = wanted_.valid() ? wanted_ : pick_own(parse_address("::").value(), seen);
   if (!options.bind.valid()) {
     const bool certain = wanted_.valid() || !seen.sources.empty();
@@ -101,34 +101,34 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
   if (!advertise) return advertise.error();
   advertised_ = *advertise;
   also_at_ = own_addresses(net::machine_addresses(net::Bridges::with));
-  net::PooledNodeOptions seat;
-  seat.config = std::move(options.config);
-  seat.config.advertise = advertised_;
-  seat.config.also_at = also_at_;
-  seat.config.kv.verify = &net::verify_ed25519;
-  seat.config.kv.keep = persistence_ != nullptr && persistence_->kv_file() != nullptr;
-  seat.config.kv.handles_save_kv = true;
-  add_contacts(seat.config, seeds_);
-  add_remembered(seat.config);
+  net::PooledNodeOptions node_options;
+  node_options.config = std::move(options.config);
+  node_options.config.advertise = advertised_;
+  node_options.config.also_at = also_at_;
+  node_options.config.kv.verify = &net::verify_ed25519;
+  node_options.config.kv.keep = persistence_ != nullptr && persistence_->kv_file() != nullptr;
+  node_options.config.kv.handles_save_kv = true;
+  add_contacts(node_options.config, seeds_);
+  add_remembered(node_options.config);
   if (persistence_ != nullptr) {
     const auto& peers = persistence_->peers();
     seeds_.insert(seeds_.end(), peers.begin(),
                   peers.begin() + static_cast<std::ptrdiff_t>(std::min(peers.size(), saving::kContactsJoined)));
   }
-  if (persistence_ != nullptr) seat.former = persistence_->former();
-  seat.seed = options.seed != 0 ? options.seed : net::random_seed();
+  if (persistence_ != nullptr) node_options.former = persistence_->former();
+  node_options.seed = options.seed != 0 ? options.seed : net::random_seed();
   if (keep_keys_) {
-    seat.save_keys = [this](std::vector<Bytes> keys, auto done) {
+    node_options.save_keys = [this](std::vector<Bytes> keys, auto done) {
       asio::post(disk_thread(), [keep = keep_keys_, keys = std::move(keys), done = std::move(done)] {
         const auto kept = keep(keys);
         done(kept ? std::string() : kept.error().cause + "; " + kept.error().cure);
       });
     };
   }
-  seat.save_kv = [this](const SaveKv& save) { save_kv(save); };
-  seat.on_notice = [this](const Notice& notice) { on_notice(notice); };
-  seat.on_members = [this](std::uint64_t version) { version_.store(version, std::memory_order_release); };
-  auto added = pool_.add(std::move(seat));
+  node_options.save_kv = [this](const SaveKv& save) { save_kv(save); };
+  node_options.on_notice = [this](const Notice& notice) { on_notice(notice); };
+  node_options.on_members = [this](std::uint64_t version) { version_.store(version, std::memory_order_release); };
+  auto added = pool_.add(std::move(node_options));
   if (!added) return added.error();
   pooled_ = *added;
   version_ = pooled_->node().members_version();
@@ -213,8 +213,8 @@ std::vector<Address> Core::some_peers() const {
   return peers;
 }
 
-Sight Core::sight() {
-  Sight seen;
+LocalAddresses Core::local_addresses() {
+  LocalAddresses seen;
   const auto look = [&](const std::vector<Address>& peers) {
     for (const Address& peer : peers) {
       if (const Address source = net::source_towards(peer); source.valid()) seen.sources.push_back(source);
@@ -260,9 +260,11 @@ void Core::look_at_addresses() {
   Address next = advertised_;
   missed_looks_ = is_here(advertised_) ? 0 : missed_looks_ + 1;
   if (may_move && (missed_looks_ >= kMissedLooks || advertised_.is_loopback())) {
-    if (const Address found = pick_own(pool_.bound(), sight()); found.valid() && !found.is_loopback()) next = found;
+    if (const Address found = pick_own(pool_.bound(), local_addresses()); found.valid() && !found.is_loopback())
+      next = found;
   } else if (may_move && missed_looks_ == 0) {
-    if (const Address found = better_.look(pool_.bound(), advertised_, sight()); found.valid()) next = found;
+    if (const Address found = better_.look(pool_.bound(), advertised_, local_addresses()); found.valid())
+      next = found;
   }
   if (!interface_.empty()) next.port = advertised_.port;
   if (missed_looks_ == kMissedLooks && next == advertised_ && (may_move || same_ip(advertised_, pool_.bound()))) {
@@ -438,7 +440,7 @@ void Core::finish_saving() {
   if (persistence_ == nullptr) return;
   const bool saves_kv = pooled_ != nullptr && !defunct_ && persistence_->kv_file() != nullptr;
   if (const auto unsaved = saves_kv ? pooled_->node().read(ReadUnsavedKv{}) : nullptr) {
-    if (const auto kept = persistence_->kv_file()->keep(*unsaved); !kept)
+    if (const auto kept = persistence_->kv_file()->write(*unsaved); !kept)
       callbacks_->log(LogLevel::error, describe(kept.error()));
   }
   persistence_->end();
@@ -518,7 +520,7 @@ void Core::save_kv(const SaveKv& save) {
   if (stopping_) return;
   asio::post(disk_thread(),
              [self = weak_from_this(), &loop = loop_, file = persistence_->kv_file(), what = save.what] {
-               const auto kept = file->keep(*what);
+               const auto kept = file->write(*what);
                KvKept answer{what->number, kept ? std::string() : describe(kept.error())};
                asio::post(loop, [self, answer = std::move(answer), warning = file->take_warning()] {
                  const auto core = self.lock();

@@ -112,7 +112,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // The addresses of this machine at which this node answers, besides the advertised one.
   std::vector<Address> own_addresses(const std::vector<Address>& machine) const;
   // Which of this machine's addresses may be advertised, and which of them reach peers.
-  Sight sight();
+  LocalAddresses local_addresses();
   // Addresses of a few peers: of those that this node looks for.
   std::vector<Address> some_peers() const;
   void on_notice(const Notice& notice);

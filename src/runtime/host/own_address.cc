@@ -19,24 +19,24 @@ int worth(const Address& address, const std::vector<Address>& sources) {
 
 }  // namespace
 
-Address pick_own(const Address& bound, const Sight& sight) {
+Address pick_own(const Address& bound, const LocalAddresses& local) {
   const auto rank = [&](const Address& address) {
-    return std::tuple(worth(address, sight.sources), peers_reached(address, sight.sources));
+    return std::tuple(worth(address, local.sources), peers_reached(address, local.sources));
   };
   std::vector<Address> best;
-  for (const Address& address : sight.addresses) {
-    if (peers_reached(address, sight.sources) == 0 || (bound.is_v4() && !address.is_v4())) continue;
+  for (const Address& address : local.addresses) {
+    if (peers_reached(address, local.sources) == 0 || (bound.is_v4() && !address.is_v4())) continue;
     if (!best.empty() && rank(address) > rank(best[0])) best.clear();
     if (best.empty() || rank(address) == rank(best[0])) best.push_back(address);
   }
-  return net::pick_found(bound, best.empty() ? sight.addresses : best);
+  return net::pick_found(bound, best.empty() ? local.addresses : best);
 }
 
-Address BetterAddress::look(const Address& bound, const Address& present, const Sight& sight) {
+Address BetterAddress::look(const Address& bound, const Address& present, const LocalAddresses& local) {
   if (++calm_ >= kCalm) wanted_ = kLooks;
-  const Address best = pick_own(bound, sight);
+  const Address best = pick_own(bound, local);
   const bool better = best.valid() && !best.is_loopback() && !same_ip(best, present) &&
-                      worth(best, sight.sources) > worth(present, sight.sources);
+                      worth(best, local.sources) > worth(present, local.sources);
   seen_ = better && same_ip(best, candidate_) ? seen_ + 1 : better ? 1 : 0;
   candidate_ = best;
   if (seen_ < wanted_) return {};

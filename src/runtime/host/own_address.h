@@ -13,14 +13,14 @@
 namespace hearsay::host {
 
 // This machine's addresses at one moment.
-struct Sight {
+struct LocalAddresses {
   std::vector<Address> addresses;  // those that may be advertised, in the order of net::machine_addresses
   std::vector<Address> sources;    // for each peer that has a route: the address from which the system sends there
 };
 
 // Prefers addresses from which a peer is reached: among them IPv4, then the one that reaches the most peers, then
 // the choice of net::pick_found. If none reaches a peer, net::pick_found chooses among all. Invalid: there is none.
-Address pick_own(const Address& bound, const Sight& sight);
+Address pick_own(const Address& bound, const LocalAddresses& local);
 
 class BetterAddress {
  public:
@@ -33,7 +33,7 @@ class BetterAddress {
   // The address to advertise instead of `present`, which this machine still has; invalid: no change. An address
   // that reaches peers is replaced only if it is IPv6 and the new one IPv4, because members that listen on 0.0.0.0
   // cannot reach IPv6.
-  Address look(const Address& bound, const Address& present, const Sight& sight);
+  Address look(const Address& bound, const Address& present, const LocalAddresses& local);
 
  private:
   Address candidate_;

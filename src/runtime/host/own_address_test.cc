@@ -11,12 +11,12 @@ const Address kAll = parse_address("[::]:7946").value();
 const Address kAllV4 = parse_address("0.0.0.0:7946").value();
 const Address kLan = at("10.12.0.3"), kVpn = at("10.8.0.3"), kPublic = at("198.51.100.3"), kSix = at("fd12::3");
 
-std::string picked(const Address& bound, const Sight& sight) { return to_string(pick_own(bound, sight)); }
+std::string picked(const Address& bound, const LocalAddresses& local) { return to_string(pick_own(bound, local)); }
 
 // After how many checks the address changes; 0: not within 1000.
-unsigned looks_until_moved(BetterAddress& better, const Address& present, const Sight& sight) {
+unsigned looks_until_moved(BetterAddress& better, const Address& present, const LocalAddresses& local) {
   for (unsigned look = 1; look <= 1000; ++look) {
-    if (better.look(kAll, present, sight).valid()) return look;
+    if (better.look(kAll, present, local).valid()) return look;
   }
   return 0;
 }
@@ -44,7 +44,7 @@ TEST(OwnAddress, without_a_way_to_any_peer_a_private_ipv4_address_is_told) {
 TEST(OwnAddress, a_better_address_is_taken_once_it_has_been_there_for_a_while) {
   for (const Address& present : {kVpn, kSix}) {
     BetterAddress better;
-    const Sight late{{kLan, present}, {kLan}};
+    const LocalAddresses late{{kLan, present}, {kLan}};
     EXPECT_FALSE(better.look(kAll, present, late).valid());
     EXPECT_FALSE(better.look(kAll, present, {{present}, {}}).valid()) << "it went away again";
     EXPECT_FALSE(better.look(kAll, present, late).valid());
@@ -62,7 +62,7 @@ TEST(OwnAddress, an_address_that_reaches_a_peer_stays) {
 
 TEST(OwnAddress, each_move_makes_the_next_one_wait_for_longer_until_it_has_been_calm) {
   BetterAddress better;
-  const Sight to_lan{{kLan, kVpn}, {kLan}}, to_vpn{{kLan, kVpn}, {kVpn}};
+  const LocalAddresses to_lan{{kLan, kVpn}, {kLan}}, to_vpn{{kLan, kVpn}, {kVpn}};
   EXPECT_EQ(looks_until_moved(better, kVpn, to_lan), 3u);
   EXPECT_EQ(looks_until_moved(better, kLan, to_vpn), 6u);
   EXPECT_EQ(looks_until_moved(better, kVpn, to_lan), 12u);

@@ -144,7 +144,7 @@ TEST_F(PersistenceTest, the_cluster_s_configuration_is_there_after_a_restart_and
   HostOptions mine = options("a");
   mine.notices = [&](const Notice& notice) {
     const std::lock_guard lock(mutex_);
-    if (const auto* told = std::get_if<Told>(&notice.body)) kinds.emplace_back(told->kind());
+    if (const auto* told = std::get_if<ServiceReport>(&notice.body)) kinds.emplace_back(told->kind());
   };
   auto a = Host::start(mine).value();
   const auto version = a->ask(WriteKv{{{"app/limit", "250"}, {"app/name", "x"}}}, net::kPatience);

@@ -12,12 +12,12 @@ constexpr Duration kStalledAfter = std::chrono::seconds(10);
 
 }  // namespace
 
-Copy::Copy(Site& site, files::Announced file)
-    : site_(site), file_(std::move(file)), contents_(file_.record.contents) {}
+Copy::Copy(Context& context, files::Announced file)
+    : context_(context), file_(std::move(file)), contents_(file_.record.contents) {}
 
 template <class Work, class Then>
-void Copy::aside(Work work, Then then) {
-  site_.aside([cancelled = cancelled_, work = std::move(work), then = std::move(then)] {
+void Copy::in_background(Work work, Then then) {
+  context_.in_background([cancelled = cancelled_, work = std::move(work), then = std::move(then)] {
     const auto result = std::make_shared<decltype(work())>(work());
     return [cancelled, result, then] {
       if (!*cancelled) then(*result);
@@ -38,19 +38,19 @@ void Copy::on_view(const files::Announced& file) {
   if (exchange_) return exchange_->on_view();
   if (phase_ != Phase::whole) return;
   // Another zone may be unable to connect to us, so this side must try as well.
-  const std::string& zone = site_.view.self().zone;
+  const std::string& zone = context_.view.self().zone;
   const auto is_far = [&](const auto& other) { return other.zone != zone; };
-  if (zone != file_.record.zone || std::ranges::none_of(site_.view.members, is_far)) return;
-  const auto peers = files::peers_for(site_.view, contents_);
+  if (zone != file_.record.zone || std::ranges::none_of(context_.view.members, is_far)) return;
+  const auto peers = files::peers_for(context_.view, contents_);
   if (std::ranges::any_of(peers, [&](const files::Peer& peer) { return !peer.holds && is_far(peer); })) serve();
 }
 
 void Copy::look_at_disk() {
   if (phase_ == Phase::syncing) return;
-  const bool holds = site_.store->holds(contents_);
+  const bool holds = context_.store->holds(contents_);
   if (holds == is_whole()) return;
   if (!holds)
-    site_.log(LogLevel::warning, "file " + file_.name + ": its copy is gone or damaged; it is fetched again");
+    context_.log(LogLevel::warning, "file " + file_.name + ": its copy is gone or damaged; it is fetched again");
   reset(holds ? Phase::whole : Phase::waiting);
   pieces_here_ = 0;
   fault_.reset();
@@ -63,19 +63,19 @@ void Copy::on_time() {
 }
 
 void Copy::fetch() {
-  if (phase_ != Phase::waiting || site_.now() < retry_at_) return;
+  if (phase_ != Phase::waiting || context_.now() < retry_at_) return;
   phase_ = Phase::opening;
-  aside([store = site_.store, contents = contents_,
-         cancelled = cancelled_] { return store->open_part(contents, *cancelled); },
-        [this](Result<OpenFile>& opened) {
-          if (!opened) return fail_for_now(opened.error());
-          fault_.reset();
-          const auto open = std::make_shared<OpenFile>(*std::move(opened));
-          if (open->have.is_full()) return sync(open);
-          phase_ = Phase::fetching;
-          exchange(open);
-          site_.on_changed();
-        });
+  in_background([store = context_.store, contents = contents_,
+                 cancelled = cancelled_] { return store->open_part(contents, *cancelled); },
+                [this](Result<OpenFile>& opened) {
+                  if (!opened) return fail_for_now(opened.error());
+                  fault_.reset();
+                  const auto open = std::make_shared<OpenFile>(*std::move(opened));
+                  if (open->have.is_full()) return sync(open);
+                  phase_ = Phase::fetching;
+                  exchange(open);
+                  context_.on_changed();
+                });
 }
 
 void Copy::pause() {
@@ -85,7 +85,7 @@ void Copy::pause() {
 void Copy::exchange(std::shared_ptr<OpenFile> open) {
   Exchange::Handlers handlers{[this] { sync(exchange_->file()); }, [this] { on_damaged(); },
                               [this](const Error& error) { fail_for_now(error); }};
-  exchange_ = std::make_shared<Exchange>(site_, file_, std::move(open), bytes_sent_, std::move(handlers));
+  exchange_ = std::make_shared<Exchange>(context_, file_, std::move(open), bytes_sent_, std::move(handlers));
   exchange_->on_view();
 }
 
@@ -93,20 +93,20 @@ void Copy::exchange(std::shared_ptr<OpenFile> open) {
 void Copy::sync(std::shared_ptr<OpenFile> open) {
   phase_ = Phase::syncing;
   pieces_here_ = contents_.pieces();
-  aside([store = site_.store, contents = contents_,
-         open = std::move(open)] { return store->finish(contents, open->fd.get()); },
-        [this](const Result<void>& finished) {
-          if (!finished) return fail_for_now(finished.error());
-          phase_ = Phase::whole;
-          site_.on_changed();
-        });
+  in_background([store = context_.store, contents = contents_,
+                 open = std::move(open)] { return store->finish(contents, open->fd.get()); },
+                [this](const Result<void>& finished) {
+                  if (!finished) return fail_for_now(finished.error());
+                  phase_ = Phase::whole;
+                  context_.on_changed();
+                });
 }
 
 void Copy::serve() {
-  auto open = site_.store->open_whole(contents_);
+  auto open = context_.store->open_whole(contents_);
   if (open) {
     exchange(std::make_shared<OpenFile>(*std::move(open)));
-    site_.on_changed();
+    context_.on_changed();
   } else if (open.error().code == Errc::invalid_argument) {
     on_damaged();
   }
@@ -125,24 +125,25 @@ void Copy::close_connections() {
 
 void Copy::fail_for_now(const Error& error) {
   if (!fault_ || fault_->code != error.code)
-    site_.log(LogLevel::error, "file " + file_.name + " cannot be fetched: " + describe(error));
+    context_.log(LogLevel::error, "file " + file_.name + " cannot be fetched: " + describe(error));
   reset(Phase::waiting);
   fault_ = error;
-  retry_at_ = site_.now() + (lacks_room() ? kRoomRetry : kFaultRetry);
-  site_.on_changed();
+  retry_at_ = context_.now() + (lacks_room() ? kRoomRetry : kFaultRetry);
+  context_.on_changed();
 }
 
 void Copy::on_damaged() {
-  site_.log(LogLevel::error, "file " + file_.name +
-                                 ": the copy on this disk is damaged, and its bad pieces are fetched again; look "
-                                 "at the kernel's log for the state of the disk");
-  site_.store->demote(contents_);
+  context_.log(LogLevel::error,
+               "file " + file_.name +
+                   ": the copy on this disk is damaged, and its bad pieces are fetched again; look "
+                   "at the kernel's log for the state of the disk");
+  context_.store->demote(contents_);
   reset(Phase::waiting);
-  site_.on_changed();
+  context_.on_changed();
 }
 
 bool Copy::is_stalled() const {
-  if (phase_ == Phase::fetching) return exchange_->swarm().quiet(site_.now()) >= kStalledAfter;
+  if (phase_ == Phase::fetching) return exchange_->swarm().quiet(context_.now()) >= kStalledAfter;
   return fault_.has_value();
 }
 
@@ -154,7 +155,7 @@ files::Progress Copy::progress() const {
     out.state = FileInfo::State::stuck;
     out.trouble = fault_->cause;
   } else if (phase_ == Phase::fetching) {
-    const Duration quiet = exchange_->swarm().quiet(site_.now());
+    const Duration quiet = exchange_->swarm().quiet(context_.now());
     if (quiet >= kQuietTold) out.quiet_s = static_cast<std::uint32_t>(quiet / std::chrono::seconds(1));
     out.trouble = exchange_->trouble();
   }

@@ -18,7 +18,7 @@ namespace hearsay::transfer {
 
 class Copy {
  public:
-  Copy(Site& site, files::Announced file);
+  Copy(Context& context, files::Announced file);
   ~Copy() { *cancelled_ = true; }
   Copy(const Copy&) = delete;
   Copy& operator=(const Copy&) = delete;
@@ -48,7 +48,7 @@ class Copy {
   enum class Phase : std::uint8_t { waiting, opening, fetching, syncing, whole };
   // Runs `work` aside, and passes its result to `then` unless the copy has been reset or destroyed meanwhile.
   template <class Work, class Then>
-  void aside(Work work, Then then);
+  void in_background(Work work, Then then);
   void reset(Phase phase);
   void exchange(std::shared_ptr<OpenFile> open);
   void serve();
@@ -56,7 +56,7 @@ class Copy {
   void fail_for_now(const Error& error);
   void on_damaged();
 
-  Site& site_;
+  Context& context_;
   files::Announced file_;
   const files::Contents contents_;
   Phase phase_ = Phase::waiting;

@@ -46,13 +46,16 @@ Result<std::shared_ptr<Engine>> Engine::start(Host& host, FilesOptions options) 
 }
 
 Engine::Engine(Host& host, FilesOptions options, std::shared_ptr<Store> store)
-    : host_(host), arrived_(std::move(options.arrived)), store_(std::move(store)), shelf_(std::in_place, site_) {
+    : host_(host),
+      arrived_(std::move(options.arrived)),
+      store_(std::move(store)),
+      copies_(std::in_place, context_) {
   stopping_ = net::Fd(::eventfd(0, EFD_CLOEXEC));
-  site_.store = store_;
-  site_.bound = host.bound();
-  site_.log = [this](LogLevel level, std::string line) { host::OnLoop::log(host_, level, std::move(line)); };
-  site_.on_changed = [this] { tick_soon(); };
-  site_.aside = [this](std::function<std::function<void()>()> work) {
+  context_.store = store_;
+  context_.bound = host.bound();
+  context_.log = [this](LogLevel level, std::string line) { host::OnLoop::log(host_, level, std::move(line)); };
+  context_.on_changed = [this] { tick_soon(); };
+  context_.in_background = [this](std::function<std::function<void()>()> work) {
     workers_.run([this, work = std::move(work)] { asio::post(loop_, work()); });
   };
 }
@@ -77,16 +80,16 @@ void Engine::stop() {
   host::OnLoop::detach(host_);
   loop_.stop();
   thread_.join();
-  shelf_->close_connections();
-  shelf_.reset();  // cancels long work
+  copies_->close_connections();
+  copies_.reset();  // cancels long work
   workers_.stop();
 }
 
 void Engine::set_limits(const FileLimits& limits) {
   store_->set_bytes_max(limits.bytes_max);
   asio::post(loop_, [this, rate = limits.rate] {
-    site_.sender.set_rate(rate);
-    site_.incoming.set(rate);
+    context_.sender.set_rate(rate);
+    context_.incoming.set(rate);
   });
 }
 
@@ -100,7 +103,7 @@ void Engine::on_put(const files::Contents& contents) {
 
 void Engine::look_at_store() {
   asio::post(loop_, [this] {
-    shelf_->look_at_disk();
+    copies_->look_at_disk();
     look_soon();
   });
 }
@@ -140,7 +143,7 @@ bool Engine::on_connection(int fd, ByteView first) {
   const auto own = std::make_shared<net::Fd>(::fcntl(fd, F_DUPFD_CLOEXEC, 0));
   if (!own->valid() || loop_.stopped()) return true;
   asio::post(loop_, [this, own, bytes = to_bytes(first)] {
-    shelf_->accept(std::move(*own), bytes);
+    copies_->accept(std::move(*own), bytes);
     tick_soon();
   });
   return true;
@@ -151,7 +154,7 @@ bool Engine::on_connection(int fd, ByteView first) {
 void Engine::look_soon() {
   is_stale_ = true;
   if (std::exchange(looks_, true)) return;
-  look_timer_.expires_after(std::max(next_view_ - site_.now(), Duration{}));
+  look_timer_.expires_after(std::max(next_view_ - context_.now(), Duration{}));
   look_timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled) look();
   });
@@ -174,19 +177,19 @@ void Engine::look() {
 }
 
 void Engine::on_view(files::View view, engine::Secrets secrets) {
-  const Time now = site_.now();
+  const Time now = context_.now();
   looks_ = false;
   next_view_ = now + kViewPause + kViewPausePerMember * std::ssize(view.members);
   if (is_stale_) look_soon();
   if (std::ranges::none_of(view.members, [](const auto& one) { return one.member.is_self; })) return;
   const auto is_removed = [&](const Bytes& key) { return std::ranges::count(secrets.keys, key) == 0; };
-  const bool has_lost_a_key = std::ranges::any_of(site_.secrets.keys, is_removed);
-  site_.view = std::move(view);
-  site_.secrets = std::move(secrets);
-  if (has_lost_a_key) shelf_->close_connections();
+  const bool has_lost_a_key = std::ranges::any_of(context_.secrets.keys, is_removed);
+  context_.view = std::move(view);
+  context_.secrets = std::move(secrets);
+  if (has_lost_a_key) copies_->close_connections();
   // A write may have been refused, or somebody has deleted the value.
-  if (site_.view.self().held != held_ && now - published_at_ >= kPublishTime) held_.clear();
-  shelf_->on_view();
+  if (context_.view.self().held != held_ && now - published_at_ >= kPublishTime) held_.clear();
+  copies_->on_view();
   tick_soon();
 }
 
@@ -199,9 +202,9 @@ void Engine::tick_soon() {
 }
 
 void Engine::tick() {
-  if (site_.view.members.empty()) return;
-  const auto pause = shelf_->on_time();
-  files::OwnProgress own = shelf_->progress();
+  if (context_.view.members.empty()) return;
+  const auto pause = copies_->on_time();
+  files::OwnProgress own = copies_->progress();
   keep_for_readers(own);
   tell_arrivals(own);
   publish(own);
@@ -215,14 +218,14 @@ void Engine::tick() {
 void Engine::tell_arrivals(const files::OwnProgress& own) {
   if (!arrived_) return;
   decltype(told_) held;
-  for (const files::Announced& file : site_.view.files) {
+  for (const files::Announced& file : context_.view.files) {
     const auto progress = own.find(file.record.contents);
     if (progress == own.end() || progress->second.state != FileInfo::State::held) continue;
     if (told_.contains(*held.emplace(file.name, file.record.contents).first)) continue;
     try {
-      arrived_(FileArrived{files::info_of(file, own, site_.view.self().member.tags)});
+      arrived_(FileArrived{files::info_of(file, own, context_.view.self().member.tags)});
     } catch (const std::exception& error) {
-      site_.log(LogLevel::error, std::string("FilesOptions::arrived has thrown: ") + error.what());
+      context_.log(LogLevel::error, std::string("FilesOptions::arrived has thrown: ") + error.what());
     }
   }
   told_ = std::move(held);
@@ -230,8 +233,8 @@ void Engine::tell_arrivals(const files::OwnProgress& own) {
 
 // What is whole is published at once. Progress is not, so a small file costs each member one write.
 void Engine::publish(const files::OwnProgress& own) {
-  const Time now = site_.now();
-  const Duration pause = std::max(kReportPause, kReportPausePerMember * std::ssize(site_.view.members));
+  const Time now = context_.now();
+  const Duration pause = std::max(kReportPause, kReportPausePerMember * std::ssize(context_.view.members));
   std::vector<StateWrite> writes;
   if (std::string held = files::held_text(own); held != held_) {
     held_ = std::move(held);
@@ -253,8 +256,8 @@ void Engine::publish(const files::OwnProgress& own) {
 }
 
 void Engine::keep_for_readers(files::OwnProgress own) {
-  FileFigures figures = site_.figures;
-  figures.connections = static_cast<std::uint32_t>(shelf_->connections());
+  FileFigures figures = context_.figures;
+  figures.connections = static_cast<std::uint32_t>(copies_->connections());
   for (const auto& [contents, progress] : own) {
     const bool held = progress.state == FileInfo::State::held;
     ++(held ? figures.held : figures.lacking);

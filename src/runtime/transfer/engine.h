@@ -1,7 +1,7 @@
 // The files of one member, beside its host: the thread that moves pieces, and the ways to and from the node.
 //
-//   the node's notices --> a new view is read on the host's thread --> Shelf, on this thread
-//   Shelf --> what this member has and lacks is published as its state
+//   the node's notices --> a new view is read on the host's thread --> Copies, on this thread
+//   Copies --> what this member has and lacks is published as its state
 //
 // Neither thread ever waits for the other. Further threads hash and sync whole files, and end when they are done.
 #pragma once
@@ -18,7 +18,7 @@
 
 #include "hearsay/files.h"
 #include "runtime/host/on_loop.h"
-#include "runtime/transfer/shelf.h"
+#include "runtime/transfer/copies.h"
 #include "runtime/transfer/workers.h"
 
 namespace hearsay::transfer {
@@ -76,8 +76,8 @@ class Engine final : public host::Companion, public std::enable_shared_from_this
   const std::function<void(const FileArrived&)> arrived_;
   const std::shared_ptr<Store> store_;
   asio::io_context loop_{1};
-  Site site_{loop_};
-  std::optional<Shelf> shelf_;
+  Context context_{loop_};
+  std::optional<Copies> copies_;
   asio::steady_timer look_timer_{loop_};
   asio::steady_timer tick_timer_{loop_};
   Workers workers_;

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "runtime/transfer/connection.h"
-#include "runtime/transfer/site.h"
+#include "runtime/transfer/context.h"
 #include "services/files/swarm.h"
 
 namespace hearsay::transfer {
@@ -23,8 +23,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     std::function<void(const Error&)> write_failed;  // nothing more is fetched
   };
   // `bytes_sent` is counted up, and outlives the exchange.
-  Exchange(Site& site, const files::Announced& file, std::shared_ptr<OpenFile> open, std::uint64_t& bytes_sent,
-           Handlers handlers);
+  Exchange(Context& context, const files::Announced& file, std::shared_ptr<OpenFile> open,
+           std::uint64_t& bytes_sent, Handlers handlers);
   ~Exchange();
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
@@ -57,8 +57,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void dial(const std::string& peer);
   void on_message(files::LinkId id, const wire::FileMessage& message);
   void on_data(files::LinkId id, Link& link, const wire::FileData& data);
-  bool is_right(std::uint32_t piece, ByteView bytes) const;
-  Result<void> keep(std::uint32_t piece, ByteView bytes);
+  bool verify_piece(std::uint32_t piece, ByteView bytes) const;
+  Result<void> write_piece(std::uint32_t piece, ByteView bytes);
   void lose(files::LinkId id, const std::string& why);
   void perform();
   void recheck(std::uint32_t piece);
@@ -67,7 +67,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void tell(std::function<void(const Handlers&)> call);
   void set_trouble(std::string trouble);
 
-  Site& site_;
+  Context& context_;
   const std::string name_;
   const files::Contents contents_;
   const std::shared_ptr<OpenFile> file_;

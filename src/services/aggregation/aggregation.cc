@@ -117,7 +117,7 @@ void GossipAggregation::end(Context& context, const Running& running) {
   if (over_.size() >= kAggregationsRememberedMax) over_.erase(over_.begin());
   over_.push_back(running.tally.id());
   const auto answer = running.tally.answer(context.members);
-  if (answer) context.out.notify({context.now, Told(*answer)});
+  if (answer) context.out.notify({context.now, ServiceReport(*answer)});
   for (const CommandId id : running.waiting) {
     answer ? done<Tally>(context, id, *answer) : refuse(context, id, answer.error());
   }

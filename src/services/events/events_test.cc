@@ -401,7 +401,7 @@ class DeliveryTest : public tests::ComponentFixture {
     steady = end;
     std::string text;
     for (const auto& item : out->items()) {
-      const auto& event = *std::get<Told>(std::get<Notice>(item).body).as<UserEvent>();
+      const auto& event = *std::get<ServiceReport>(std::get<Notice>(item).body).as<UserEvent>();
       text += event.payload + (event.late ? "(late) " : " ");
     }
     out->clear();

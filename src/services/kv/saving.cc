@@ -84,12 +84,12 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
 }
 
 void Saving::pass_to_driver(Context& context) const {
-  if (way_ == Way::notice) return context.out.notify({context.now, Told(KeepKv{group_})});
+  if (way_ == Way::notice) return context.out.notify({context.now, ServiceReport(KeepKv{group_})});
   context.out.save_kv(context.now, group_);
   if (way_ == Way::action) return;
   auto probe = std::make_shared<KvToKeep>();
   probe->life = group_->life;
-  context.out.notify({context.now, Told(KeepKv{std::move(probe)})});
+  context.out.notify({context.now, ServiceReport(KeepKv{std::move(probe)})});
 }
 
 void Saving::on_probe_answered(Context& context) {

@@ -75,7 +75,7 @@ void Kv::on_changed(Context& context, std::vector<std::string> keys) {
 
 void Kv::tell_application(Context& context) {
   notice_ = kNever;
-  context.out.notify({context.now, Told(KvChanged{changed_.take(), std::exchange(changes_, 0)})});
+  context.out.notify({context.now, ServiceReport(KvChanged{changed_.take(), std::exchange(changes_, 0)})});
 }
 
 // ---- other commands ----

@@ -28,14 +28,14 @@ struct Route {
   bool needs_catalogue = false;  // after a start, the answer waits until the agent has asked the others
 };
 
-class ServiceApi {
+class RouteGroup {
  public:
-  virtual ~ServiceApi() = default;
+  virtual ~RouteGroup() = default;
   virtual std::vector<Route> routes() = 0;
-  virtual void add_to(const Told& /*notice*/, boost::json::object& /*out*/) {}
+  virtual void add_to(const ServiceReport& /*notice*/, boost::json::object& /*out*/) {}
 };
 
 // For all services. The cluster must outlive them.
-std::vector<std::unique_ptr<ServiceApi>> all_apis(Cluster& cluster);
+std::vector<std::unique_ptr<RouteGroup>> all_route_groups(Cluster& cluster);
 
 }  // namespace hearsay::agent

@@ -40,8 +40,8 @@ class Sender {
   bool runs_ = false;
 };
 
-struct Site {
-  explicit Site(asio::io_context& its_loop) : loop(its_loop), sender(its_loop, clock) {}
+struct Context {
+  explicit Context(asio::io_context& its_loop) : loop(its_loop), sender(its_loop, clock) {}
   Time now() { return clock.now().steady; }
   // Made at first use, so that a member without files does not pay for it.
   Aead& aead() { return cipher ? *cipher : *(cipher = std::make_unique<net::OpenSslAead>()); }
@@ -58,7 +58,7 @@ struct Site {
   FileFigures figures;  // only the counters
   Bytes part;           // read from a file, and about to be sent
   // Runs work that may take long on another thread, then the function that it returns on this one.
-  std::function<void(std::function<std::function<void()>()>)> aside;
+  std::function<void(std::function<std::function<void()>()>)> in_background;
   std::function<void(LogLevel, std::string)> log;
   // A transfer has become whole, stuck, or damaged.
   std::function<void()> on_changed;

@@ -1,4 +1,4 @@
-#include "runtime/net/aside.h"
+#include "runtime/net/background_task.h"
 
 #include <gmock/gmock.h>
 
@@ -11,19 +11,19 @@ namespace {
 constexpr std::chrono::seconds kLong{60};
 constexpr std::chrono::milliseconds kNoPatience{0};
 
-class AsideTest : public testing::Test {
+class BackgroundTaskTest : public testing::Test {
  protected:
   // Work that returns `value` after the test calls let_go_.set_value().
-  Aside<int>::Work hanging(int value) {
+  BackgroundTask<int>::Work hanging(int value) {
     return [gate = gate_, value] {
       gate.wait();
       return value;
     };
   }
   // Runs the loop until the work has ended or was given up.
-  void run(Aside<int>::Work work, std::chrono::milliseconds patience) {
+  void run(BackgroundTask<int>::Work work, std::chrono::milliseconds patience) {
     bool done = false;
-    aside_->run(std::move(work), patience, [&](std::optional<int> value) {
+    task_->run(std::move(work), patience, [&](std::optional<int> value) {
       got_ = value;
       done = true;
     });
@@ -32,31 +32,31 @@ class AsideTest : public testing::Test {
 
   boost::asio::io_context loop_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{loop_.get_executor()};
-  std::unique_ptr<Aside<int>> aside_ = std::make_unique<Aside<int>>(loop_);
+  std::unique_ptr<BackgroundTask<int>> task_ = std::make_unique<BackgroundTask<int>>(loop_);
   std::promise<void> let_go_;
   std::shared_future<void> gate_ = let_go_.get_future().share();
   std::optional<int> got_;
 };
 
-TEST_F(AsideTest, what_the_work_brings_comes_to_the_loop) {
+TEST_F(BackgroundTaskTest, what_the_work_brings_comes_to_the_loop) {
   run([] { return 7; }, kLong);
   EXPECT_EQ(got_, 7);
-  EXPECT_FALSE(aside_->busy());
+  EXPECT_FALSE(task_->busy());
 }
 
-TEST_F(AsideTest, work_that_hangs_is_given_up_and_what_it_brings_later_is_dropped) {
+TEST_F(BackgroundTaskTest, work_that_hangs_is_given_up_and_what_it_brings_later_is_dropped) {
   run(hanging(7), kNoPatience);
   EXPECT_FALSE(got_);
-  EXPECT_TRUE(aside_->busy());
+  EXPECT_TRUE(task_->busy());
   let_go_.set_value();
-  while (aside_->busy()) std::this_thread::yield();
+  while (task_->busy()) std::this_thread::yield();
   run([] { return 8; }, kLong);
   EXPECT_EQ(got_, 8);
 }
 
-TEST_F(AsideTest, nobody_waits_for_work_at_the_end) {
-  aside_->run(hanging(7), kLong, [](std::optional<int>) { FAIL() << "nobody wants to know any more"; });
-  aside_.reset();
+TEST_F(BackgroundTaskTest, nobody_waits_for_work_at_the_end) {
+  task_->run(hanging(7), kLong, [](std::optional<int>) { FAIL() << "nobody wants to know any more"; });
+  task_.reset();
   let_go_.set_value();
   loop_.poll();
 }

@@ -1,4 +1,4 @@
-#include "http/admission.h"
+#include "http/origin_check.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/transfer/site.h"
+#include "runtime/transfer/context.h"
 
 #include <algorithm>
 #include <boost/asio/post.hpp>

@@ -14,11 +14,11 @@
 
 namespace hearsay::transfer {
 
-class Shelf {
+class Copies {
  public:
-  explicit Shelf(Site& site) : site_(site) {}
+  explicit Copies(Context& context) : context_(context) {}
 
-  // After Site::view has changed.
+  // After Context::view has changed.
   void on_view();
   // Returns when it wants to be called again; none: nothing waits.
   std::optional<Duration> on_time();
@@ -41,7 +41,7 @@ class Shelf {
   void take_turns();
   void remove_unused();
 
-  Site& site_;
+  Context& context_;
   std::map<files::Contents, std::unique_ptr<Copy>> copies_;
   std::map<std::string, wire::FileHash> last_whole_;  // by name
   std::map<wire::FileHash, Time> unused_;             // on the disk, and when they are removed

@@ -1,4 +1,4 @@
-#include "runtime/transfer/shelf.h"
+#include "runtime/transfer/copies.h"
 
 #include <algorithm>
 #include <vector>
@@ -16,13 +16,13 @@ constexpr Duration kStrayTime = std::chrono::minutes(10);
 
 }  // namespace
 
-void Shelf::on_view() {
-  const Tags& tags = site_.view.self().member.tags;
+void Copies::on_view() {
+  const Tags& tags = context_.view.self().member.tags;
   std::map<files::Contents, const files::Announced*> latest;
-  for (const files::Announced& file : site_.view.files) {
+  for (const files::Announced& file : context_.view.files) {
     const files::Contents& contents = file.record.contents;
-    site_.store->unpin(contents.id);
-    if (!files::is_wanted(file.record, tags) && !site_.store->holds(contents)) continue;
+    context_.store->unpin(contents.id);
+    if (!files::is_wanted(file.record, tags) && !context_.store->holds(contents)) continue;
     const files::Announced*& known = latest[contents];
     if (known == nullptr || known->version < file.version) known = &file;
   }
@@ -33,7 +33,7 @@ void Shelf::on_view() {
   });
   for (const auto& [contents, file] : latest) {
     auto& copy = copies_[contents];
-    if (copy == nullptr) copy = std::make_unique<Copy>(site_, *file);
+    if (copy == nullptr) copy = std::make_unique<Copy>(context_, *file);
     if (!copy->is_whole()) copy->look_at_disk();
     copy->on_view(*file);
   }
@@ -41,8 +41,8 @@ void Shelf::on_view() {
   for (const auto& [contents, copy] : copies_) unused_.erase(contents.id);
 }
 
-std::optional<Duration> Shelf::on_time() {
-  const Time now = site_.now();
+std::optional<Duration> Copies::on_time() {
+  const Time now = context_.now();
   while (!greetings_.empty() && now - greetings_.begin()->second.since >= kGreetingMax)
     refuse(greetings_.begin()->first, true);
   if (now >= next_look_) look_at_disk();
@@ -60,20 +60,20 @@ std::optional<Duration> Shelf::on_time() {
   return std::nullopt;
 }
 
-void Shelf::look_at_disk() {
-  next_look_ = site_.now() + kDiskLook;
-  auto strays = site_.store->ids();
+void Copies::look_at_disk() {
+  next_look_ = context_.now() + kDiskLook;
+  auto strays = context_.store->ids();
   for (const auto& [contents, copy] : copies_) {
     copy->look_at_disk();
     strays.erase(contents.id);
   }
-  for (const wire::FileHash& id : strays) unused_.emplace(id, site_.now() + kStrayTime);
+  for (const wire::FileHash& id : strays) unused_.emplace(id, context_.now() + kStrayTime);
 }
 
-void Shelf::remove_unused() {
+void Copies::remove_unused() {
   std::map<std::string, wire::FileHash> last_whole;
   std::set<wire::FileHash> awaited;  // old versions whose new one is not whole yet
-  for (const files::Announced& file : site_.view.files) {
+  for (const files::Announced& file : context_.view.files) {
     const auto copy = copies_.find(file.record.contents);
     const auto old = last_whole_.find(file.name);
     if (copy == copies_.end()) continue;
@@ -86,10 +86,10 @@ void Shelf::remove_unused() {
   last_whole_ = std::move(last_whole);
   const bool needs_room = std::ranges::any_of(copies_, [](const auto& copy) { return copy.second->lacks_room(); });
   std::erase_if(unused_, [&](const auto& unused) {
-    if (!needs_room && (site_.now() < unused.second || awaited.contains(unused.first))) return false;
-    auto blocks = site_.store->remove(unused.first);
+    if (!needs_room && (context_.now() < unused.second || awaited.contains(unused.first))) return false;
+    auto blocks = context_.store->remove(unused.first);
     if (!blocks) return false;
-    site_.aside([fd = std::make_shared<net::Fd>(*std::move(blocks))] {
+    context_.in_background([fd = std::make_shared<net::Fd>(*std::move(blocks))] {
       *fd = net::Fd();
       return [] {};
     });
@@ -97,7 +97,7 @@ void Shelf::remove_unused() {
   });
 }
 
-void Shelf::take_turns() {
+void Copies::take_turns() {
   std::vector<Copy*> lacking;
   for (const auto& [contents, copy] : copies_) {
     if (!copy->is_whole()) lacking.push_back(copy.get());
@@ -118,23 +118,23 @@ void Shelf::take_turns() {
 
 // ---- connections of others ----
 
-void Shelf::accept(net::Fd fd, ByteView first) {
+void Copies::accept(net::Fd fd, ByteView first) {
   if (copies_.empty()) return;
   if (greetings_.size() >= kGreetingsMax) refuse(greetings_.begin()->first, true);
   const std::uint64_t number = ++greeted_;
-  const auto connection = std::make_shared<Connection>(site_.loop, site_.secrets, site_.aead());
-  greetings_.emplace(number, Greeting{connection, site_.now()});
+  const auto connection = std::make_shared<Connection>(context_.loop, context_.secrets, context_.aead());
+  greetings_.emplace(number, Greeting{connection, context_.now()});
   connection->set_handlers(
       {nullptr, [this, number](const wire::FileMessage& message) { on_hello(number, message); }, nullptr,
        [this, number](const std::string& /*why*/, bool broken) { refuse(number, broken); }});
   connection->accept(std::move(fd), first);
 }
 
-void Shelf::on_hello(std::uint64_t number, const wire::FileMessage& message) {
+void Copies::on_hello(std::uint64_t number, const wire::FileMessage& message) {
   const auto* hello = std::get_if<wire::FileHello>(&message);
-  if (hello == nullptr || hello->label != site_.secrets.label || connections() >= kConnectionsMax)
+  if (hello == nullptr || hello->label != context_.secrets.label || connections() >= kConnectionsMax)
     return refuse(number, true);
-  const files::MemberFiles* sender = site_.view.find_member(hello->sender);
+  const files::MemberFiles* sender = context_.view.find_member(hello->sender);
   if (sender == nullptr || !sender->is_up() || sender->member.is_self) return refuse(number, true);
   for (const auto& [contents, copy] : copies_) {
     if (contents.id != hello->file || !copy->accept(greetings_.at(number).connection, hello->sender)) continue;
@@ -144,23 +144,23 @@ void Shelf::on_hello(std::uint64_t number, const wire::FileMessage& message) {
   refuse(number, false);
 }
 
-void Shelf::refuse(std::uint64_t number, bool broken) {
-  if (broken) ++site_.figures.connections_refused;
+void Copies::refuse(std::uint64_t number, bool broken) {
+  if (broken) ++context_.figures.connections_refused;
   greetings_.extract(number).mapped().connection->close();
 }
 
-void Shelf::close_connections() {
+void Copies::close_connections() {
   while (!greetings_.empty()) refuse(greetings_.begin()->first, false);
   for (const auto& [contents, copy] : copies_) copy->close_connections();
 }
 
-files::OwnProgress Shelf::progress() const {
+files::OwnProgress Copies::progress() const {
   files::OwnProgress all;
   for (const auto& [contents, copy] : copies_) all.emplace(contents, copy->progress());
   return all;
 }
 
-std::size_t Shelf::connections() const {
+std::size_t Copies::connections() const {
   std::size_t count = 0;
   for (const auto& [contents, copy] : copies_) count += copy->connections();
   return count;

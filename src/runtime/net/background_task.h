@@ -23,19 +23,19 @@ namespace hearsay::net {
 
 // Belongs to the loop's thread.
 template <class Value>
-class Aside {
+class BackgroundTask {
  public:
   using Work = std::function<Value()>;
   // No value: the work took too long, or no thread could be started.
   using Done = std::function<void(std::optional<Value>)>;
 
-  explicit Aside(boost::asio::io_context& loop) : timer_(loop), shared_(std::make_shared<Shared>(loop)) {}
-  ~Aside() {
+  explicit BackgroundTask(boost::asio::io_context& loop) : timer_(loop), shared_(std::make_shared<Shared>(loop)) {}
+  ~BackgroundTask() {
     const std::lock_guard lock(shared_->mutex);
     shared_->loop = nullptr;
   }
-  Aside(const Aside&) = delete;
-  Aside& operator=(const Aside&) = delete;
+  BackgroundTask(const BackgroundTask&) = delete;
+  BackgroundTask& operator=(const BackgroundTask&) = delete;
 
   // A thread is working, or still hangs.
   bool busy() const {
@@ -59,7 +59,7 @@ class Aside {
   struct Shared {
     explicit Shared(boost::asio::io_context& on) : loop(&on) {}
     std::mutex mutex;
-    boost::asio::io_context* loop;  // null: the Aside was destroyed
+    boost::asio::io_context* loop;  // null: the BackgroundTask was destroyed
     bool busy = false;
   };
 
