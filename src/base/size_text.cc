@@ -1,5 +1,7 @@
 #include "base/size_text.h"
 
+#include "base/ascii.h"
+
 namespace hearsay::base {
 
 std::string size_text(std::uint64_t bytes) {
@@ -19,7 +21,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   double divisor = 0;  // 0: before the point
   std::size_t digits = 0;
   std::string unit;
-  for (const char letter : text) {
+  for (const char letter : lower_case(text)) {
     if (unit.empty() && letter >= '0' && letter <= '9') {
       number = number * 10 + (letter - '0');
       divisor *= 10;
@@ -27,7 +29,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
     } else if (unit.empty() && letter == '.' && divisor == 0) {
       divisor = 1;
     } else {
-      unit += letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
+      unit += letter;
     }
   }
   if (unit.starts_with(' ')) unit.erase(0, 1);

@@ -40,6 +40,20 @@ char32_t take_rune(std::string_view& text, bool* broken) {
   return good ? rune : kReplacement;
 }
 
+std::string clean_text(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const std::string_view before = text;
+    bool broken = false;
+    take_rune(text, &broken);
+    out += broken ? "\xef\xbf\xbd" : before.substr(0, before.size() - text.size());
+  }
+  return out;
+}
+
+std::string in_quotes(std::string_view text) { return "\"" + clean_text(text.substr(0, 128)) + "\""; }
+
 bool is_printable(std::string_view text) {
   bool broken = false;
   while (!text.empty() && !broken) {

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
+
 namespace hearsay::http {
 namespace {
 
 bool equals_ignoring_case(std::string_view a, std::string_view b) {
-  const auto low = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-  return a.size() == b.size() &&
-         std::equal(a.begin(), a.end(), b.begin(), [&](char x, char y) { return low(x) == low(y); });
+  return base::lower_case(a) == base::lower_case(b);
 }
 
 bool is_port(std::string_view text) {
@@ -24,7 +24,7 @@ bool is_ip(int family, std::string_view text) {
 }
 
 // Quotes a value for an error message: shortened and printable.
-std::string in_quotes(std::string_view text) {
+std::string ascii_in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text.substr(0, 80)) out.push_back(c >= ' ' && c <= '~' ? c : '?');
   return out + "\"";
@@ -61,14 +61,15 @@ std::optional<Response> refuse_foreign(const Request& request, std::span<const s
   }
   if (host && !is_own_host(*host, names) && !(has_tls && certificate->is_for(host->substr(0, host->find(':'))))) {
     return error_response(403, "foreign_host",
-                          "the Host field " + in_quotes(*host) + " is not a name of this agent",
+                          "the Host field " + ascii_in_quotes(*host) + " is not a name of this agent",
                           "use the agent's IP address or localhost, or add the name to http_names");
   }
   const auto origin = request.field("origin");
   if (request.count_of("origin") > 1 ||
       (origin &&
        (!host || !equals_ignoring_case(*origin, (has_tls ? "https://" : "http://") + std::string(*host))))) {
-    return error_response(403, "foreign_origin", "a page from " + in_quotes(*origin) + " may not use this agent",
+    return error_response(403, "foreign_origin",
+                          "a page from " + ascii_in_quotes(*origin) + " may not use this agent",
                           "call the agent from its own pages, or from a program that sends no Origin field");
   }
   const auto site = request.field("sec-fetch-site");

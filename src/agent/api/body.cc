@@ -30,8 +30,6 @@ Result<void> read_parameters(const http::Request& request, const std::string& cu
   return {};
 }
 
-std::string in_quotes(std::string_view text) { return "\"" + http::clean_text(text.substr(0, 128)) + "\""; }
-
 http::Response bad_request(std::string cause, std::string cure) {
   return http::error_response(Error{Errc::invalid_argument, std::move(cause), std::move(cure)});
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/utf8.h"
 #include "hearsay/holders.h"
 #include "hearsay/queries.h"
 #include "hearsay/result.h"
@@ -25,8 +26,7 @@ Result<void> read_entries(const std::string& body, const std::string& cure, cons
 using TakeParameter = std::function<Result<bool>(std::string_view name, const std::string& value)>;
 Result<void> read_parameters(const http::Request& request, const std::string& cure, const TakeParameter& take);
 
-// Quotes a value from a request for an error message: shortened and clean.
-std::string in_quotes(std::string_view text);
+using base::in_quotes;
 http::Response bad_request(std::string cause, std::string cure);
 
 // Sets `payload` if the entry is "payload" (text) or "base64" (any bytes). False: it is neither. Errors:

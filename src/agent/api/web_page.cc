@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "agent/api/page_files.h"
+#include "base/ascii.h"
 
 namespace hearsay::agent {
 namespace {
@@ -12,8 +13,8 @@ namespace {
 bool accepts_gzip(const http::Request& request) {
   std::string list = ",";
   const std::string_view accepted = request.field("accept-encoding").value_or("");
-  for (const char c : accepted) {
-    if (c != ' ' && c != '\t') list.push_back(c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c);
+  for (const char c : base::lower_case(accepted)) {
+    if (c != ' ' && c != '\t') list.push_back(c);
   }
   list.push_back(',');
   static constexpr std::string_view kWeighted = ",gzip;q=";

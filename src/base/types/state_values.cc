@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/utf8.h"
+
 namespace hearsay {
 
 namespace {
 
 constexpr std::uint64_t kMillionths = 1'000'000;
 constexpr std::size_t kDecimals = 6;
-
-std::string in_quotes(std::string_view text) { return "\"" + std::string(text.substr(0, 64)) + "\""; }
 
 bool read_digits(std::string_view digits, std::uint64_t& value) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
@@ -51,7 +51,7 @@ Result<double> read_number(std::string_view text) {
   if (good) decimals.resize(kDecimals, '0');
   good = good && read_digits(decimals, part) && whole * kMillionths + part <= 1'000'000'000 * kMillionths;
   if (good) return static_cast<double>(whole * kMillionths + part) / static_cast<double>(kMillionths);
-  return fail(Errc::invalid_argument, in_quotes(text) + " is not a number from 0 to 1000000000",
+  return fail(Errc::invalid_argument, base::in_quotes(text) + " is not a number from 0 to 1000000000",
               "write it as 0.7, with at most six decimals");
 }
 
@@ -68,7 +68,7 @@ Result<std::vector<std::uint64_t>> read_tokens(std::string_view text) {
     const std::size_t end = std::min(text.find(',', begin), text.size());
     std::uint64_t token = 0;
     if (!read_digits(text.substr(begin, end - begin), token)) {
-      return fail(Errc::invalid_argument, in_quotes(text) + " is not a list of tokens",
+      return fail(Errc::invalid_argument, base::in_quotes(text) + " is not a list of tokens",
                   "write whole numbers below 2^64 with commas between them, as 1,42,7000");
     }
     tokens.push_back(token);
@@ -94,7 +94,7 @@ Result<Health> read_health(std::string_view text) {
   for (const Health health : {Health::passing, Health::warning, Health::critical}) {
     if (text == name_of(health)) return health;
   }
-  return fail(Errc::invalid_argument, in_quotes(text) + " is not a health status",
+  return fail(Errc::invalid_argument, base::in_quotes(text) + " is not a health status",
               "write passing, warning or critical");
 }
 

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/ascii.h"
 #include "cli/overview/text.h"
 
 namespace hearsay::cli::top {
@@ -60,13 +61,9 @@ int urgency_of(const boost::json::value& member) {
 }
 
 bool has_text(const std::vector<Cell>& cells, const std::string& wanted) {
-  const auto lower = [](std::string text) {
-    for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return text;
-  };
-  const std::string part = lower(wanted);
-  return std::ranges::any_of(cells,
-                             [&](const Cell& cell) { return lower(cell.text).find(part) != std::string::npos; });
+  const std::string part = base::lower_case(wanted);
+  return std::ranges::any_of(
+      cells, [&](const Cell& cell) { return base::lower_case(cell.text).find(part) != std::string::npos; });
 }
 
 // Breaks lines between the cells.

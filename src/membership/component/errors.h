@@ -5,15 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "base/utf8.h"
 #include "hearsay/config.h"
 #include "hearsay/result.h"
 #include "membership/table/member_table.h"
 
 namespace hearsay::component {
 
-inline std::string in_quotes(std::string_view name) {
-  return "\"" + std::string(name.substr(0, kNameBytesMax)) + "\"";
-}
+using base::in_quotes;
 
 inline Error no_member(std::string_view name) {
   return {Errc::not_found, "no member is called " + in_quotes(name),

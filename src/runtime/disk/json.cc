@@ -125,18 +125,6 @@ std::string describe_repeated_key(std::string_view text) {
   return {};
 }
 
-std::string clean_text(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  while (!text.empty()) {
-    const std::string_view before = text;
-    bool broken = false;
-    base::take_rune(text, &broken);
-    out += broken ? "\xef\xbf\xbd" : before.substr(0, before.size() - text.size());
-  }
-  return out;
-}
-
 std::string pretty(const boost::json::value& value) {
   std::string out;
   write_pretty(value, 0, out);

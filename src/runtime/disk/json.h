@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/utf8.h"
 #include "hearsay/result.h"
 
 namespace hearsay::disk {
@@ -29,9 +30,8 @@ std::vector<JsonKey> keys_in_json(std::string_view text);
 // Names the first key that is repeated within its object, with its line if there are several. Empty: there is none.
 std::string describe_repeated_key(std::string_view text);
 
-// Makes valid UTF-8 of text from peers: invalid bytes become U+FFFD. All text for JSON must pass here, because the
-// serializer copies bytes unchanged.
-std::string clean_text(std::string_view text);
+// All text for JSON must pass here, because the serializer copies bytes unchanged.
+using base::clean_text;
 
 // Indents by two spaces, with one entry per line. Empty containers and lists of numbers stay on one line.
 std::string pretty(const boost::json::value& value);
