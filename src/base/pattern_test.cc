@@ -95,15 +95,21 @@ TEST(Pattern, nothing_explodes) {
   EXPECT_FALSE(Pattern::compile("(x+x+)+y")->found_in(std::string(500, 'x')));
 }
 
-TEST(Pattern, no_expression_brings_it_down) {
+TEST(Pattern, a_random_expression_means_the_same_as_a_choice_of_itself_and_itself) {
+  int compared = 0;
   Rng rng(1);
   constexpr std::string_view kLetters = "ab(|)*+?{}[]^$.\\-,:12dws\xc3";
   for (int i = 0; i < 20'000; ++i) {
     std::string expression;
     for (std::uint64_t left = rng.bounded(20); left > 0; --left)
       expression += kLetters[rng.bounded(kLetters.size())];
-    if (const auto pattern = Pattern::compile(expression)) pattern->found_in("ab(1]\xc3\xa9");
+    const auto pattern = Pattern::compile(expression);
+    const auto twice = Pattern::compile("(" + expression + ")|(" + expression + ")");
+    if (!pattern || !twice) continue;
+    ++compared;
+    EXPECT_EQ(pattern->found_in("ab(1]\xc3\xa9"), twice->found_in("ab(1]\xc3\xa9")) << expression;
   }
+  EXPECT_GT(compared, 1000);
 }
 
 }  // namespace

@@ -215,10 +215,14 @@ TEST(ViewPull, random_bytes_never_read_beyond_their_end) {
   for (int round = 0; round < 20000; ++round) {
     Bytes bytes(rng.bounded(64));
     for (auto& byte : bytes) byte = static_cast<std::uint8_t>(rng.next());
-    static_cast<void>(decode_view_pull(bytes));
-    static_cast<void>(decode_evidence_request(bytes));
-    static_cast<void>(decode_evidence(bytes));
-    static_cast<void>(decode_extension(bytes));
+    // With other bytes behind the end, a decoder that reads on would come to another result.
+    Bytes longer = bytes;
+    longer.resize(bytes.size() + 300, 1);
+    const ByteView same = ByteView(longer).first(bytes.size());
+    EXPECT_EQ(decode_evidence_request(bytes).has_value(), decode_evidence_request(same).has_value());
+    EXPECT_EQ(decode_evidence(bytes).has_value(), decode_evidence(same).has_value());
+    EXPECT_EQ(decode_view_pull(bytes).has_value(), decode_view_pull(same).has_value());
+    EXPECT_EQ(decode_extension(bytes).has_value(), decode_extension(same).has_value());
   }
 }
 
