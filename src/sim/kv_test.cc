@@ -205,6 +205,23 @@ TEST_F(SharedConfiguration, a_member_without_the_signers_says_so_and_keeps_the_s
   EXPECT_EQ(get(0, "other"), "2");
 }
 
+TEST_F(SharedConfiguration, stores_that_cannot_become_equal_are_not_compared_without_pause) {
+  const std::string signer = std::string(43, 'A') + "=";
+  config_.kv.verify = [](ByteView, ByteView, ByteView) { return true; };
+  SimulatedCluster& cluster = build(2);
+  put(0, "app/a", "unsigned");
+  until_equal(seconds(10));
+  config_.kv.signers = {{"app/", {signer}}};
+  const Place strict = add();
+  put(strict, "app/a", write_signed({1, signer, std::string(86, 'A') + "==", false, "250"}));
+  cluster.run_for(seconds(1));
+  put(0, "app/a", "unsigned and later");
+  join(strict);
+  cluster.run_for(minutes(1));
+  ASSERT_FALSE(all_equal());
+  EXPECT_LT(figures(strict).repairs, 60u);
+}
+
 TEST_F(SharedConfiguration, siblings_are_compared_without_their_order) {
   config_.kv.siblings = {"a/", "b/"};
   SimulatedCluster& cluster = build(2);

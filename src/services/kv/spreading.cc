@@ -213,8 +213,11 @@ void Spreading::after_repair(Context& context) {
   const MemberId peer = context.members.find(repair_.found().peer);
   const bool user_waits = repair_.command().value != 0 && repair_.found().differs;
   if ((repair_.holds_dead() || user_waits) && peer.valid()) replica_->tell_view(context, peer, true);
-  // Other nodes may lack these entries, too, and no rumor carries them.
-  if (repair_.differed() || repair_.doubts_anew()) hurry(context);
+  // Other nodes may lack these entries, too, and no rumor carries them. But if the peer refuses ours, hurrying
+  // would only repeat this comparison, as fast as the network allows.
+  const KvRepair& found = repair_.found();
+  const bool was_in_vain = found.differs && found.received == 0 && found.dropped == 0;
+  if ((repair_.differed() && !was_in_vain) || repair_.doubts_anew()) hurry(context);
 }
 
 }  // namespace hearsay::services::kv
