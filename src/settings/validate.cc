@@ -110,7 +110,7 @@ void validate_kv(const KvConfig& kv, Faults& faults) {
       return bytes && bytes->size() == 32;
     });
     if (!good) {
-      faults.add("kv.signers", "for " + signers.prefix + " there is no public key, or one that is none",
+      faults.add("kv.signers", "a public key for " + signers.prefix + " is missing or invalid",
                  "`hearsay kv sign --public --key FILE` prints them");
     }
   }

@@ -490,7 +490,7 @@ int run_kv_repair(const KvOptions& options, Terminal& terminal) {
     text += terminal.paint(Style::warn, counted(not_signed, "entry was", "entries were") +
                                             " not taken, because nobody in this agent's kv.signers has signed " +
                                             (not_signed == 1 ? "it" : "them")) +
-            "; set the same kv.signers on all members\n";
+            "; set the same kv.signers on all members, and sign values that were written before that\n";
   } else if (differs) {
     text += terminal.paint(Style::warn, "the two still differ") +
             "; repeat the command, and if that stays while nobody writes, compare kv.signers, kv.bytes_max and the "

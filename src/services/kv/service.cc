@@ -12,10 +12,6 @@ using wire::HearsayType;
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
-  for (const KvChange& change : write.changes) {
-    if (auto fault = replica_.shared_settings.fault_of(replica_.store, change, context.now.steady))
-      return refuse(context, id, *std::move(fault));
-  }
   if (auto fault = writing_.add(context, id, write)) return refuse(context, id, *std::move(fault));
   write_waiting(context);
 }

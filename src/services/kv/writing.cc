@@ -66,6 +66,9 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     waiting_.pop_front();
     auto fault = fault_of_time(context, replica_->clock);
     if (!fault) fault = fault_now(replica_->store, replica_->self, next.changes);
+    for (const KvChange& change : next.changes) {
+      if (!fault) fault = replica_->shared_settings.fault_of(replica_->store, change, context.now.steady);
+    }
     if (fault) {
       refuse(context, next.id, *std::move(fault));
       continue;
