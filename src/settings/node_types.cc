@@ -64,9 +64,15 @@ struct RuleForm {
     if (rule.tag.empty() && find_key(table, "tag") != nullptr)
       return Complaint{"\"" + tag + "\" is not of the form key=value", "write for example team=db*"};
     for (const std::string& pattern : {rule.name, tag}) {
-      if (pattern.find_first_of(",;| ") != std::string::npos)
-        in.warn(toml_text(pattern) + " is one pattern, including its separators and spaces; write a rule for each");
+      if (pattern.find_first_of(",;| [{!^$") != std::string::npos)
+        in.warn(
+            "in " + toml_text(pattern) +
+            ", everything but * and ? stands for itself, even spaces; for several patterns, write a rule for each");
     }
+    if (rule.name.empty())
+      in.warn("this rule has an empty name, so it matches nobody; leave the name out to match all");
+    if (!rules.empty() && rules.back().name == "*" && !rules.back().cidr && rules.back().tag.empty())
+      in.warn("this rule has no effect, because the one before it matches everybody; change their order");
     rules.push_back(rule);
     return std::nullopt;
   }
@@ -76,6 +82,9 @@ Read read_signers(const Input& in, std::vector<KvSigners>& to) {
   Tags given;
   if (auto wrong = read_map(in, given)) return wrong;
   for (const auto& entry : given) {
+    if (entry.first.ends_with('*'))
+      in.warn(toml_text(entry.first) +
+              " is a prefix and no pattern, so it protects only keys with that *; remove the *");
     const auto earlier =
         std::ranges::find_if(to, [&](const KvSigners& one) { return entry.first.starts_with(one.prefix); });
     if (earlier == to.end()) {
@@ -98,18 +107,27 @@ std::string show_signers(const std::vector<KvSigners>& all) {
 }
 
 // A prefix may contain separators, so a string is split only if each part ends with a slash.
+Texts split_prefixes(const std::string& text) {
+  const Texts parts = split_list(text);
+  const bool is_clear = std::ranges::all_of(parts, [](const std::string& part) { return part.ends_with('/'); });
+  return is_clear && !parts.empty() ? parts : Texts{text};
+}
+
 Read read_prefixes(const Input& in, Texts& to) {
   const auto* one = std::get_if<std::string>(&in.given.value);
   const auto* many = std::get_if<Texts>(&in.given.value);
   if (one == nullptr && many == nullptr) return in.wrong_type();
-  Texts parts = one == nullptr ? *many : split_list(*one);
-  const auto is_folder = [](const std::string& part) { return part.ends_with('/'); };
-  if (one != nullptr && !parse_written(*one) && (parts.empty() || !std::ranges::all_of(parts, is_folder)))
-    parts = {*one};
+  Texts parts = many == nullptr ? Texts() : *many;
+  if (one != nullptr) {
+    for (const std::string& some : parse_written(*one) ? split_list(*one) : Texts{*one})
+      std::ranges::copy(split_prefixes(some), std::back_inserter(parts));
+  }
   for (const std::string& part : parts) {
     if (part.empty()) return Complaint{"an entry is empty", "remove it"};
-    if (part == "-" || part.find_first_of("*#|[]{}\"'") != std::string::npos || base::trim(part) != part ||
-        (one != nullptr && part == *one && split_list(part).size() > 1))
+    const bool may_be_several =
+        (one != nullptr && part == *one ? split_list(part) : split_prefixes(part)).size() > 1;
+    if (may_be_several || part == "-" || part == "true" || part.find_first_of("*#|[]{}\"'") != std::string::npos ||
+        base::trim(part) != part)
       in.warn(toml_text(part) + " is read as one prefix, letter for letter; write a list such as [\"a/\", \"b/\"]");
     to.push_back(part);
   }

@@ -36,10 +36,15 @@ Read read_input(const Input& in, T& to) {
   return read(in.given.value, to);
 }
 
+bool has_variable(std::string_view text) {
+  const std::size_t sign = text.find('$');
+  const char next = sign == std::string_view::npos || sign + 1 == text.size() ? ' ' : text[sign + 1];
+  return next == '{' || next == '(' || (next >= 'A' && next <= 'Z');
+}
+
 Read read_path(const Input& in, std::string& to) {
   if (auto wrong = read_text(in, to)) return wrong;
-  if (to.starts_with("~/") || to.starts_with('$') || to.find("/$") != std::string::npos)
-    in.warn(in.given.key + " is " + toml_text(to) + ", in which ~ and $ are not expanded; write the full path");
+  if (to.starts_with("~/")) in.warn(in.given.key + " begins with ~, which is not expanded; write the full path");
   return std::nullopt;
 }
 
@@ -126,6 +131,14 @@ Read read_text(const Input& in, std::string& to) {
     in.warn("the quotes or spaces around " + in.given.key +
             " are part of its value; remove them if they are not meant");
   to = *word;
+  if (in.type.kind == Kind::secret) return std::nullopt;
+  static constexpr std::string_view kSwitches[] = {"true", "false", "off", "null"};
+  if (!base::find_word(to, kSwitches).empty())
+    in.warn(in.given.key + " is a string, so " + toml_text(to) + " is taken as a name; for none, write \"\"");
+  if (parse_written(to))
+    in.warn(in.given.key + " is one string, including its brackets; it cannot be a list or a table");
+  if (has_variable(to) || to.find(" # ") != std::string::npos)
+    in.warn(in.given.key + " is taken literally: variables are not expanded, and # begins no comment");
   return std::nullopt;
 }
 
@@ -172,11 +185,19 @@ std::string_view doubt_about_pair(std::string_view pair) {
 
 Read read_map(const Input& in, Tags& to) {
   const auto* line = std::get_if<std::string>(&in.given.value);
-  const auto value =
-      line != nullptr && line->starts_with('{') ? parse_written(*line) : std::optional(in.given.value);
-  if (!value) return Complaint{"the table is malformed, or has a key twice", "write " + std::string(in.type.what)};
+  const auto value = line != nullptr && (line->starts_with('{') || parse_written(*line))
+                         ? parse_written(*line)
+                         : std::optional(in.given.value);
+  if (!value)
+    return Complaint{"the table is malformed, or has a null or a repeated key",
+                     "write " + std::string(in.type.what)};
+  const auto add = [&](const std::string& key, const std::string& entry) {
+    if (has_variable(entry))
+      in.warn("a value for " + in.given.key + " is taken literally: variables are not expanded");
+    to[key] = entry;
+  };
   if (const auto* table = std::get_if<Tags>(&*value)) {
-    for (const auto& [key, entry] : *table) to[key] = entry;
+    for (const auto& [key, entry] : *table) add(key, entry);
     return std::nullopt;
   }
   const auto pairs = as_texts(*value);
@@ -190,7 +211,7 @@ Read read_map(const Input& in, Tags& to) {
               (in.given.where.starts_with("--") ? "repeat " + in.given.where + " for each KEY=VALUE"
                                                 : "write it as { a = \"1\", b = \"2\" }"));
     }
-    to[pair.substr(0, equals)] = pair.substr(equals + 1);
+    add(pair.substr(0, equals), pair.substr(equals + 1));
   }
   return std::nullopt;
 }

@@ -128,8 +128,6 @@ void validate_admission(const AdmissionConfig& admission, Faults& faults) {
 
 std::vector<ConfigFault> validate(const Config& config) {
   Faults faults;
-  Config copy = config;  // rows need an object that they could change
-  for (const settings::Setting& row : settings::node_settings(copy)) faults.add(row.key, row.check());
   if (config.name.empty()) {
     faults.add("name", "the name is empty", "give every node a name that is unique in its cluster");
   } else if (!printable(config.name)) {
@@ -156,6 +154,8 @@ std::vector<ConfigFault> validate(const Config& config) {
         std::pair{"first_query_time", config.first_query_time}}) {
     if (time.value == 0) faults.add(key, "it is 0", "start at 1");
   }
+  Config copy = config;  // rows need an object that they could change
+  for (const settings::Setting& row : settings::node_settings(copy)) faults.add(row.key, row.check());
   validate_swim(config.swim, faults);
   validate_heartbeat(config, faults);
   validate_contact(config.contact, faults);

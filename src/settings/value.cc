@@ -61,7 +61,11 @@ class WrittenParser {
 
   std::string word(std::string_view ends = ",[]{}\"' \t\r\n") {
     const std::string_view quote = take('"') ? "\"" : take('\'') ? "'" : "";
-    if (quote.empty()) return std::string(take_bytes(rest_.find_first_of(ends)));
+    if (quote.empty()) {
+      const std::string_view bare = take_bytes(rest_.find_first_of(ends));
+      require(bare != "null");
+      return std::string(bare);
+    }
     std::string out;
     for (std::string_view next = take_bytes(1); is_valid_ && next != quote; next = take_bytes(1))
       out += next == "\\" && quote == "\"" ? escaped() : std::string(next);

@@ -30,7 +30,8 @@ TEST(WrittenValues, escapes_of_json_become_utf_8) {
 }
 
 TEST(WrittenValues, what_would_lose_something_is_refused) {
-  for (const char* text : {"{a=1, a=2}", "{a=1} b", "{a=[1]}", "[a, {b=1}]", "[[[[", "{a=1 b=2}", R"(["\q"])"})
+  for (const char* text :
+       {"{a=1, a=2}", "{a: null}", "{a=1} b", "{a=[1]}", "[a, {b=1}]", "[[[[", "{a=1 b=2}", R"(["\q"])"})
     EXPECT_FALSE(parse_written(text)) << text;
 }
 

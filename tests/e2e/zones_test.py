@@ -275,7 +275,7 @@ def test_the_setting_zone_replaces_a_tag_that_was_set_at_run_time(cluster, tmp_p
 
 @pytest.mark.parametrize("text, said", [
     ('[zone]\nname = "eu"\n', 'write zone = "eu" above the first table'),
-    ("[zones]\ngateway = false\n", "zones.gateway has no effect, because this agent has no zone"),
+    ("[zones]\ngateway = false\n", "zones.gateway has no effect without a zone"),
 ])
 def test_a_zone_that_is_missing_in_the_file_is_named(tmp_path, text, said):
     (tmp_path / "agent.toml").write_text(text)

@@ -6,7 +6,6 @@ namespace hearsay::agent {
 namespace {
 
 using What = MemberChange::What;
-using Source = Evidence::Source;
 
 const Now kThen{Time{std::chrono::seconds(100)}, WallTime{std::chrono::seconds(1'000'000'000)}};
 
@@ -17,14 +16,14 @@ class Cause : public testing::Test {
     row_.address = parse_address("10.0.0.7:7946").value();
   }
   void is(Status status) { row_.status = status; }
-  void happened(What what, Source source, std::vector<std::string> accusers = {}) {
+  void happened(What what, Evidence::Source source, std::vector<std::string> accusers = {}) {
     MemberChange change;
     change.what = what;
     change.member = row_;
     change.evidence = evidence(source, std::move(accusers));
     history_.push_back({kThen, change});
   }
-  static Evidence evidence(Source source, std::vector<std::string> accusers) {
+  static Evidence evidence(Evidence::Source source, std::vector<std::string> accusers) {
     Evidence made;
     made.source = source;
     if (!accusers.empty()) made.accuser = accusers.front();
@@ -41,17 +40,17 @@ class Cause : public testing::Test {
 TEST_F(Cause, a_failure_is_told_with_what_its_machine_said) {
   is(Status::failed);
   EXPECT_EQ(said(), "n7 has failed");
-  happened(What::suspected, Source::own_probe, {"n1"});
-  happened(What::failed, Source::refused, {"n1", "n2", "n3"});
+  happened(What::suspected, Evidence::Source::own_probe, {"n1"});
+  happened(What::failed, Evidence::Source::refused, {"n1", "n2", "n3"});
   EXPECT_EQ(said(),
             "n7 has failed: its machine refuses connections to port 7946: the process is gone, say n1, n2 and n3");
 }
 
 TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
   is(Status::failed);
-  happened(What::failed, Source::gossip, {"n2"});
+  happened(What::failed, Evidence::Source::gossip, {"n2"});
   EXPECT_EQ(said(), "n7 has failed: that is what n2 told");
-  told_.testimony.emplace().evidence = evidence(Source::unreachable, {"n2", "n3"});
+  told_.testimony.emplace().evidence = evidence(Evidence::Source::unreachable, {"n2", "n3"});
   EXPECT_EQ(said(), "n7 has failed: nothing comes back from its machine: it is down or cut off, say n2 and n3");
   told_.testimony->missing = "a Serf agent";
   EXPECT_EQ(said(), "n7 has failed: that is what n2 told");
@@ -59,17 +58,17 @@ TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
 
 TEST_F(Cause, silence_alone_names_those_who_met_it) {
   is(Status::suspect);
-  happened(What::suspected, Source::gossip, {"n2"});
+  happened(What::suspected, Evidence::Source::gossip, {"n2"});
   EXPECT_EQ(said(), "n7 is suspected, and may still refute that: it did not answer n2");
   is(Status::failed);
-  happened(What::failed, Source::own_timer, {"n2", "n3"});
+  happened(What::failed, Evidence::Source::own_timer, {"n2", "n3"});
   EXPECT_EQ(said(), "n7 has failed: it did not answer n2 and n3, and it has not objected in time");
 }
 
 TEST_F(Cause, an_excuse_says_how_long_it_holds) {
   is(Status::suspect);
   row_.excuse = Excuse{true, kThen.steady + std::chrono::seconds(30)};
-  happened(What::excused, Source::restarts, {"n2"});
+  happened(What::excused, Evidence::Source::restarts, {"n2"});
   EXPECT_EQ(said(),
             "n7 is silent, and nobody calls it failed before 2001-09-09T01:47:10.000Z: it said that it restarts, "
             "says n2");
@@ -77,17 +76,17 @@ TEST_F(Cause, an_excuse_says_how_long_it_holds) {
 
 TEST_F(Cause, the_last_trouble_of_a_healthy_member_is_told) {
   EXPECT_EQ(said(), "n7 is alive, and nobody doubts it");
-  happened(What::joined, Source::gossip);
+  happened(What::joined, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it joined at 2001-09-09T01:46:40.000Z");
-  happened(What::suspected, Source::gossip);
-  happened(What::refuted, Source::gossip);
+  happened(What::suspected, Evidence::Source::gossip);
+  happened(What::refuted, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it was suspected, and objected at 2001-09-09T01:46:40.000Z");
-  happened(What::restarted, Source::gossip);
+  happened(What::restarted, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it restarted at 2001-09-09T01:46:40.000Z");
-  happened(What::restarted, Source::gossip);
+  happened(What::restarted, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it restarted at 2001-09-09T01:46:40.000Z, 2 times lately");
-  happened(What::failed, Source::gossip);
-  happened(What::joined, Source::gossip);
+  happened(What::failed, Evidence::Source::gossip);
+  happened(What::joined, Evidence::Source::gossip);
   EXPECT_EQ(said(), "n7 is alive: it had failed, and came back at 2001-09-09T01:46:40.000Z");
 }
 
@@ -103,7 +102,7 @@ TEST_F(Cause, a_forgotten_member_has_no_state) {
 }
 
 TEST_F(Cause, a_member_that_sends_what_cannot_be_read_runs) {
-  happened(What::failed, Source::refused, {"n2", "n3"});
+  happened(What::failed, Evidence::Source::refused, {"n2", "n3"});
   is(Status::failed);
   told_.unreadable = Unreadable{kThen.steady - std::chrono::seconds(3)};
   EXPECT_EQ(
@@ -118,7 +117,7 @@ TEST_F(Cause, a_member_that_sends_what_cannot_be_read_runs) {
 }
 
 TEST_F(Cause, a_member_that_did_not_return_with_this_agent_is_told_as_such) {
-  happened(What::failed, Source::missed);
+  happened(What::failed, Evidence::Source::missed);
   is(Status::failed);
   EXPECT_EQ(said(),
             "n7 has failed: it was a member before this agent restarted, and nothing has been heard of it since");

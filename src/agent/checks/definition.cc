@@ -10,6 +10,7 @@
 #include "agent/checks/url.h"
 #include "agent/text.h"
 #include "base/ascii.h"
+#include "settings/types.h"
 
 namespace hearsay::agent {
 namespace {
@@ -352,6 +353,9 @@ std::vector<std::string> doubts_about_service(const boost::json::object& object)
   const ObjectReader::Table meta = from.table({"meta"}, kTextsMax, kCheckTextBytesMax);
   if (Tags(meta.begin(), meta.end()).size() < meta.size())
     doubts.emplace_back(R"(of a list in "meta", only the last entry counts; write one string)");
+  if (bool is_meant = true; !settings::read_boolean(from.text({"maintenance"}), is_meant) && !is_meant)
+    doubts.emplace_back(
+        R"(a string in "maintenance" is a reason, so the service is out; write false without quotes)");
   return doubts;
 }
 

@@ -79,11 +79,12 @@ void check_settings_from_serf(Loaded& loaded) {
 
 void check_node(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
-  for (const auto& [key, place] : config.places) {
-    if (key.starts_with("zones.") && config.node.zone.empty())
-      loaded.warnings.push_back(place + ": " + key +
-                                " has no effect, because this agent has no zone; set zone, too");
-  }
+  for (const ConfigFault& idle : host::idle_settings(config))
+    loaded.warnings.push_back(config.places.at(idle.key) + ": " + idle.key + " " + idle.cause + "; " + idle.cure);
+  if (const auto& rules = config.node.admission.rules;
+      !rules.empty() && std::ranges::all_of(rules, &AdmissionRule::admit))
+    loaded.warnings.emplace_back(
+        "[[admit]] refuses nobody, because members that match no rule are admitted; end with action = \"refuse\"");
   std::size_t state_bytes = 0;
   for (const auto& [key, value] : config.state_keys) state_bytes += kStateEntryBytes + key.size() + value.size();
   if (state_bytes > config.node.state.node_bytes_max) {

@@ -34,6 +34,7 @@ settings::Texts entries_of(std::string_view text, std::string_view separators, b
 // lines, or separated by commas or spaces. A value may contain spaces, and may end with '=', like keys in base64.
 settings::Value entries_in(const std::string& name, settings::Kind kind, std::string_view text,
                            settings::Texts& warnings) {
+  if (settings::parse_written(text)) return std::string(text);
   if (kind == settings::Kind::list && !settings::split_list(text).empty()) return settings::split_list(text);
   if (kind != settings::Kind::map || text.starts_with('{')) return std::string(text);
   settings::Texts pairs;

@@ -197,7 +197,8 @@ class TomlReader {
       const std::string name(key.str());
       if (!look_at_free_entry(path, table, name, node)) continue;
       if (!node.is_string()) {
-        add_fault(node, path + "." + name, "the value is not a string", "put it in quotes");
+        add_fault(node, path + "." + name, "the value is not a string",
+                  node.is_table() ? "put a key that has a dot in quotes: \"a.b\" = \"c\"" : "put it in quotes");
         continue;
       }
       texts[name] = node.as_string()->get();

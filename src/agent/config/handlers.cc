@@ -180,6 +180,8 @@ struct HandlerForm {
                   " matches only names that are spelled so; for " + meant);
       }
     }
+    if (handler.from.empty() && find_key(table, "from") != nullptr)
+      in.warn("from is empty, which stands for all members; leave it out if that is meant");
     handlers.push_back(handler);
     return std::nullopt;
   }

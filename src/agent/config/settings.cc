@@ -45,6 +45,14 @@ std::string suggest_setting(std::string_view key) {
         foreign->ours.empty() ? "" : "Serf or Consul calls it so: here it is " + std::string(foreign->ours);
     return ours + (ours.empty() || foreign->note.empty() ? "" : "; ") + std::string(foreign->note);
   }
+  for (const settings::Description& row : all_settings()) {
+    const std::string table(row.key);
+    if (!key.starts_with(table + ".")) continue;
+    if (row.type.kind == settings::Kind::map)
+      return "write " + table + "=" + std::string(key.substr(table.size() + 1)) + "=VALUE";
+    if (row.type.kind == settings::Kind::tables)
+      return "`hearsay help --reference settings` lists the keys of [[" + table + "]]";
+  }
   const std::string near(similar_key(all_settings(), key));
   if (near.empty()) return "`hearsay help --reference settings` lists all keys";
   return "did you mean " + near + "?" + (key.ends_with("." + near) ? " It belongs above the first table" : "");

@@ -119,7 +119,8 @@ TEST(Spellings, every_setting_from_every_source_is_what_was_meant_or_gets_a_mess
     for (const std::string& typed : spelled.understood) expect_from_every_source(setting.key, typed, spelled.meant);
     for (const std::string& typed : spelled.understood_or_named) {
       for (const Loaded& loaded : from_every_source(setting.key, typed)) {
-        const bool is_named = settings::find_key(loaded.faults, setting.key) != nullptr || !loaded.warnings.empty();
+        const bool is_named = settings::find_key(loaded.faults, setting.key) != nullptr ||
+                              loaded.warnings.size() > host::idle_settings(loaded.config).size();
         EXPECT_TRUE(is_named || shown_value(loaded, setting.key) == spelled.meant)
             << setting.key << "=" << typed << " gives " << shown_value(loaded, setting.key);
       }
@@ -149,11 +150,30 @@ leader = [{ name = "a", voters = ["n1"], voters_number = 2 }]
 }
 
 TEST(Spellings, what_was_probably_meant_differently_gets_one_warning) {
-  for (const char* file :
-       {"join = 'a 7946'", "join = '10.0.0.010'", "data_dir = '~/data'", "http_names = 'a:80'",
-        "kv.siblings = 'a/*'", "[[admit]]\nname = 'a,b'\naction = 'refuse'",
-        "[[on]]\nkv = 'a/ b/'\nrun = '/bin/true'", "[[service]]\nname = 'a'\ntags = 'b,c'",
-        "[[service]]\nname = 'a'\nmeta = { b = ['1', '2'] }", "kv.signers = { 'a/' = 'A', 'a/b/' = 'B' }"})
+  for (const char* file : {"discover = 'false'",
+                           "heartbeat.fanout = 5",
+                           "kv.signers = { 'a/*' = 'A' }",
+                           "label = '[a, b]'",
+                           "cluster = '${CLUSTER}'",
+                           "cluster = 'prod # main'",
+                           "tags.a = '$RACK'",
+                           "kv.siblings = ['a/,b/']",
+                           "admit = [{ tag = 'env!=prod', action = 'refuse' }]",
+                           "admit = [{ name = 'a', action = 'admit' }]",
+                           "admit = [{ action = 'admit' }, { action = 'refuse' }]",
+                           "on = [{ query = 'a', from = [], run = '/bin/true' }]",
+                           "service = [{ name = 'a', maintenance = 'false' }]",
+                           "service = [{ name = 'a', check.run = '/bin/echo hi' }]",
+                           "join = 'a 7946'",
+                           "join = '10.0.0.010'",
+                           "data_dir = '~/data'",
+                           "http_names = 'a:80'",
+                           "kv.siblings = 'a/*'",
+                           "[[admit]]\nname = 'a,b'\naction = 'refuse'",
+                           "[[on]]\nkv = 'a/ b/'\nrun = '/bin/true'",
+                           "[[service]]\nname = 'a'\ntags = 'b,c'",
+                           "[[service]]\nname = 'a'\nmeta = { b = ['1', '2'] }",
+                           "kv.signers = { 'a/' = 'A', 'a/b/' = 'B' }"})
     EXPECT_EQ(load_config_text(file, "a.toml", {}).warnings.size(), 1u) << file;
 }
 
@@ -161,6 +181,19 @@ TEST(Spellings, a_prefix_that_may_contain_a_separator_stays_whole_and_gets_a_war
   const Loaded loaded = load_config_text("kv.siblings = 'my notes/'", "a.toml", {});
   EXPECT_THAT(loaded.config.node.kv.siblings, testing::ElementsAre("my notes/"));
   EXPECT_THAT(loaded.warnings, testing::ElementsAre(testing::HasSubstr("one prefix")));
+}
+
+TEST(Spellings, the_printed_defaults_get_no_warning) {
+  EXPECT_THAT(load_config_text(print_config(load_config_text("", "", {}).config), "a.toml", {}).warnings,
+              testing::IsEmpty());
+}
+
+TEST(Spellings, an_empty_list_that_removes_nothing_gets_a_warning) {
+  EXPECT_EQ(load_config_text("join = 'a'", "a.toml", {{"join", "--join", "[]"}}).warnings.size(), 1u);
+}
+
+TEST(Spellings, prefixes_within_a_written_list_are_split_as_in_version_0_3) {
+  expect_from_every_source("kv.siblings", R"(["a/,b/"])", R"(["a/", "b/"])");
 }
 
 TEST(Spellings, a_peer_may_be_written_as_for_loki) {

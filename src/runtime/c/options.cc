@@ -69,10 +69,8 @@ HostOptions options_of(const hearsay_options& options, const char* const* pairs,
   const settings::Settings rows = host::member_settings(config);
   std::set<std::string> seen;
   for (const Given& given : values) read_setting(rows, given, !seen.insert(given.key).second, warnings);
-  for (const std::string& key : seen) {
-    if (key.starts_with("zones.") && config.node.zone.empty())
-      refuse_setting(key, "it has no effect without a zone", "set zone, too");
-  }
+  for (const ConfigFault& idle : host::idle_settings(config))
+    refuse_setting(idle.key, "it " + idle.cause, idle.cure);
   const std::vector<std::string> keys = texts_of(options.keys);
   if (int{!keys.empty()} + int{seen.contains("encrypt")} + int{!config.keyring_file.empty()} > 1)
     refuse_setting("keys", "they come from more than one place", "give only one of keys, encrypt and keyring_file");

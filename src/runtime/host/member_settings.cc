@@ -110,6 +110,22 @@ void apply_profile(const std::vector<settings::Given>& values, MemberConfig& con
   config.node = Config::of(config.profile);
 }
 
+std::vector<ConfigFault> idle_settings(MemberConfig config) {
+  MemberConfig usual;
+  usual.node = Config::of(config.profile);
+  const settings::Settings defaults = member_settings(usual);
+  std::vector<ConfigFault> idle;
+  for (const settings::Setting& row : member_settings(config)) {
+    if (row.show() == find_key(defaults, row.key)->show()) continue;
+    if (row.key.starts_with("zones.") && config.node.zone.empty())
+      idle.push_back({std::string(row.key), "has no effect without a zone", "set zone, too"});
+    if (row.key.starts_with("heartbeat.") && config.node.family != Family::heartbeat)
+      idle.push_back(
+          {std::string(row.key), "has no effect in the swim family", "set family = \"heartbeat\", or remove it"});
+  }
+  return idle;
+}
+
 HostOptions host_options(const MemberConfig& config) {
   return {.config = config.node,
           .advertise_interface = config.advertise_interface,

@@ -26,6 +26,8 @@ struct MemberConfig {
 settings::Settings member_settings(MemberConfig& c);
 // Sets the defaults of the last profile among these values. Call it before they are read.
 void apply_profile(const std::vector<settings::Given>& values, MemberConfig& config);
+// The settings that were changed from their defaults, but have no effect without another one.
+std::vector<ConfigFault> idle_settings(MemberConfig config);
 HostOptions host_options(const MemberConfig& config);
 
 }  // namespace hearsay::host
