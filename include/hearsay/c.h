@@ -248,6 +248,8 @@ typedef struct hearsay_query_result {
 // Asks members, including this one, and waits until no more answers can come.
 hearsay_code hearsay_query(hearsay_host* host, const hearsay_query_options* options,
                            const hearsay_query_result** result);
+// Ends all running and later calls of hearsay_query with HEARSAY_WRONG_STATE, so that the host can be closed.
+hearsay_code hearsay_stop_queries(hearsay_host* host);
 // Sets which queries this program answers; "*": all. They come as HEARSAY_QUERY, so open the watch first.
 hearsay_code hearsay_take_queries(hearsay_host* host, const char* const* names);
 // NULL as the payload: there is no answer. HEARSAY_NOT_FOUND: the query is over, or was answered.

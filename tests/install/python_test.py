@@ -253,6 +253,17 @@ def test_services_queries_and_leaders_are_shared_with_an_agent(hearsay, cluster,
         assert cleo.leader("db") is None
 
 
+def test_closing_the_host_ends_a_query_of_another_thread(hearsay, host):
+    watch = host.watch(members=False, queries=True)
+    host.take_queries("load")
+    with ThreadPoolExecutor() as pool:
+        result = pool.submit(host.query, "load", timeout=60)
+        assert watch.get(ANSWER_SECONDS)
+        host.close()
+        with pytest.raises(hearsay.Error, match="being closed"):
+            result.result()
+
+
 def test_a_write_may_depend_on_a_version(hearsay, host):
     first = host.kv_put("a", "", if_version="")
     assert host.kv_versions("a") == [hearsay.KvValue(b"", first)]
@@ -267,6 +278,11 @@ def test_what_would_be_misread_is_refused(hearsay, host):
     for cause, call in {"port is 70000": lambda: host.register_service("web", port=70000),
                         "members is empty": lambda: host.query("reboot", members=[]),
                         "data_dir": lambda: host.join_election("jobs", ["solo"], address=None),
+                        "not a dict": lambda: host.instances("web", tags={"v": "2"}),
+                        "in meta must be a str": lambda: host.register_service("web", meta={"v": None}),
+                        "exactly that name": lambda: host.take_queries("lo*"),
+                        "address is empty": lambda: host.join_election("jobs", ["a"], address=""),
+                        "number of seconds": lambda: host.query("load", timeout="1s"),
                         "comma": lambda: host.join_election("jobs", "a,b,c", address=None),
                         "cannot hold a NoneType": lambda: hearsay.Host("x", settings={"label": None})}.items():
         with pytest.raises((hearsay.Error, TypeError), match=cause):

@@ -4,6 +4,7 @@ import math
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from ctypes import POINTER, Structure, c_char_p, c_int, c_size_t, c_uint, c_uint16, c_uint32, c_uint64, c_void_p
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -126,6 +127,7 @@ def _declare() -> None:
         "list_services": [handle, POINTER(POINTER(Strings))],
         "find_instances": [handle, text, Texts, text, POINTER(POINTER(Instances))],
         "query": [handle, POINTER(QueryOptions), POINTER(POINTER(CQueryResult))],
+        "stop_queries": [handle],
         "take_queries": [handle, Texts],
         "answer_query": [handle, c_uint64, text, size],
         "read_leader": [handle, text, POINTER(POINTER(CLeader))],
@@ -197,9 +199,24 @@ def to_tags(tags: Mapping[str, str] | None) -> Any:
     return to_list(f"{key}={value}" for key, value in (tags or {}).items())
 
 
+def to_service_tags(tags: Iterable[str]) -> Any:
+    if isinstance(tags, Mapping):
+        raise TypeError("the tags of a service are a list of str, not a dict; keys with values belong in meta")
+    return to_list(tags)
+
+
+def to_meta(meta: Mapping[str, str] | None) -> Any:
+    for key, value in (meta or {}).items():
+        if not isinstance(value, str):
+            raise TypeError(f"the value of {key!r} in meta must be a str, not {type(value).__name__}")
+    return to_tags(meta)
+
+
 def to_ms(seconds: float | None, what: str = "time to live") -> int:
     if seconds is None:
         return 0
+    if isinstance(seconds, (str, timedelta)):
+        raise TypeError(f"give the {what} as a number of seconds, not as a {type(seconds).__name__}")
     if not 0 < seconds < 2 ** 53:
         raise Error(Code.INVALID_ARGUMENT, f"{seconds} is no {what}; give seconds above 0, or None")
     return math.ceil(seconds * 1000)

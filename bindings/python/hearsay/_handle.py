@@ -1,6 +1,7 @@
 """A handle of the C interface that any thread may close at any time."""
 import os
 import threading
+import time
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -24,6 +25,7 @@ class Handle:
         self._lock = threading.RLock()  # a signal handler may close it; guards the two below
         self._users = 0
         self._closed = False
+        self._released = False
         self._release = weakref.finalize(self, _release_in, self._process, release, self._pointer)
         # At exit a daemon thread may be within a call. Then the handle must stay.
         self._release.atexit = False
@@ -53,11 +55,18 @@ class Handle:
             self._closed = True
             self._release_if_unused()
 
+    def wait_for_release(self, seconds: float) -> None:
+        """After close(), the thread whose call ends last releases it."""
+        deadline = time.monotonic() + seconds
+        while os.getpid() == self._process and not self._released and time.monotonic() < deadline:
+            time.sleep(0.01)
+
     def _release_if_unused(self) -> None:
         with self._lock:
             unused = self._closed and self._users == 0
         if unused and (pending := self._release.detach()):
             _release_in(*pending[2])
+            self._released = True
 
 
 def _release_in(process: int, release: Callable[[c_void_p], None], pointer: c_void_p) -> None:

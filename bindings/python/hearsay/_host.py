@@ -2,7 +2,7 @@
 import os
 import weakref
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from ctypes import byref
 from typing import Literal
 
@@ -81,9 +81,12 @@ class Host:
 
     def close(self) -> None:
         """Stops the host with its watches and rings. Without leave(), the others expect a restart within 30 s."""
+        with suppress(Error), self._handle.use() as host:
+            library.hearsay_stop_queries(host)
         self._handle.close()
         for part in list(self._parts):
             part.close()
+        self._handle.wait_for_release(2)
 
     def members(self) -> list[Member]:
         """All members by name, including this one and those that have failed or left."""
@@ -120,7 +123,7 @@ class Host:
         """Writes a key of the configuration that all members share, and returns its version.
 
         if_version  raises WRONG_STATE unless this host has that version; "": unless it has no such key
-        replaces    with kv.siblings, the versions that you have read; default: all
+        replaces    with kv.siblings, the versions that you have read; default: `if_version`, or without it all
         """
         return self._kv_write(_c.CKvChange(_c.to_text(key), *_c.to_value(value), _c.to_ms(ttl), _c.to_optional(if_version),
                                            None if replaces is None else _c.to_list(replaces)))
@@ -159,7 +162,7 @@ class Host:
         """Replaces the instance with the same id (default: the service's name). Call it again when the health changes."""
         registration = _c.Registration(_c.to_text(service), _c.to_optional(id), _c.to_optional(address),
                                        _c.to_number("port", port, 0, 16), _c.to_number("weight", weight, 1, 16),
-                                       _c.to_list(tags), _c.to_tags(meta), _c.to_text(health))
+                                       _c.to_service_tags(tags), _c.to_meta(meta), _c.to_text(health))
         with self._handle.use() as host:
             library.hearsay_register_service(host, byref(registration))
 
@@ -175,7 +178,7 @@ class Host:
     def instances(self, service: str, *, tags: Iterable[str] = (), worst: Health = "warning") -> list[Instance]:
         """The instances that have all these tags, and whose health is `worst` or better."""
         with self._handle.use() as host, _c.result(_c.Instances, library.hearsay_find_instances, host, _c.to_text(service),
-                                                   _c.to_list(tags), _c.to_text(worst)) as found:
+                                                   _c.to_service_tags(tags), _c.to_text(worst)) as found:
             return [_c.from_instance(one) for one in found.items[:found.count]]
 
     def query(self, name: str, payload: bytes | str = b"", *, members: Iterable[str] | None = None,

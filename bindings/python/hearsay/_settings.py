@@ -7,6 +7,8 @@ from datetime import timedelta
 
 def to_pairs(settings: Mapping[str, object]) -> Iterator[str]:
     """Takes {"swim.probe_interval": "1s"}, and {"swim": {"probe_interval": "1s"}} as tomllib returns it."""
+    if not isinstance(settings, Mapping):
+        raise TypeError(f"the settings must be a dict, not a {type(settings).__name__}")
     for key, value in settings.items():
         if isinstance(value, Mapping) and "." not in key and key != "tags":
             yield from to_pairs({f"{key}.{name}": inner for name, inner in value.items()})

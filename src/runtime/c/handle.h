@@ -1,7 +1,7 @@
 // What is behind a hearsay_host. Watches and rings share it, so that handles may be closed in any order.
 #pragma once
 
-#include <chrono>
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -19,6 +19,7 @@ namespace hearsay::c {
 inline constexpr std::size_t kFirstLinesMax = 100;
 
 struct Running {
+  std::atomic<bool> queries_are_stopped = false;
   std::mutex mutex;  // guards the two below
   // No watch exists while the host starts, and it logs the most then.
   std::vector<std::pair<LogLevel, std::string>> first_lines;

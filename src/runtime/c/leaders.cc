@@ -23,6 +23,9 @@ hearsay_code hearsay_join_election(hearsay_host* host, const hearsay_election* e
   return call([&] {
     const hearsay_election& given = *required(election, "election");
     JoinElection join{required(given.name, "name"), {texts_of(given.voters)}, or_empty(given.address)};
+    if (given.address != nullptr && join.address.empty())
+      throw_no_value(
+          {Errc::invalid_argument, "the address is empty", "give one to stand for election, or none to vote only"});
     if (given.lease_ms != 0) join.lease = from_ms(given.lease_ms);
     if (given.voters_number != 0) join.voters.number = given.voters_number;
     required(host, "host")->running->elections->join(std::move(join));

@@ -45,7 +45,7 @@ std::vector<Given> values_of(const hearsay_options& options, const char* const* 
 void read_setting(const settings::Settings& rows, const Given& given, bool is_repeated, settings::Texts& warnings) {
   const settings::Setting* row = find_key(rows, given.key);
   if (row == nullptr) {
-    const std::string near(similar_key(describe(rows), given.key));
+    const std::string near(given.key == "seeds" ? "join" : similar_key(describe(rows), given.key));
     refuse_setting(given.key, "the library has no such setting",
                    near.empty() ? "docs/reference/settings.md says which ones only an agent has"
                                 : "did you mean " + near + "?");

@@ -1,5 +1,4 @@
 // hearsay/c.h: asking and answering queries.
-#include <algorithm>
 #include <future>
 
 #include "hearsay/queries.h"
@@ -9,6 +8,11 @@
 namespace hearsay::c {
 
 namespace {
+
+void refuse_if_stopped(const hearsay_host& host) {
+  if (host.running->queries_are_stopped)
+    throw_no_value({Errc::wrong_state, "the host is being closed, so the query was stopped", ""});
+}
 
 Query query_of(const hearsay_query_options& given) {
   Query query{required(given.name, "name"), bytes_of(given.payload, given.payload_bytes, "payload"),
@@ -31,19 +35,33 @@ hearsay_code hearsay_query(hearsay_host* host, const hearsay_query_options* opti
     const auto answers = std::make_shared<Tags>();  // belongs to the host's thread until the end
     const auto end = std::make_shared<std::promise<Result<QueryEnd>>>();
     auto ended = end->get_future();
-    host_of(host).ask(
+    refuse_if_stopped(*required(host, "host"));
+    const auto withdraw = host_of(host).ask(
         query, [end](Result<QueryEnd> outcome) { end->set_value(std::move(outcome)); },
         [answers](const QueryReply& reply) { (*answers)[reply.from] = reply.payload; });
-    if (ended.wait_for(kQueryTimeoutMax + kCallPatience) != std::future_status::ready)
-      throw_no_value({Errc::timed_out, "the query has not ended", "ask again"});
+    while (ended.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready) {
+      if (host->running->queries_are_stopped) withdraw();
+      refuse_if_stopped(*host);
+    }
     const QueryEnd summary = ended.get().value();
     Copy copy;
     to = copy.release(hearsay_query_result{copy.entries(*answers), copy.strings(summary.silent), summary.asked});
   });
 }
 
+hearsay_code hearsay_stop_queries(hearsay_host* host) {
+  return call([&] { required(host, "host")->running->queries_are_stopped = true; });
+}
+
 hearsay_code hearsay_take_queries(hearsay_host* host, const char* const* names) {
-  return call([&] { host_of(host).ask(TakeQueries{texts_of(names)}, kCallPatience).value(); });
+  return call([&] {
+    for (const std::string& name : texts_of(names)) {
+      if (name != "*" && name.find_first_of("*,") != std::string::npos)
+        throw_no_value({Errc::invalid_argument, "\"" + name + "\" would match only a query of exactly that name",
+                        "list the names, or take all with \"*\""});
+    }
+    host_of(host).ask(TakeQueries{texts_of(names)}, kCallPatience).value();
+  });
 }
 
 hearsay_code hearsay_answer_query(hearsay_host* host, uint64_t ticket, const void* payload, size_t bytes) {
