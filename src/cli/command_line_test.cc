@@ -92,6 +92,7 @@ TEST(CommandLine, commands_of_serf_and_consul_are_led_to_ours) {
 TEST(CommandLine, a_number_with_leading_zeros_is_decimal) {
   EXPECT_EQ(say({"keygen", "--bytes", "016"}).out.size(), 25u);
   EXPECT_EQ(say({"keygen", "--bytes=0024"}).out.size(), 33u);
+  EXPECT_EQ(say({"keygen", "--bytes", "0x10"}).out.size(), 25u);
   refused({"keygen", "--bytes", "020"}, "20");
   EXPECT_THAT(say({"agent", "--name", "007", "--print-config"}).out, HasSubstr("name = \"007\""));
 }

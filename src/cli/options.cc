@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <utility>
 #include <vector>
@@ -90,7 +91,11 @@ CLI::Option* one_of(CLI::Option* option, std::vector<std::string_view> words) {
 CLI::Option* count_from(CLI::Option* option, std::uint64_t least, const char* type) {
   const auto read = [least](std::string& text) {
     std::uint64_t number = 0;
-    if (settings::read_number(text, number) || number < least)
+    // Releases have accepted hexadecimal numbers.
+    const char* const end = text.data() + text.size();
+    const bool is_hex = text.starts_with("0x") && std::from_chars(text.data() + 2, end, number, 16) ==
+                                                      std::from_chars_result{end, std::errc()};
+    if ((!is_hex && settings::read_number(text, number)) || number < least)
       return "\"" + text + "\" is not a whole number from " + std::to_string(least) + " on";
     text = std::to_string(number);
     return std::string();

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/c/options.h"
 #include "runtime/c/queue.h"
 
 namespace hearsay::c {
@@ -68,6 +69,14 @@ TEST(CSettings, a_setting_that_would_not_do_what_it_says_is_refused) {
     EXPECT_EQ(hearsay_start_with(&options, pairs, &host), HEARSAY_INVALID_CONFIG) << pair;
     EXPECT_THAT(hearsay_last_error(), HasSubstr(cause));
   }
+}
+
+TEST(CSettings, seeds_are_split_and_none_that_a_release_accepted_is_refused) {
+  hearsay_options options = on_loopback("bob");
+  const char* const seeds[] = {"a, b", "http://c:7946", nullptr};
+  options.seeds = seeds;
+  std::vector<std::string> warnings;
+  EXPECT_THAT(options_of(options, nullptr, warnings).seeds, testing::ElementsAre("a", "b", "http://c:7946"));
 }
 
 TEST_F(CInterface, a_write_with_one_outdated_version_changes_nothing) {

@@ -21,8 +21,7 @@ constexpr const char* kInSettings = "settings";
 }
 
 std::vector<Given> values_of(const hearsay_options& options, const char* const* pairs) {
-  std::vector<Given> values{{"join", kInOptions, texts_of(options.seeds)},
-                            {"tags", kInOptions, tags_of(options.tags)}};
+  std::vector<Given> values{{"tags", kInOptions, tags_of(options.tags)}};
   const std::pair<const char*, const char*> texts[] = {{"name", required(options.name, "name")},
                                                        {"bind", options.bind},
                                                        {"advertise", options.advertise},
@@ -67,6 +66,10 @@ HostOptions options_of(const hearsay_options& options, const char* const* pairs,
   host::MemberConfig config;
   host::apply_profile(values, config);
   const settings::Settings rows = host::member_settings(config);
+  // Version 0.3 started with a seed that cannot be resolved, such as a URL, so the host decides about those.
+  for (const std::string& seed : texts_of(options.seeds)) {
+    if (find_key(rows, "join")->read({"seeds", kInOptions, seed}, warnings)) config.join.push_back(seed);
+  }
   std::set<std::string> seen;
   for (const Given& given : values) read_setting(rows, given, !seen.insert(given.key).second, warnings);
   for (const ConfigFault& idle : host::idle_settings(config))
