@@ -64,10 +64,10 @@ struct RuleForm {
     if (rule.tag.empty() && find_key(table, "tag") != nullptr)
       return Complaint{"\"" + tag + "\" is not of the form key=value", "write for example team=db*"};
     for (const std::string& pattern : {rule.name, tag}) {
-      if (pattern.find_first_of(",;| [{!^$") != std::string::npos)
-        in.warn(
-            "in " + toml_text(pattern) +
-            ", everything but * and ? stands for itself, even spaces; for several patterns, write a rule for each");
+      if (pattern.find_first_of(",;| [{!^$") != std::string::npos || pattern.find("==") != std::string::npos)
+        in.warn("in " + toml_text(pattern) +
+                ", everything but * and ? stands for itself, even spaces; for a list or a negation, write several "
+                "rules");
     }
     if (rule.name.empty())
       in.warn("this rule has an empty name, so it matches nobody; leave the name out to match all");

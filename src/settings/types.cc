@@ -137,8 +137,8 @@ Read read_text(const Input& in, std::string& to) {
     in.warn(in.given.key + " is a string, so " + toml_text(to) + " is taken as a name; for none, write \"\"");
   if (parse_written(to))
     in.warn(in.given.key + " is one string, including its brackets; it cannot be a list or a table");
-  if (has_variable(to) || to.find(" # ") != std::string::npos)
-    in.warn(in.given.key + " is taken literally: variables are not expanded, and # begins no comment");
+  if (has_variable(to)) in.warn(in.given.key + " is taken literally: variables are not expanded");
+  if (to.find(" # ") != std::string::npos) in.warn(in.given.key + " is taken literally: # begins no comment");
   return std::nullopt;
 }
 

@@ -57,7 +57,8 @@ void read_given(const settings::Settings& rows, const Given& given, Loaded& load
         {given.where, given.key, secrets.hide(wrong->cause), secrets.hide(cure), wrong->may_pass});
   } else if (is_unset && std::ranges::count(kOffIfEmpty, given.key) == 0) {
     loaded.warnings.push_back(given.where + " is empty; " + std::string(kUnset));
-  } else if (first_text(given) == "[]" && row->field.type.kind == settings::Kind::list && row->show() != "[]") {
+  } else if (origin_of(given.where) != Origin::file && settings::split_list(first_text(given)).empty() &&
+             row->field.type.kind == settings::Kind::list && row->show() != "[]") {
     loaded.warnings.push_back(
         given.where + " adds to the earlier entries, so [] has no effect; remove them where they are given");
   }

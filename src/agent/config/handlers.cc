@@ -93,6 +93,7 @@ void take_serf_spelling(Handler& handler) {
 
 // What `key = "name"` was probably meant to be; empty: itself.
 std::string meant_by(std::string_view key, const std::string& name) {
+  if (name.empty() && key == "from") return "all members, leave it out";
   if (name.find_first_of(",|;") != std::string::npos || name.find(key == "kv" ? "/ " : " ") != std::string::npos)
     return "several names, write a list: [\"a\", \"b\"]";
   if (key != "event") return {};

@@ -151,6 +151,8 @@ leader = [{ name = "a", voters = ["n1"], voters_number = 2 }]
 
 TEST(Spellings, what_was_probably_meant_differently_gets_one_warning) {
   for (const char* file : {"discover = 'false'",
+                           "admit = [{ tag = 'env==prod', action = 'refuse' }]",
+                           "on = [{ query = 'a', from = '', run = '/bin/true' }]",
                            "heartbeat.fanout = 5",
                            "kv.signers = { 'a/*' = 'A' }",
                            "label = '[a, b]'",
@@ -189,7 +191,7 @@ TEST(Spellings, the_printed_defaults_get_no_warning) {
 }
 
 TEST(Spellings, an_empty_list_that_removes_nothing_gets_a_warning) {
-  EXPECT_EQ(load_config_text("join = 'a'", "a.toml", {{"join", "--join", "[]"}}).warnings.size(), 1u);
+  EXPECT_EQ(load_config_text("join = 'a'", "a.toml", {{"join", "--join", "[ ]"}}).warnings.size(), 1u);
 }
 
 TEST(Spellings, prefixes_within_a_written_list_are_split_as_in_version_0_3) {
