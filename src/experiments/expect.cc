@@ -1,6 +1,7 @@
 #include "experiments/expect.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <limits>
 
