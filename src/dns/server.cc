@@ -1,28 +1,26 @@
 #include "dns/server.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <utility>
 #include <vector>
 
 #include "dns/connection.h"
-#include "runtime/net/tcp.h"
+#include "runtime/net/client_listener.h"
 #include "runtime/net/udp.h"
 
 namespace hearsay::dns {
 namespace asio = boost::asio;
 
-struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connection::Owner {
+struct Server::State final : net::DatagramHandler, Connection::Owner {
   State(asio::io_context& the_loop, net::Bound bound, Handler the_handler, ServerOptions the_options)
       : loop(the_loop),
         address(bound.address),
         handler(std::move(the_handler)),
         options(the_options),
-        udp(std::make_shared<net::Udp>(loop, std::move(bound.udp), address, *this, sockets, kQuestionBytesMax)),
-        listener(std::make_shared<net::Listener>(loop, std::move(bound.listener), *this, sockets)) {}
+        udp(std::make_shared<net::Udp>(loop, std::move(bound.udp), address, *this, sockets, kQuestionBytesMax)) {
+    listener.emplace(loop, std::move(bound.listener), sockets, std::bind_front(&State::on_client, this));
+  }
 
   void on_datagram(const Address& to, const Address& from, ByteView bytes) override {
     if (from.port != 0) answer_datagram(to, from, bytes, true);
@@ -40,24 +38,16 @@ struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connectio
   // The client has gone, or asks again.
   void on_send_failed(const Address& /*from*/, const Address& /*to*/, NetFault /*fault*/) override {}
 
-  void on_accept(net::Fd fd, const Address& /*local*/, const Address& peer) override {
+  void on_client(Connection::Socket socket, const Address& /*peer*/) {
     if (connections.size() >= options.connections_max) {
       ++counters.connections_replaced;
       const auto oldest = *std::ranges::min_element(connections, {}, &Connection::since);
       oldest->close();
     }
-    const int at_once = 1;
-    ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-    Connection::Socket socket(loop);
-    boost::system::error_code error;
-    socket.assign({peer.is_v4() && address.is_v4() ? AF_INET : AF_INET6, IPPROTO_TCP}, fd.get(), error);
-    if (error) return;
-    fd.release();
     ++counters.connections;
     connections.push_back(std::make_shared<Connection>(std::move(socket), options.idle_timeout, *this));
     connections.back()->start();
   }
-  void on_accept_error(const std::string& /*why*/) override {}
 
   std::optional<Outcome> on_message(ByteView message, bool may_wait, Bytes& out) override {
     auto outcome = answer(message, {Transport::stream, {}, may_wait}, out);
@@ -91,7 +81,7 @@ struct Server::State final : net::DatagramHandler, net::AcceptHandler, Connectio
   Bytes datagram;
   std::vector<std::shared_ptr<Connection>> connections;
   std::shared_ptr<net::Udp> udp;
-  std::shared_ptr<net::Listener> listener;
+  std::optional<net::ClientListener> listener;
 };
 
 Result<std::unique_ptr<Server>> Server::start(asio::io_context& loop, const Address& listen, Handler handler,
@@ -102,7 +92,6 @@ Result<std::unique_ptr<Server>> Server::start(asio::io_context& loop, const Addr
   net::keep_messages(bound->udp.get(), false);
   auto state = std::make_unique<State>(loop, std::move(*bound), std::move(handler), options);
   state->udp->start();
-  state->listener->start();
   return std::unique_ptr<Server>(new Server(std::move(state)));
 }
 
@@ -110,7 +99,7 @@ Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 Server::~Server() {
   state_->udp->close();
-  state_->listener->close();
+  state_->listener.reset();
   while (!state_->connections.empty()) state_->connections.back()->close();
 }
 

@@ -19,6 +19,7 @@
 #include "http/server.h"
 #include "http/transport.h"
 #include "http/turns.h"
+#include "runtime/net/tcp.h"
 
 namespace hearsay::http {
 
@@ -59,9 +60,9 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
         turns(std::make_shared<Turns>(the_loop)) {}
 
   struct Listener;
-  void accept(const std::shared_ptr<Listener>& listener);
+  void accept(Listener& listener, net::Fd fd);
   std::shared_ptr<Listener> make_listener(bool is_local);
-  void admit(boost::asio::generic::stream_protocol::socket socket, const std::shared_ptr<Listener>& listener);
+  void admit(boost::asio::generic::stream_protocol::socket socket, const Listener& listener);
   // Every few seconds: closes connections to machines that are gone, and makes removed Unix sockets again.
   void watch();
   void close_gone(const std::shared_ptr<Connection>& after);
@@ -73,6 +74,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   ServerOptions options;
   Handler handler;
   ServerCounters counters;
+  SocketCounters sockets;
   std::vector<std::shared_ptr<Listener>> listeners;
   std::set<std::shared_ptr<Connection>> connections;
   boost::asio::steady_timer stop_timer;

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/v6_only.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/write.hpp>
 #include <cerrno>
 #include <climits>
@@ -16,6 +15,7 @@
 #include "http/silence.h"
 #include "http/unix_socket.h"
 #include "runtime/net/background_task.h"
+#include "runtime/net/client_listener.h"
 
 namespace hearsay::http {
 namespace asio = boost::asio;
@@ -29,7 +29,6 @@ constexpr std::chrono::seconds kRepairPatience{30};
 constexpr std::size_t kOrdinaryConnections = 256;
 // Descriptors that HTTP leaves to gossip, checks and files.
 constexpr int kDescriptorsKept = 2048;
-constexpr int kAcceptedAtOnce = 32;
 constexpr int kCheckedAtOnce = 64;
 
 // Closes the connection whose client is least likely to miss it. False: there is none.
@@ -60,20 +59,11 @@ struct Server::State::Listener {
   struct Repair {
     std::optional<Result<UnixSocket>> made;  // none: the file was in place
   };
-  explicit Listener(asio::io_context& loop) : tcp(loop), local(loop), retry(loop), repairs(loop) {}
-  void take(UnixSocket made) {
-    error_code ignored;
-    retry.cancel();
-    local.close(ignored);
-    local.assign(asio::local::stream_protocol(), made.fd.release(), ignored);
-    file = std::move(made);
-  }
-  asio::ip::tcp::acceptor tcp;
-  asio::local::stream_protocol::acceptor local;
-  asio::steady_timer retry;
+  explicit Listener(asio::io_context& loop) : repairs(loop) {}
+  std::optional<net::ClientListener> socket;
   CertificateSource certificate;  // null: plaintext
   std::string path;               // of a Unix socket
-  UnixSocket file;                // the file at `path`; `local` owns its descriptor
+  UnixSocket file;                // the file at `path`; `socket` owns its descriptor
   std::string fault;              // the last reported reason why it could not be made again
   net::BackgroundTask<Repair> repairs;
   const std::shared_ptr<Clients> clients = std::make_shared<Clients>();
@@ -153,33 +143,9 @@ std::shared_ptr<EventStream> Exchange::stream() {
   return std::make_shared<EventStream>(connection);
 }
 
-void Server::State::accept(const std::shared_ptr<Listener>& listener) {
-  const auto taken = [self = shared_from_this(), listener](const error_code& error, auto socket) {
-    if (self->stopping || error == asio::error::operation_aborted) return;
-    if (!error) {
-      self->admit(asio::generic::stream_protocol::socket(std::move(socket)), listener);
-      // While the server is busy, a round of the loop takes milliseconds, and one client in each would be too few.
-      for (int i = 0; i < kAcceptedAtOnce && self->turns->is_paused() && listener->path.empty(); ++i) {
-        error_code none;
-        auto next = listener->tcp.accept(none);
-        if (none) break;
-        self->admit(asio::generic::stream_protocol::socket(std::move(next)), listener);
-      }
-      return self->accept(listener);
-    }
-    // No descriptors or memory are left. The connection stays in the kernel's queue, so an immediate retry would
-    // loop.
-    ++self->counters.accept_errors;
-    listener->retry.expires_after(std::chrono::milliseconds(100));
-    listener->retry.async_wait([self, listener](const error_code& cancelled) {
-      if (!cancelled && !self->stopping) self->accept(listener);
-    });
-  };
-  if (listener->path.empty()) {
-    listener->tcp.async_accept(taken);
-  } else {
-    listener->local.async_accept(taken);
-  }
+void Server::State::accept(Listener& listener, net::Fd fd) {
+  listener.socket.emplace(loop, std::move(fd), sockets,
+                          [this, &listener](auto socket, const Address&) { admit(std::move(socket), listener); });
 }
 
 std::shared_ptr<Server::State::Listener> Server::State::make_listener(bool is_local) {
@@ -199,9 +165,8 @@ std::shared_ptr<Server::State::Listener> Server::State::make_listener(bool is_lo
   return listener;
 }
 
-void Server::State::admit(asio::generic::stream_protocol::socket socket,
-                          const std::shared_ptr<Listener>& listener) {
-  Clients& clients = *listener->clients;
+void Server::State::admit(asio::generic::stream_protocol::socket socket, const Listener& listener) {
+  Clients& clients = *listener.clients;
   const auto lacks_descriptors = [&] { return socket.native_handle() >= clients.descriptors_max; };
   if (clients.open >= options.connections_max || lacks_descriptors()) {
     const Response refusal =
@@ -221,10 +186,10 @@ void Server::State::admit(asio::generic::stream_protocol::socket socket,
   }
   ++counters.connections;
   ++counters.connections_open;
-  if (listener->path.empty()) ask_when_silent(socket.native_handle());
-  const auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), listener->clients);
+  if (listener.path.empty()) ask_when_silent(socket.native_handle());
+  const auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), listener.clients);
   connections.insert(connection);
-  connection->start(listener->certificate);
+  connection->start(listener.certificate);
   watch();
 }
 
@@ -275,8 +240,8 @@ void Server::State::watch_file(const std::shared_ptr<Listener>& listener) {
     const bool is_back = made.has_value();
     const std::string fault = is_back ? "it is there again" : describe(made.error());
     if (is_back) {
-      again->take(*std::move(made));
-      accept(again);
+      again->file = *std::move(made);
+      accept(*again, std::move(again->file.fd));
     }
     if (options.warn && (is_back || fault != again->fault))
       options.warn("somebody removed the Unix socket " + again->path + "; " + fault);
@@ -287,10 +252,7 @@ void Server::State::watch_file(const std::shared_ptr<Listener>& listener) {
 
 void Server::State::close_listeners() {
   for (const auto& listener : listeners) {
-    error_code ignored;
-    listener->tcp.close(ignored);
-    listener->local.close(ignored);
-    listener->retry.cancel();
+    listener->socket.reset();
     if (!listener->path.empty() && is_in_place(listener->path, listener->file)) ::unlink(listener->path.c_str());
   }
   listeners.clear();
@@ -333,12 +295,13 @@ Result<Address> Server::listen(const Address& address, CertificateSource certifi
     endpoint = {asio::ip::address_v6(bytes, address.scope), address.port};
   }
   error_code error;
-  listener->tcp.open(endpoint.protocol(), error);
-  if (!error) listener->tcp.set_option(asio::socket_base::reuse_address(true), error);
-  if (!error && !address.is_v4()) listener->tcp.set_option(asio::ip::v6_only(true), error);
-  if (!error) listener->tcp.non_blocking(true, error);
-  if (!error) listener->tcp.bind(endpoint, error);
-  if (!error) listener->tcp.listen(asio::socket_base::max_listen_connections, error);
+  asio::ip::tcp::acceptor acceptor(state_->loop);
+  acceptor.open(endpoint.protocol(), error);
+  if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
+  if (!error && !address.is_v4()) acceptor.set_option(asio::ip::v6_only(true), error);
+  if (!error) acceptor.non_blocking(true, error);
+  if (!error) acceptor.bind(endpoint, error);
+  if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (error) {
     const std::string protocol = listener->certificate ? "HTTPS" : "HTTP";
     const std::string choose = listener->certificate ? "choose another for https" : "choose another with --http";
@@ -354,9 +317,9 @@ Result<Address> Server::listen(const Address& address, CertificateSource certifi
                 cure);
   }
   Address bound = address;
-  bound.port = listener->tcp.local_endpoint(error).port();
+  bound.port = acceptor.local_endpoint(error).port();
   state_->listeners.push_back(listener);
-  state_->accept(listener);
+  state_->accept(*listener, net::Fd(acceptor.release(error)));
   return bound;
 }
 
@@ -365,9 +328,9 @@ Result<void> Server::listen_unix(const std::string& path) {
   if (!made) return Failure(made.error());
   const auto listener = state_->make_listener(true);
   listener->path = path;
-  listener->take(*std::move(made));
+  listener->file = *std::move(made);
   state_->listeners.push_back(listener);
-  state_->accept(listener);
+  state_->accept(*listener, std::move(listener->file.fd));
   state_->watch();
   return {};
 }
@@ -393,6 +356,9 @@ void Server::stop(std::chrono::milliseconds grace, std::function<void()> done) {
   state_->maybe_stopped();
 }
 
-const ServerCounters& Server::counters() const { return state_->counters; }
+const ServerCounters& Server::counters() const {
+  state_->counters.accept_errors = state_->sockets.accept_errors;
+  return state_->counters;
+}
 
 }  // namespace hearsay::http

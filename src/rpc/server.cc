@@ -1,7 +1,6 @@
 #include "rpc/server.h"
+#include "runtime/net/client_listener.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/crypto.h>
 
 #include <algorithm>
@@ -10,41 +9,30 @@
 #include <tuple>
 #include <utility>
 
-#include "runtime/net/tcp.h"
-
 namespace hearsay::rpc {
 namespace asio = boost::asio;
 
 // Clients compare these errors letter by letter, so they are Serf's.
-struct Server::State final : net::AcceptHandler, Connection::Owner {
+struct Server::State final : Connection::Owner {
   enum class Stage : std::uint8_t { connected, greeted, trusted };
 
   State(asio::io_context& the_loop, net::Fd fd, std::string the_key, Handler& the_handler)
-      : loop(the_loop),
-        address(net::local_address(fd.get())),
-        key(std::move(the_key)),
-        handler(the_handler),
-        listener(std::make_shared<net::Listener>(loop, std::move(fd), *this, sockets)) {}
+      : loop(the_loop), address(net::local_address(fd.get())), key(std::move(the_key)), handler(the_handler) {
+    listener.emplace(loop, std::move(fd), sockets, std::bind_front(&State::on_client, this),
+                     [this](const std::string& why) { handler.on_trouble("cannot accept a client: " + why); });
+  }
 
-  void on_accept(net::Fd fd, const Address& /*local*/, const Address& peer) override {
+  void on_client(Connection::Socket socket, const Address& peer) {
     if (clients.size() >= kConnectionsMax && !make_room()) {
       ++counters.disconnected;
       return handler.on_trouble("refused " + to_string(peer) + ": " + std::to_string(kConnectionsMax) +
                                 " clients have streams already");
     }
-    const int at_once = 1;
-    ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-    Connection::Socket socket(loop);
-    boost::system::error_code error;
-    socket.assign({address.is_v4() ? AF_INET : AF_INET6, IPPROTO_TCP}, fd.get(), error);
-    if (error) return;
-    fd.release();
     ++counters.connections;
     const auto client = std::make_shared<Connection>(std::move(socket), peer, *this);
     clients.emplace(client, Stage::connected);
     client->start();
   }
-  void on_accept_error(const std::string& why) override { handler.on_trouble("cannot accept a client: " + why); }
 
   bool make_room() {
     const Client least = std::ranges::min_element(clients, {}, [&](const auto& one) {
@@ -119,7 +107,7 @@ struct Server::State final : net::AcceptHandler, Connection::Owner {
   ServerCounters counters;
   SocketCounters sockets;
   std::map<Client, Stage> clients;
-  std::shared_ptr<net::Listener> listener;
+  std::optional<net::ClientListener> listener;
 };
 
 Result<std::unique_ptr<Server>> Server::start(asio::io_context& loop, const Address& listen, std::string key,
@@ -127,14 +115,13 @@ Result<std::unique_ptr<Server>> Server::start(asio::io_context& loop, const Addr
   auto fd = net::open_listener(listen);
   if (!fd) return Failure(fd.error());
   auto state = std::make_unique<State>(loop, std::move(*fd), std::move(key), handler);
-  state->listener->start();
   return std::unique_ptr<Server>(new Server(std::move(state)));
 }
 
 Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 Server::~Server() {
-  state_->listener->close();
+  state_->listener.reset();
   for (const auto& [client, stage] : state_->clients) client->abandon();
 }
 
