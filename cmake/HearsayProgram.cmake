@@ -11,7 +11,7 @@ pkg_check_modules(NCURSES REQUIRED ncursesw)  # hearsay top
 
 # Ninja starts with the targets that come first. The agent takes longest, and would otherwise end alone on one processor.
 include(HearsayPage)
-hearsay_library(agent FOLDERS http dns rpc agent
+hearsay_library(agent FOLDERS http dns rpc api agent
   APART agent/version.cc
   PUBLIC hearsay_host
   PRIVATE Boost::headers Boost::url OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt

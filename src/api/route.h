@@ -1,0 +1,70 @@
+// One route of the HTTP API, and how its request struct travels in an HTTP request. api/routes.inc lists them all.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "api/permission.h"
+#include "api/shape.h"
+#include "hearsay/result.h"
+#include "http/client.h"
+
+namespace hearsay::api {
+
+// One kind of server-sent event.
+struct StreamEvent {
+  const char* name;
+  const Shape* data;
+};
+
+struct RouteOptions {
+  const char* summary;
+  // It skips unknown parameters, as released versions did. New routes refuse them.
+  bool lenient = false;
+  // After a start, the answer waits until the agent has asked other members for their services.
+  bool needs_catalogue = false;
+  // For callers with write permission; others may send 64 KiB. The default fits the largest value of the
+  // key-value store in base64, with the JSON around it.
+  std::size_t body_bytes_max = std::size_t{1536} << 10;
+  std::span<const StreamEvent> events{};  // if it can answer with a stream
+  unsigned other_status = 0;              // beside 200, it comes with the answer and not with an error
+};
+
+struct AnyRoute {
+  std::string_view name;  // "ListMembers"
+  std::string_view method;
+  std::string_view path;  // "/v1/kv/{key}"; the name in braces may contain slashes
+  Permission permission;
+  const Shape* request;
+  const Shape* answer;
+  RouteOptions options;
+
+  // The path up to its name: "/v1/kv/".
+  std::string_view prefix() const { return path.substr(0, path.find('{')); }
+  bool matches(std::string_view requested) const;
+  // Otherwise the fields of the request are parameters.
+  bool takes_json() const;
+};
+
+template <class Request, class Answer>
+struct Route : AnyRoute {};
+
+// The fields of a request, with those of its inline structs, and where `request` has them; it may be null.
+struct RequestField {
+  const Field& field;
+  void* place;
+};
+std::vector<RequestField> request_fields(const Shape& shape, void* request);
+// "If-Match"
+std::string header_name(const Field& field);
+
+// `request` points to the route's request struct. Errors: invalid_argument.
+std::optional<Error> read_request(const AnyRoute& route, const http::Request& from, void* request);
+http::Call write_request(const AnyRoute& route, const void* request);
+
+template <class Request, class Answer>
+http::Call call_of(const Route<Request, Answer>& route, const std::type_identity_t<Request>& request = {}) {
+  return write_request(route, &request);
+}
+
+}  // namespace hearsay::api

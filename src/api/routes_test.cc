@@ -1,0 +1,110 @@
+#include "api/routes.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "base/ascii.h"
+#include "base/rng.h"
+#include "http/json.h"
+
+namespace hearsay::api {
+namespace {
+
+// Gives each field a value that its rule allows.
+void fill_at_random(const Shape& shape, void* place, const Rule& rule, base::Rng& rng) {
+  constexpr const char* kTexts[] = {"a", "a b/c?d=e&f%2B+{id}", "\"\\\xc3\xa4"};
+  const std::int64_t number = rule.least + static_cast<std::int64_t>(rng.next() % 3);
+  if (shape.kind == Shape::text) *static_cast<Text*>(place) = kTexts[rng.next() % 3];
+  if (shape.kind == Shape::flag) *static_cast<bool*>(place) = rng.next() % 2 == 0;
+  if (shape.kind == Shape::duration) *static_cast<Duration*>(place) = std::chrono::milliseconds(number * 1234);
+  read_json(number, shape.item == nullptr ? shape : kShape<Nothing>, place);
+  for (auto count = shape.item == nullptr ? 0 : rng.next() % 3; count > 0; --count)
+    fill_at_random(*shape.item, shape.add(place, kTexts[count]), rule, rng);
+  for (const Field& field : shape.fields) fill_at_random(*field.shape, field.locate(place), field.rule, rng);
+}
+
+http::Request as_received(const http::Call& call) {
+  http::Request request;
+  EXPECT_TRUE(http::split_target(call.target, request.path, request.query));
+  for (const auto& [name, value] : call.fields) request.fields.emplace_back(base::lower_case(name), value);
+  request.body = call.body;
+  return request;
+}
+
+// Each kind of place has a struct for the sender, and one for the receiver.
+void expect_round_trip(const AnyRoute& route, std::array<void*, 2> requests, std::array<void*, 2> answers,
+                       base::Rng& rng) {
+  SCOPED_TRACE(std::string(route.name));
+  fill_at_random(*route.answer, answers[0], {}, rng);
+  read_text(write_text(*route.answer, answers[0]), *route.answer, answers[1]);
+  EXPECT_EQ(write_text(*route.answer, answers[1]), write_text(*route.answer, answers[0]));
+  if (&route == &kRedirectToLeader) return;  // its request is passed on, and not read
+  fill_at_random(*route.request, requests[0], {}, rng);
+  const http::Call sent = write_request(route, requests[0]);
+  EXPECT_TRUE(route.matches(as_received(sent).path));
+  EXPECT_EQ(read_request(route, as_received(sent), requests[1]).value_or(Error{}).cause, "");
+  const http::Call again = write_request(route, requests[1]);
+  EXPECT_EQ(std::tie(again.target, again.body, again.fields), std::tie(sent.target, sent.body, sent.fields));
+}
+
+template <class Request, class Answer>
+void expect_round_trip(const Route<Request, Answer>& route, base::Rng& rng) {
+  Request requests[2];
+  Answer answers[2];
+  expect_round_trip(route, {requests, requests + 1}, {answers, answers + 1}, rng);
+}
+
+TEST(Routes, every_request_and_answer_arrives_as_it_was_sent) {
+  base::Rng rng(1);
+  for (int round = 0; round < 30 && !HasFailure(); ++round) {
+#define ROUTE(name, ...) expect_round_trip(k##name, rng);
+#include "api/routes.inc"
+#undef ROUTE
+  }
+}
+
+void expect_distinct_names(const Shape& shape) {
+  if (shape.item != nullptr) expect_distinct_names(*shape.item);
+  const auto names = JsonFields(shape).names();
+  EXPECT_EQ(std::set(names.begin(), names.end()).size(), names.size()) << shape.name;
+  for (const Field& field : shape.fields) expect_distinct_names(*field.shape);
+}
+
+TEST(Routes, no_route_and_no_field_hides_another) {
+  std::set<std::pair<std::string_view, std::string_view>> seen;
+  for (const AnyRoute* route : all_routes()) {
+    EXPECT_TRUE(seen.emplace(route->method, route->path).second) << route->name;
+    expect_distinct_names(*route->request);
+    expect_distinct_names(*route->answer);
+  }
+}
+
+TEST(Routes, only_a_get_does_with_read_permission) {
+  for (const AnyRoute* route : all_routes())
+    EXPECT_TRUE(route->method == "GET" || route->permission != Permission::read) << route->name;
+}
+
+TEST(Routes, an_answer_of_another_version_is_read_as_far_as_it_fits) {
+  const auto member =
+      parse<Member>(R"({"name":"n1","colour":[1],"incarnation":"high","life":-1,"excuse":null,"self":true})");
+  EXPECT_EQ(serialize(member), serialize(Member{.name = "n1", .self = true}));
+}
+
+TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
+  const auto refusal = [](const char* body) {
+    KvWrite request;
+    const Error error = read_request(kWriteKv, as_received({"POST", "/v1/kv", body}), &request).value();
+    return error.cause + "; " + error.cure.substr(0, error.cure.find(':'));
+  };
+  EXPECT_EQ(refusal(R"({"changes":[{"key":"a"},{"key":"b","value":4711}]})"),
+            R"("changes[1].value" is not a string; value)");
+  EXPECT_EQ(refusal(R"({"changes":[{"key":"a","valeu":""}]})"),
+            R"("changes[0].valeu" in the body is unknown; did you mean value?)");
+  EXPECT_EQ(refusal(R"({"changes":[{}]})"), R"(the body has no "changes[0].key"; key)");
+  EXPECT_EQ(refusal(R"({"changes":[],"timeout_ms":0})"),
+            R"("timeout_ms" is out of range: it is 1 to 600000; timeout_ms)");
+}
+
+}  // namespace
+}  // namespace hearsay::api
