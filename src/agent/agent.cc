@@ -21,7 +21,6 @@ namespace asio = boost::asio;
 
 namespace {
 
-constexpr std::chrono::milliseconds kStopGrace{2000};
 // Shorter than the timeout of `hearsay reload`, also in earlier releases.
 constexpr std::chrono::seconds kReadPatience{8};
 
@@ -53,7 +52,7 @@ LiveSettings::Load Agent::Impl::reader_of(std::function<Loaded()> load) {
 
 Tags Agent::Impl::own_keys() const {
   Tags keys = config.state_keys;
-  if (told_load) keys.emplace(state_keys::kLoad, write_number(*told_load).value());
+  if (published_load) keys.emplace(state_keys::kLoad, write_number(*published_load).value());
   if (config.state_automatic) keys.merge(automatic_keys(version(), http, https, host->advertised()));
   return keys;
 }
@@ -61,9 +60,9 @@ Tags Agent::Impl::own_keys() const {
 void Agent::Impl::watch_load() {
   load_timer.cancel();
   const auto load = config.state_load ? machine_load() : std::nullopt;
-  if (load.has_value() != told_load.has_value() || (load && has_moved(*told_load, *load))) {
-    told_load = load;
-    if (load) told_load = std::round(*load * 100) / 100;
+  if (load.has_value() != published_load.has_value() || (load && has_moved(*published_load, *load))) {
+    published_load = load;
+    if (load) published_load = std::round(*load * 100) / 100;
   }
   publish_own_keys();
   if (!config.state_load) return;
@@ -101,29 +100,23 @@ void Agent::Impl::configure_handlers(const std::vector<Leader>& leaders) {
   handlers->configure(config, leaders);
 }
 
-void Agent::Impl::on_handler_notice(ServiceReport told) {
-  if (const auto* original = told.as<HandlerEnded>()) {
+void Agent::Impl::on_handler_notice(ServiceReport report) {
+  if (const auto* original = report.as<HandlerEnded>()) {
     HandlerEnded shown = *original;
     shown.ended.last_words = secrets.hide(shown.ended.last_words);
     shown.shell_line = public_shell_line(shown.shell_line);
-    told = std::move(shown);
+    report = std::move(shown);
   }
-  on_notice({{{}, wall_now()}, std::move(told)});
+  on_report(report);
 }
 
+void Agent::Impl::on_report(const ServiceReport& report) { on_notice({{{}, wall_now()}, report}); }
+
 void Agent::Impl::on_settings_changed() {
-  if (tags_file && live.changed_tags() && live.tags() != config.node.tags) tags_file->write(live.tags());
   config = live.config();
-  watch_load();
-  configure_handlers(cluster->read(ReadLeaders{}));
-  elections->configure(config.elections);
-  voted_elections->configure(config.elections);
-  services->configure(config.services, config.critical_machine_checks);
-  files->configure(config);
-  api->set_access(config.access);
-  if (consul) consul->set_access(config.access);
-  if (serf_rpc) serf_rpc->set_key(config.serf_rpc_auth);
-  log.set_level(config.log_level);
+  for (const Part& part : parts) {
+    if (part.reconfigure) part.reconfigure();
+  }
   if (persistence != nullptr) persistence->keep_tags(live.changed_tags());
 }
 
@@ -158,29 +151,15 @@ void Agent::Impl::check_own_admission() {
 }
 
 void Agent::Impl::on_notice(const Notice& notice) {
-  if (const auto* asked = notice.as<ChecksAsked>()) {
-    if (services) answer_checks(*cluster, *services, *asked);
-    return;
+  for (const Part& part : parts) {
+    if (part.take_notice && part.take_notice(notice)) return;
   }
-  if (const auto* keep = notice.as<KeepVote>()) {
-    if (voted_elections) voted_elections->save_vote(*keep);
-    return;
-  }
-  if (api && api->answer_overview(notice)) return;
   // The host itself logs these two.
   const bool logged = std::holds_alternative<Warning>(notice.body) || std::holds_alternative<Defunct>(notice.body);
   if (!logged) log_notice(notice);
-  if (api) api->on_notice(notice);
   first_answers.on_notice(notice, FirstAnswers::Clock::now());
-  if (dns) dns->on_notice(notice);
-  if (consul) consul->on_notice(notice);
-  if (serf_rpc) serf_rpc->on_notice(notice);  // first, or the handlers would say that nobody answers a query
-  // An agent that ends leaves events to its next run.
-  if (handlers && !(ending && notice.as<UserEvent>() != nullptr)) handlers->on_notice(notice);
-  const auto* change = notice.as<MemberChange>();
-  if (change != nullptr && change->member.is_self) {
-    publish_own_keys();  // because they contain our address
-    if (services) services->set_address(host->advertised());
+  for (const Part& part : parts) {
+    if (part.on_notice) part.on_notice(notice);
   }
   if (std::holds_alternative<Defunct>(notice.body)) end(1);
 }
@@ -194,6 +173,14 @@ void Agent::Impl::log_notice(const Notice& notice) {
     const auto self = weak.lock();
     if (self && !cancelled) self->notice_log.sum_up();
   });
+}
+
+void Agent::Impl::wait_for_parts(std::function<void(Part::Done)> Part::*step, Part::Done done) {
+  const auto one_done = [left = std::make_shared<std::size_t>(parts.size()), done = std::move(done)] {
+    if (--*left == 0) done();
+  };
+  for (auto part = parts.rbegin(); part != parts.rend(); ++part)
+    (*part).*step ? ((*part).*step)(one_done) : one_done();
 }
 
 void Agent::Impl::end(int status) {
@@ -210,20 +197,14 @@ Result<std::unique_ptr<Agent>> Agent::start(asio::io_context& loop, AgentConfig 
   config.access = *std::move(access);
   auto impl = std::make_shared<Impl>(loop, std::move(config), log, std::move(on_end), std::move(load));
   std::unique_ptr<Agent> agent(new Agent(impl));
-  for (const auto step : {&Impl::start_host, &Impl::start_http, &Impl::start_discovery, &Impl::start_handlers,
-                          &Impl::start_serf_rpc, &Impl::start_elections}) {
-    if (auto done = (*impl.*step)(); !done) return Failure(done.error());
-  }
-  // Only now, so that a start that fails keeps the file.
-  impl->news_file.restore(*impl->handlers);
+  if (auto started = impl->start(); !started) return Failure(started.error());
   // Services must be read on the loop's thread, which may not run yet.
   asio::post(loop, [weak = std::weak_ptr(impl)] {
     const auto self = weak.lock();
     if (!self || self->ending) return;
-    self->watch_load();
-    self->services->set_address(self->host->advertised());
-    self->services->configure(self->config.services, self->config.critical_machine_checks);
-    self->voted_elections->configure(self->config.elections);
+    for (const Part& part : self->parts) {
+      if (part.run) part.run();
+    }
   });
   return agent;
 }
@@ -233,18 +214,8 @@ Agent::~Agent() {
   impl_->load_timer.cancel();
   impl_->log_timer.cancel();
   impl_->notice_log.sum_up();
-  impl_->elections.reset();
-  impl_->voted_elections.reset();
-  impl_->server.reset();
-  impl_->serf_rpc.reset();
-  impl_->consul.reset();
-  impl_->dns.reset();
-  impl_->api.reset();
-  impl_->handlers.reset();
-  impl_->services.reset();
-  impl_->files.reset();
-  impl_->mdns.reset();
-  impl_->tags_file.reset();
+  // They get no notices from now on.
+  for (auto parts = std::exchange(impl_->parts, {}); !parts.empty();) parts.pop_back();
   impl_->live.set_cluster(nullptr);
   impl_->cluster.reset();
   if (impl_->host != nullptr) host::OnLoop::finish_saving(*impl_->host);
@@ -252,8 +223,7 @@ Agent::~Agent() {
 }
 
 void Agent::leave(std::function<void(Result<void>)> done) {
-  impl_->elections->stop([] {});
-  impl_->voted_elections->stop([] {});
+  impl_->wait_for_parts(&Part::step_down, [] {});
   impl_->cluster->leave([done = std::move(done)](const Result<std::uint32_t>& left) {
     if (!left) return done(Failure(left.error()));
     done({});
@@ -266,32 +236,17 @@ void Agent::stop(std::function<void()> done) {
   impl_->ending = true;
   impl_->load_timer.cancel();
   impl_->log_timer.cancel();
-  impl_->serf_rpc.reset();
-  const auto one_done = [left = std::make_shared<int>(4), done = std::move(done)] {
-    if (--*left == 0) done();
-  };
-  impl_->news_file.save(*impl_->handlers, kStopGrace, one_done);
-  // When the elections stop, a leader steps down. That runs its handlers once more, which end programs that only
-  // the leader runs. So the handlers stop last.
-  const auto stepped_down = [left = std::make_shared<int>(2), handlers = impl_->handlers, one_done] {
-    if (--*left == 0) handlers->stop(kStopGrace, one_done);
-  };
-  impl_->elections->stop(stepped_down);
-  impl_->voted_elections->stop(stepped_down);
-  if (impl_->persistence != nullptr) impl_->persistence->leave_events_to_next_run();
-  if (impl_->consul) {
-    impl_->consul->stop(kStopGrace, one_done);
-  } else {
-    one_done();
+  for (Part& part : impl_->parts) {
+    if (part.ends_at_stop) std::exchange(part, {});
   }
-  if (!impl_->server) return one_done();
-  impl_->server->stop(kStopGrace, one_done);
+  impl_->wait_for_parts(&Part::stop, std::move(done));
+  if (impl_->persistence != nullptr) impl_->persistence->leave_events_to_next_run();
 }
 
 void Agent::reload(std::function<void(Result<Reloaded>)> done) { impl_->reload(done); }
 
 void Agent::ask_readiness(std::function<void(std::string_view)> done) {
-  impl_->api->ask_readiness(std::move(done));
+  find_readiness(*impl_->about, std::move(done));
 }
 
 const AgentConfig& Agent::config() const { return impl_->config; }
@@ -302,17 +257,9 @@ std::string Agent::banner() const {
   const AgentConfig& config = impl_->config;
   const std::string bound = to_string(impl_->host->bound());
   const std::string advertised = to_string(impl_->host->advertised());
-  std::string http = impl_->http ? to_string(*impl_->http) : std::string();
-  if (!config.http_socket.empty()) http += (http.empty() ? "unix:" : " and unix:") + config.http_socket;
-  if (http.empty()) http = "off";
   std::string out = "hearsay " + std::string(version()) + ", agent \"" + config.node.name + "\"\n";
   out += "  gossip     " + bound + (bound == advertised ? "" : ", advertised as " + advertised) + "\n";
-  out += "  HTTP       " + http + "\n";
-  if (impl_->https) out += "  HTTPS      " + to_string(*impl_->https) + "\n";
-  if (impl_->dns) out += "  DNS        " + to_string(impl_->dns->bound()) + "\n";
-  if (config.consul) out += "  Consul API " + to_string(impl_->consul->bound()) + "\n";
-  if (config.consul_https) out += "  Consul API " + to_string(impl_->consul->bound_tls()) + " (TLS)\n";
-  if (impl_->serf_rpc) out += "  Serf RPC   " + to_string(impl_->serf_rpc->bound()) + "\n";
+  for (const Part& part : impl_->parts) out += part.banner;
   out += "  encrypted  " + std::string(config.node.crypto.keys.empty() ? "no" : "yes") + "\n";
   if (!config.node.zone.empty()) out += "  zone       " + config.node.zone + "\n";
   if (!config.node.label.empty()) out += "  label      " + config.node.label + "\n";

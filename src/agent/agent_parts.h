@@ -1,4 +1,5 @@
-// The parts of a running agent. Private to agent/agent, which runs them, and agent/agent_start, which starts them.
+// What the parts of a running agent share. Private to agent/agent, which runs them, and agent/agent_start, which
+// starts them.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -11,21 +12,14 @@
 #include <vector>
 
 #include "agent/agent.h"
-#include "agent/api/api.h"
+#include "agent/api/self.h"
 #include "agent/checks/local_services.h"
 #include "agent/config/secrets.h"
-#include "agent/consul/server.h"
-#include "agent/dns/dns_api.h"
 #include "agent/handlers/handlers.h"
-#include "agent/handlers/news_file.h"
-#include "agent/leader/elector.h"
-#include "agent/leader/voted_elections.h"
 #include "agent/log/notices.h"
 #include "agent/member/first_answers.h"
 #include "agent/member/local_files.h"
-#include "agent/member/mdns.h"
-#include "agent/serf/config/tags_file.h"
-#include "agent/serf/rpc/api.h"
+#include "agent/part.h"
 #include "runtime/host/persistence.h"
 #include "runtime/net/background_task.h"
 
@@ -41,28 +35,57 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
         on_end(std::move(the_end)),
         load_timer(loop),
         log_timer(loop),
-        reader(loop),
-        news_file(loop, config.data_dir, log) {}
+        reader(loop) {}
 
   // Reads the configuration in another thread, because its disk may hang.
   LiveSettings::Load reader_of(std::function<Loaded()> load);
 
+  // Starts the host, and then all parts.
+  Result<void> start();
   Result<void> open_persistence(HostOptions& options);
   Result<void> start_host();
-  Result<void> start_http();
+  Result<Part> start_mdns();
+  Result<Part> start_tags_file();
+  Result<Part> start_own_keys();
+  Result<Part> start_log();
+  Result<Part> start_files();
+  Result<Part> start_services();
+  Result<Part> start_api();
+  Result<Part> start_overview();
+  Result<Part> start_http();
+  Result<Part> start_dns();
+  Result<Part> start_consul();
+  Result<Part> start_handlers();
+  Result<Part> start_serf_rpc();
+  Result<Part> start_etcd_elections();
+  Result<Part> start_voted_elections();
+  Result<Part> start_handler_queue();
+
+  // Calls a member function with the arguments, unless the agent is gone.
+  template <class Method>
+  auto weakly(Method method) {
+    return [weak = weak_from_this(), method](const auto&... arguments) {
+      if (const auto alive = weak.lock()) std::invoke(method, *alive, arguments...);
+    };
+  }
+  // Calls this function of each part that has it, the last part first. Calls `done` when all have finished.
+  void wait_for_parts(std::function<void(Part::Done)> Part::*step, Part::Done done);
   http::CertificateSource certificate() const {
     return [this] { return *config.certificate; };
   }
-  Result<void> start_discovery();
-  Result<void> start_handlers();
-  Result<void> start_serf_rpc();
-  Result<void> start_elections();
+  std::function<bool()> has_catalogue() const {
+    return [this] { return first_answers.are_due(FirstAnswers::Clock::now()); };
+  }
+  std::function<Address()> advertised() const {
+    return [this] { return host->advertised(); };
+  }
+
   // The values that this agent publishes because of its configuration.
   Tags own_keys() const;
   // Publishes new ones, and deletes those that are no longer configured.
   void publish_own_keys();
   void configure_handlers(const std::vector<Leader>& leaders);
-  void on_handler_notice(ServiceReport told);
+  void on_handler_notice(ServiceReport report);
   void watch_load();
   void on_settings_changed();
   void reload(const std::function<void(Result<Reloaded>)>& done);
@@ -70,6 +93,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   void check_own_admission();
   void on_notice(const Notice& notice);
   void log_notice(const Notice& notice);
+  void on_report(const ServiceReport& report);
+  void on_left() { end(0); }
   void end(int status);
 
   boost::asio::io_context& loop;
@@ -81,30 +106,25 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   boost::asio::steady_timer log_timer;
   NoticeLog notice_log{[this](LogLevel level, std::string_view line) { log.write(level, line); }};
 
-  Secrets secrets;                  // also of earlier configurations, whose handlers may still run
-  Tags published;                   // of own_keys()
-  std::optional<double> told_load;  // none: it is not published
+  Secrets secrets;                       // also of earlier configurations, whose handlers may still run
+  Tags published;                        // of own_keys()
+  std::optional<double> published_load;  // none: it is not published
 
   std::shared_ptr<host::Persistence> persistence;  // null: nothing is saved
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
-  std::unique_ptr<LocalServices> services;
-  std::unique_ptr<LocalFiles> files;
-  std::optional<Mdns> mdns;
-  std::optional<TagsFile> tags_file;
   FirstAnswers first_answers{true, {}};
-  std::unique_ptr<DnsApi> dns;
-  std::unique_ptr<consul::Server> consul;
-  std::shared_ptr<Handlers> handlers;
-  std::shared_ptr<serf_rpc::RpcApi> serf_rpc;
-  std::unique_ptr<Elections> elections;
-  std::shared_ptr<VotedElections> voted_elections;
-  std::unique_ptr<Api> api;
-  std::unique_ptr<http::Server> server;
+  std::vector<Part> parts;
+
+  // What later parts need of earlier ones, which own it.
+  LocalFiles* files = nullptr;
+  LocalServices* services = nullptr;
+  Router* router = nullptr;
+  Handlers* handlers = nullptr;
+  std::optional<AgentSelf> about;
   std::optional<Address> http;
   std::optional<Address> https;
   net::BackgroundTask<Loaded> reader;
-  NewsFile news_file;
 
   bool ending = false;
 };

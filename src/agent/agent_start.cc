@@ -1,16 +1,48 @@
-// The steps that start an agent, in their order.
+// Starts an agent: its host, and then the list of its parts.
 #include <utility>
 
 #include "agent/agent_parts.h"
+#include "agent/api/all.h"
 #include "agent/api/files.h"
+#include "agent/api/monitor.h"
+#include "agent/api/services.h"
 #include "agent/config/servers.h"
 #include "agent/config/services.h"
+#include "agent/consul/server.h"
+#include "agent/dns/dns_api.h"
+#include "agent/handlers/news_file.h"
+#include "agent/leader/elector.h"
+#include "agent/leader/voted_elections.h"
+#include "agent/member/mdns.h"
+#include "agent/overview/overview.h"
 #include "agent/serf/config/snapshot.h"
+#include "agent/serf/config/tags_file.h"
+#include "agent/serf/rpc/api.h"
 #include "agent/text.h"
 #include "agent/version.h"
+#include "hearsay/events.h"
 #include "runtime/host/on_loop.h"
 
 namespace hearsay::agent {
+
+constexpr std::chrono::milliseconds kStopGrace{2000};
+
+Result<void> Agent::Impl::start() {
+  // A part may use those before it, and gets notices after them.
+  constexpr std::array kParts{&Impl::start_mdns,         &Impl::start_tags_file,      &Impl::start_own_keys,
+                              &Impl::start_log,          &Impl::start_files,          &Impl::start_services,
+                              &Impl::start_api,          &Impl::start_overview,       &Impl::start_http,
+                              &Impl::start_dns,          &Impl::start_consul,         &Impl::start_handlers,
+                              &Impl::start_serf_rpc,     &Impl::start_etcd_elections, &Impl::start_voted_elections,
+                              &Impl::start_handler_queue};
+  if (auto started = start_host(); !started) return started;
+  for (const auto start_part : kParts) {
+    auto part = (this->*start_part)();
+    if (!part) return Failure(part.error());
+    parts.push_back(*std::move(part));
+  }
+  return {};
+}
 
 // Also restores tags that were changed at run time.
 Result<void> Agent::Impl::open_persistence(HostOptions& options) {
@@ -39,9 +71,7 @@ Result<void> Agent::Impl::start_host() {
   options.log = [weak = weak_from_this()](LogLevel level, std::string_view line) {
     if (const auto self = weak.lock()) self->log.write(level, line);
   };
-  options.notices = [weak = weak_from_this()](const Notice& notice) {
-    if (const auto self = weak.lock()) self->on_notice(notice);
-  };
+  options.notices = weakly(&Impl::on_notice);
   if (auto opened = open_persistence(options); !opened) return opened;
   const bool alone = config.join.empty() && (persistence == nullptr || persistence->peers().empty());
   first_answers = FirstAnswers(alone, FirstAnswers::Clock::now());
@@ -60,159 +90,264 @@ Result<void> Agent::Impl::start_host() {
   live.set_cluster(cluster.get());
   live.set_on_changed([this] { on_settings_changed(); });
   check_own_admission();
-  if (!config.discover.name.empty())
-    mdns.emplace(loop, *cluster, log, config, [this] { return host->advertised(); });
-  if (!config.tags_file.empty()) tags_file.emplace(config.tags_file, log);
   return {};
 }
 
-Result<void> Agent::Impl::start_http() {
-  api = std::make_unique<Api>(*cluster, live, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->end(0);
-  });
-  api->set_reload([weak = weak_from_this()](const auto& done) {
-    if (const auto self = weak.lock()) self->reload(done);
-  });
+Result<Part> Agent::Impl::start_mdns() {
+  if (config.discover.name.empty()) return Part{};
+  return Part{std::make_shared<Mdns>(loop, *cluster, log, config, advertised())};
+}
+
+Result<Part> Agent::Impl::start_tags_file() {
+  if (config.tags_file.empty()) return Part{};
+  const auto file = std::make_shared<TagsFile>(config.tags_file, log);
+  Part part{file};
+  part.reconfigure = [this, file, before = config.node.tags]() mutable {
+    if (std::exchange(before, config.node.tags) != live.tags() && live.changed_tags()) file->write(live.tags());
+  };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_own_keys() {
+  Part part;
+  part.run = part.reconfigure = [this] { watch_load(); };
+  part.on_notice = [this](const Notice& notice) {
+    const auto* change = notice.as<MemberChange>();
+    if (change != nullptr && change->member.is_self) publish_own_keys();  // they contain our address
+  };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_log() {
+  return Part{.reconfigure = [this] { log.set_level(config.log_level); },
+              .figures = [this] { return log.figures(); }};
+}
+
+Result<Part> Agent::Impl::start_files() {
+  const auto made = std::make_shared<LocalFiles>(loop, *host, config, log, weakly(&Impl::on_report));
+  files = made.get();
+  Part part{.object = made, .reconfigure = [this] { files->configure(config); }};
+  if (files->engine() != nullptr) part.figures = [this] { return files->engine()->figures(); };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_services() {
+  const std::string file = config.data_dir.empty() ? "" : config.data_dir + "/services.json";
+  const auto made = std::make_shared<LocalServices>(loop, *cluster, log, file);
+  services = made.get();
+  Part part{made};
+  part.reconfigure = [this] { services->configure(config.services, config.critical_machine_checks); };
+  part.run = [this, configure = part.reconfigure] {
+    services->set_address(host->advertised());
+    configure();
+  };
+  part.take_notice = [this](const Notice& notice) {
+    const auto* asked = notice.as<ChecksAsked>();
+    if (asked != nullptr) answer_checks(*cluster, *services, *asked);
+    return asked != nullptr;
+  };
+  part.on_notice = [this](const Notice& notice) {
+    const auto* change = notice.as<MemberChange>();
+    if (change != nullptr && change->member.is_self) services->set_address(host->advertised());
+  };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_api() {
+  about.emplace(AgentSelf{*cluster, live, weakly(&Impl::on_left), weakly(&Impl::reload)});
+  about->add_figures = [this](std::vector<ServiceReport>& all) {
+    for (const Part& part : parts) {
+      if (part.figures) all.push_back(part.figures());
+    }
+  };
+  about->started = wall_now();
+  about->facts = {.version = std::string(version()),
+                  .gossip_addr = to_string(host->bound()),
+                  .http_socket = config.http_socket,
+                  .data_dir = config.data_dir,
+                  .label = config.node.label,
+                  .started = time_text(about->started)};
   if (persistence != nullptr) {
-    api->set_has_left_before(persistence->has_left());
-    api->set_keep([weak = weak_from_this()](const auto& done) {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->persistence->when_saved([weak, done](const Result<void>& result) {
-        if (const auto again = weak.lock(); again && again->api) done(result);
-      });
-    });
-  }
-  services = std::make_unique<LocalServices>(loop, *cluster, log,
-                                             config.data_dir.empty() ? "" : config.data_dir + "/services.json");
-  api->add_services(services.get());
-  files = std::make_unique<LocalFiles>(loop, *host, config, log, [weak = weak_from_this()](ServiceReport told) {
-    if (const auto self = weak.lock()) self->on_notice({{{}, wall_now()}, std::move(told)});
-  });
-  api->add(make_files_api(*cluster, *files));
-  api->add(make_file_uploads_api(*cluster, *files));
-  api->add_overview(loop);
-  api->set_access(config.access);
-  AgentFacts facts;
-  facts.version = version();
-  facts.bound = to_string(host->bound());
-  facts.http_socket = config.http_socket;
-  facts.data_dir = config.data_dir;
-  facts.label = config.node.label;
-  facts.started = wall_now();
-  if (config.http || config.https || !config.http_socket.empty()) {
-    http::ServerOptions options;
-    options.names = config.http_names;
-    options.larger_body = [weak = weak_from_this()](const http::Request& head, const auto& find_user) {
-      const auto self = weak.lock();
-      return self ? self->api->larger_body(head, find_user) : 0;
+    about->has_left_before = persistence->has_left();
+    about->when_saved = [this](const auto& done) {
+      persistence->when_saved(weakly([done](Impl& agent, const Result<void>& result) {
+        if (!agent.parts.empty()) done(result);
+      }));
     };
-    options.warn = [weak = weak_from_this()](const std::string& line) {
-      if (const auto self = weak.lock()) self->log.warning(line);
-    };
-    server = std::make_unique<http::Server>(loop, std::move(options),
-                                            [weak = weak_from_this()](const http::Request& request, auto exchange) {
-                                              const auto self = weak.lock();
-                                              if (self) self->api->handle(request, std::move(exchange));
-                                            });
-    if (config.http) {
-      auto bound = server->listen(*config.http);
-      if (!bound) return Failure(bound.error());
-      http = *bound;
-      facts.http = to_string(*bound);
-    }
-    if (config.https) {
-      auto bound = server->listen(*config.https, certificate());
-      if (!bound) return Failure(bound.error());
-      https = *bound;
-      facts.https = to_string(*bound);
-    }
-    if (!config.http_socket.empty()) {
-      if (auto bound = server->listen_unix(config.http_socket); !bound) return bound;
-    }
-    api->set_server(server.get());
   }
-  api->set_facts(std::move(facts));
-  return {};
+  const auto made = std::make_shared<Router>(has_catalogue());
+  router = made.get();
+  router->access = config.access;
+  add_self_routes(*router, *about);
+  add_cluster_routes(*router, *cluster);
+  add_instance_routes(*router, *cluster, *services);
+  add_file_routes(*router, *cluster, *files);
+  add_upload_routes(*router, *cluster, *files);
+  const auto wake_readers = add_catalogue_routes(*router, *cluster);
+  Part part{made};
+  part.on_notice = [wake_readers, &monitor = router->own<Monitor>(*router, *cluster)](const Notice& notice) {
+    wake_readers(notice);
+    monitor.on_notice(notice);
+  };
+  return part;
 }
 
-// DNS and Consul's API.
-Result<void> Agent::Impl::start_discovery() {
-  const auto is_ready = [this] { return first_answers.are_due(FirstAnswers::Clock::now()); };
-  api->set_has_catalogue(is_ready);
-  if (config.dns) {
-    DnsOptions options = dns_options(config);
-    options.is_ready = is_ready;
-    auto started = DnsApi::start(loop, *cluster, std::move(options));
-    if (!started) return Failure(started.error());
-    dns = *std::move(started);
+Result<Part> Agent::Impl::start_overview() {
+  const auto made = std::make_shared<overview::Overview>(loop, *cluster, config.node.name);
+  made->start(*router);
+  Part part{.object = made, .on_notice = [made](const Notice& notice) { made->on_notice(notice); }};
+  part.take_notice = [made](const Notice& notice) {
+    const auto* asked = notice.as<QueryAsked>();
+    if (asked == nullptr || asked->name != overview::kQuery) return false;
+    made->answer(*asked, notice.at.steady);
+    return true;
+  };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_http() {
+  http::ServerOptions options;
+  options.names = config.http_names;
+  options.larger_body = std::bind_front(&Router::larger_body, router);
+  options.warn = weakly([](Impl& agent, const std::string& line) { agent.log.warning(line); });
+  const auto server =
+      std::make_shared<http::Server>(loop, std::move(options), std::bind_front(&Router::handle, router));
+  about->server = server.get();
+  if (config.http) {
+    auto bound = server->listen(*config.http);
+    if (!bound) return Failure(bound.error());
+    about->facts.http_addr = to_string(http.emplace(*bound));
   }
-  if (!config.consul && !config.consul_https) return {};
+  if (config.https) {
+    auto bound = server->listen(*config.https, certificate());
+    if (!bound) return Failure(bound.error());
+    about->facts.https_addr = to_string(https.emplace(*bound));
+  }
+  std::string places = about->facts.http_addr;
+  if (!config.http_socket.empty()) {
+    if (auto bound = server->listen_unix(config.http_socket); !bound) return Failure(bound.error());
+    places += (places.empty() ? "unix:" : " and unix:") + config.http_socket;
+  }
+  Part part{server, "  HTTP       " + (places.empty() ? "off" : places) + "\n"};
+  if (https) part.banner += "  HTTPS      " + to_string(*https) + "\n";
+  part.reconfigure = [this, server] {
+    if (std::exchange(router->access, config.access) != config.access) server->check_again();
+  };
+  if (config.certificate) part.figures = [this] { return TlsFigures{config.certificate->expires()}; };
+  part.stop = [server](const Part::Done& done) { server->stop(kStopGrace, done); };
+  return part;
+}
+
+Result<Part> Agent::Impl::start_dns() {
+  if (!config.dns) return Part{};
+  DnsOptions options = dns_options(config);
+  options.is_ready = has_catalogue();
+  auto started = DnsApi::start(loop, *cluster, std::move(options));
+  if (!started) return Failure(started.error());
+  const std::shared_ptr<DnsApi> server = *std::move(started);
+  return Part{.object = server,
+              .banner = "  DNS        " + to_string(server->bound()) + "\n",
+              .on_notice = [server](const Notice& notice) { server->on_notice(notice); },
+              .figures = [server] { return server->figures(); }};
+}
+
+Result<Part> Agent::Impl::start_consul() {
+  if (!config.consul && !config.consul_https) return Part{};
   consul::Options options;
   options.listen = config.consul;
   options.listen_tls = config.consul_https;
   options.certificate = certificate();
   options.member = config.node.name;
-  options.is_ready = is_ready;
+  options.is_ready = has_catalogue();
   options.names = config.http_names;
   options.access = config.access;
-  options.on_left = [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->end(0);
-  };
+  options.on_left = weakly(&Impl::on_left);
   auto started = consul::Server::start(loop, *cluster, *services, std::move(options));
   if (!started) return Failure(started.error());
-  consul = *std::move(started);
-  return {};
+  const std::shared_ptr<consul::Server> server = *std::move(started);
+  Part part{.object = server,
+            .reconfigure = [this, server] { server->set_access(config.access); },
+            .on_notice = [server](const Notice& notice) { server->on_notice(notice); },
+            .figures = [server] { return server->figures(); },
+            .stop = [server](const Part::Done& done) { server->stop(kStopGrace, done); }};
+  if (config.consul) part.banner += "  Consul API " + to_string(server->bound()) + "\n";
+  if (config.consul_https) part.banner += "  Consul API " + to_string(server->bound_tls()) + " (TLS)\n";
+  return part;
 }
 
-Result<void> Agent::Impl::start_handlers() {
+Result<Part> Agent::Impl::start_handlers() {
   Environment environment;  // so that `hearsay members` in a handler asks this agent
   const std::string place = http                         ? to_string(*http)
                             : config.http_socket.empty() ? ""
                                                          : "unix:" + config.http_socket;
   if (!place.empty()) environment["HEARSAY_HTTP_ADDR"] = place;
-  handlers = std::make_shared<Handlers>(loop, *cluster, std::move(environment),
-                                        [weak = weak_from_this()](ServiceReport told) {
-                                          if (const auto self = weak.lock())
-                                            self->on_handler_notice(std::move(told));
-                                        });
+  const auto made =
+      std::make_shared<Handlers>(loop, *cluster, std::move(environment), weakly(&Impl::on_handler_notice));
+  handlers = made.get();
   configure_handlers({});
-  api->set_figures([this] {
-    std::vector<ServiceReport> all{handlers->figures(), log.figures()};
-    if (files->engine()) all.emplace_back(files->engine()->figures());
-    if (dns) all.push_back(dns->figures());
-    if (consul) all.push_back(consul->figures());
-    if (serf_rpc) all.emplace_back(serf_rpc->figures());
-    if (config.certificate) all.emplace_back(TlsFigures{config.certificate->expires()});
-    return all;
-  });
-  return {};
+  Part part{.object = made,
+            .reconfigure = [this] { configure_handlers(cluster->read(ReadLeaders{})); },
+            .figures = [made] { return made->figures(); }};
+  // A leader that steps down runs its handlers once more, which end the programs that only the leader runs.
+  part.stop = [this, made](const Part::Done& done) {
+    wait_for_parts(&Part::step_down, [made, done] { made->stop(kStopGrace, done); });
+  };
+  return part;
 }
 
-Result<void> Agent::Impl::start_serf_rpc() {
-  if (!config.serf_rpc) return {};
+Result<Part> Agent::Impl::start_serf_rpc() {
+  if (!config.serf_rpc) return Part{};
   const auto when_saved = [this](std::function<void()> done) {
     if (persistence == nullptr) return done();
     persistence->when_saved([done = std::move(done)](const Result<void>&) { done(); });
   };
-  const auto on_left = [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->end(0);
-  };
-  auto started = serf_rpc::RpcApi::start({loop, *cluster, live, log, when_saved, on_left}, handlers->desk());
+  const auto started =
+      serf_rpc::RpcApi::start({loop, *cluster, live, log, when_saved, weakly(&Impl::on_left)}, handlers->desk());
   if (!started) return Failure(started.error());
-  serf_rpc = *std::move(started);
-  return {};
+  const auto& server = *started;
+  return Part{.object = server,
+              .banner = "  Serf RPC   " + to_string(server->bound()) + "\n",
+              .reconfigure = [this, server] { server->set_key(config.serf_rpc_auth); },
+              .on_notice = [server](const Notice& notice) { server->on_notice(notice); },
+              .figures = [server] { return server->figures(); },
+              .ends_at_stop = true};
 }
 
-Result<void> Agent::Impl::start_elections() {
-  elections = std::make_unique<Elections>([this](const Election& election) {
-    return std::make_shared<Elector>(
-        loop, *cluster, log, [this] { return host->advertised(); }, election);
+Result<Part> Agent::Impl::start_etcd_elections() {
+  const auto made = std::make_shared<Elections>([this](const Election& election) {
+    return std::make_shared<Elector>(loop, *cluster, log, advertised(), election);
   });
-  elections->configure(config.elections);
-  voted_elections = std::make_shared<VotedElections>(
-      loop, *cluster, log, [this] { return host->advertised(); }, config.data_dir, config.node.name);
-  return {};
+  made->configure(config.elections);
+  return Part{.object = made,
+              .reconfigure = [this, made] { made->configure(config.elections); },
+              .step_down = [made](const Part::Done& done) { made->stop(done); }};
+}
+
+Result<Part> Agent::Impl::start_voted_elections() {
+  const auto made =
+      std::make_shared<VotedElections>(loop, *cluster, log, advertised(), config.data_dir, config.node.name);
+  Part part{.object = made, .step_down = [made](const Part::Done& done) { made->stop(done); }};
+  part.run = part.reconfigure = [this, made] { made->configure(config.elections); };
+  part.take_notice = [made](const Notice& notice) {
+    const auto* vote = notice.as<KeepVote>();
+    if (vote != nullptr) made->save_vote(*vote);
+    return vote != nullptr;
+  };
+  return part;
+}
+
+// The last part: a start that fails must keep the file, and Serf's RPC must get a query before the handlers say
+// that nobody answers it.
+Result<Part> Agent::Impl::start_handler_queue() {
+  const auto file = std::make_shared<NewsFile>(loop, config.data_dir, log);
+  file->restore(*handlers);
+  Part part{.object = file,
+            .stop = [this, file](const Part::Done& done) { file->save(*handlers, kStopGrace, done); }};
+  part.on_notice = [this](const Notice& notice) {
+    // An agent that ends leaves events to its next run.
+    if (!ending || notice.as<UserEvent>() == nullptr) handlers->on_notice(notice);
+  };
+  return part;
 }
 
 }  // namespace hearsay::agent

@@ -30,6 +30,12 @@ inline constexpr int kUnmet = 3;  // a condition does not hold: a limit of a pla
 
 using Run = std::function<int(Terminal&)>;
 
+class ApiClient;
+struct ClientOptions;
+// Calls `run` with a client of the agent, or reports why there is none.
+int with_client(const ClientOptions& options, std::string_view command, Terminal& terminal,
+                const std::function<int(const ApiClient&)>& run);
+
 struct Command {
   // `declare` adds the flags, and says where their values go. `run` does the work with these values.
   template <class Options>
@@ -39,6 +45,18 @@ struct Command {
           const auto words = std::make_shared<Options>();
           its_declare(app, *words);
           return [words, run](Terminal& terminal) { return run(*words, terminal); };
+        }) {}
+  // For a command that asks an agent.
+  template <class Options>
+  Command(const char* its_name, const char* its_summary, void (*its_declare)(CLI::App&, Options&),
+          int (*run)(const ApiClient&, const Options&, Terminal&))
+      : name(its_name), summary(its_summary), declare([its_name, its_declare, run](CLI::App& app) {
+          const auto words = std::make_shared<Options>();
+          its_declare(app, *words);
+          return [its_name, words, run](Terminal& terminal) {
+            return with_client(*words, its_name, terminal,
+                               [&](const ApiClient& client) { return run(client, *words, terminal); });
+          };
         }) {}
 
   std::string name;                       // "sim cluster" is a command of the group "sim"

@@ -84,7 +84,7 @@ TEST_F(CliTest, members_is_an_aligned_table_sorted_by_name) {
 TEST_F(CliTest, force_leave_names_the_member_and_what_became_of_it) {
   will_answer(200, R"({"left":true})");
   EXPECT_EQ(ask({"force-leave", "n7"}).out, "n7 counts as left here; the others are being told\n");
-  EXPECT_EQ(asked_, R"(POST /v1/force-leave {"name":"n7","prune":false})");
+  EXPECT_EQ(asked_, R"(POST /v1/force-leave {"name":"n7"})");
   EXPECT_EQ(ask({"force-leave", "n7", "--prune"}).out, "n7 is forgotten here; the others are being told\n");
   EXPECT_EQ(asked_, R"(POST /v1/force-leave {"name":"n7","prune":true})");
   EXPECT_EQ(say({"force-leave"}).status, 2);

@@ -8,6 +8,7 @@
 
 #include "agent/api/page_files.h"
 #include "agent/api/views.h"
+#include "hearsay/zones.h"
 #include "http/json.h"
 #include "sim/simulated_cluster.h"
 
@@ -64,8 +65,14 @@ sim::Watch Playback::watch() {
     if (place != observer_) return;
     if (const auto* change = notice.as<MemberChange>()) return on_change(at, joining, *change);
     const std::string_view kind = agent::kind_of(notice);
-    if (!joining && (kind == "link" || kind == "zone"))
-      add(at, {{"kind", agent::text_view(kind)}, {"line", http::clean_text(describe(notice))}});
+    if (joining || (kind != "link" && kind != "zone")) return;
+    boost::json::object out{{"kind", kind}, {"line", http::clean_text(describe(notice))}};
+    if (const auto* zone = notice.as<ZoneChanged>()) {
+      out["name"] = http::clean_text(zone->zone);
+      out["cut_off"] = zone->cut_off;
+      if (zone->members > 0) out["since_ms"] = agent::whole_ms(at - (notice.at.wall - zone->since));
+    }
+    add(at, std::move(out));
   };
   watch.fault = [this](Duration at, const std::string& what) {
     add(at, {{"kind", "fault"}, {"line", http::clean_text(what)}});

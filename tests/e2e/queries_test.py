@@ -29,7 +29,7 @@ def test_what_cannot_be_asked_is_refused(cluster):
     agent, = cluster.started(1)
     for words, part in [(("_serf_ping",), "Serf's own"), (("load", "--node", "n9"), '"n9" is no member'),
                         (("load", "--tag", "role=(web"), "regular expression"), (("load", "x" * 5000), "5000 bytes"),
-                        (("load", "--relays", "6"), "use 0 to 5"), (("load", "--timeout", "1h"), "not a valid timeout"),
+                        (("load", "--relays", "6"), "it is 0 to 5"), (("load", "--timeout", "1h"), "not a valid timeout"),
                         (("load", "--tag", "role"), "not of the form KEY=VALUE")]:
         done = agent.ask("query", *words, check=False)
         assert done.returncode != 0 and part in done.stderr, done

@@ -2,6 +2,7 @@
 
 HEARSAY_UPDATE=1 (script/reference) writes what the program says into the pages instead.
 """
+import json
 import os
 import re
 import shlex
@@ -9,8 +10,9 @@ import subprocess
 
 import pytest
 
+from support import openapi, typescript
 from support.cluster import HEARSAY, ROOT, Cluster, wait_until
-from support.http_page import Page, answers_in, beginning, laid_out
+from support.http_page import EXAMPLE, beginning, laid_out, types_page, with_routes
 
 PAGES = ROOT / "docs" / "reference"
 HTTP = PAGES / "http.md"
@@ -88,35 +90,21 @@ def test_the_metrics_are_those_of_an_agent(agents):
     keep(HTTP, page, "the metrics of an agent are others")
 
 
-def source(*patterns):
-    return "".join(path.read_text() for pattern in patterns for path in (ROOT / "src").rglob(pattern)
-                   if not path.name.endswith("_test.cc"))
+def test_the_routes_and_their_types_are_those_of_the_description():
+    keep(HTTP, with_routes(HTTP.read_text()), "the routes are others")
+    keep(PAGES / "http-types.md", types_page(), "the types are others")
+    keep(ROOT / "web/src/agent/api.ts", typescript.declarations(), "the types are others")
 
 
-def test_every_route_is_in_the_page():
-    routes = {" ".join(route) for route in re.findall(r'\{"([A-Z]+)", "(/v1/[^"]+)"', source("agent/api/*.cc", "agent/overview/*.cc"))}
-    assert len(routes) > 30
-    assert not routes - Page(HTTP.read_text()).routes()
-
-
-def test_fields_that_seldom_appear_are_in_the_page_as_well():
-    names = re.findall(r'(?:\w\["|\{")([a-z]\w*)"(?:\] =|, )', source("agent/api/*.cc"))
-    names += re.findall(r'\bto\.(?:text|number|flag|list)\("(\w+)"', source("base/types/*.cc", "agent/handlers/*.cc"))
-    assert len(names) > 200
-    page = re.sub("```.*?```", "", HTTP.read_text(), flags=re.S)
-    assert not {name for name in names if not re.search(rf"(?<![a-z]){name}(?![a-z])", page)}
-
-
-def test_the_examples_work_and_every_field_is_explained(agents):
-    page = Page(HTTP.read_text())
-    examples = [(example, section) for section in page.sections.values() for example in section.examples()]
-    examples.sort(key=lambda pair: "/v1/leave" in pair[0])  # last, because it ends the agent
+def test_the_examples_work_and_fit_the_description(agents):
     faults = []
-    for example, section in examples:
+    for example in sorted(EXAMPLE.findall(HTTP.read_text()), key=lambda one: "/v1/leave" in one):  # that ends the agent
         command, shown = example.split("\n", 1)
         printed = typed(command[2:], agents)
-        for answer in answers_in(printed) + ([] if "..." in shown else answers_in(shown)):
-            faults += [f"{section.heading}: the page does not explain {name}" for name in page.unknown(answer, section)]
+        method = command.partition("-X ")[2].partition(" ")[0] or ("POST" if " -d " in command else "GET")
+        for event, answer in [("", json.loads(printed))] if printed.startswith(("{", "[")) else openapi.events_in(printed):
+            status = 400 if shown.startswith('{"error"') else 200
+            faults += openapi.faults_of(method, re.search(r"7980([^ ']+)", command)[1], status, answer, event)
         if shown and beginning(shown) == beginning(printed):
             continue
         if os.environ.get("HEARSAY_UPDATE"):

@@ -10,6 +10,7 @@ import threading
 import pytest
 
 from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT, free_port, wait_until
+from support.openapi import operations
 
 # With this header, the tests' user has no more rights than any other.
 READER = {"Hearsay-On-Behalf": "test"}
@@ -121,10 +122,7 @@ def test_a_replaced_token_ends_its_streams_and_waiting_reads(cluster):
     stays.read()
 
 
-def routes(folder):
-    """The paths of all GET routes in these sources, so that a new one is read, too."""
-    sources = "".join(file.read_text() for file in folder if not file.name.endswith("_test.cc"))
-    paths = set(re.findall(r'"GET",\s*"(/[^"]*)"', sources))
+def with_names(paths):
     return sorted({path + name for path in paths for name in (("a", "web", "service:web", "any") if path.endswith("/") else ("",))})
 
 
@@ -179,10 +177,11 @@ def test_no_reader_sees_a_password(cluster, page):
     assert "username and password_file" in seen["fault"]
     seen["info"] = a.ask("info", "--settings").stdout
 
-    of_consul = set((ROOT / "src/agent/consul").glob("*.cc"))
-    own = routes(set((ROOT / "src/agent").rglob("*.cc")) - of_consul)
+    sources = "".join(file.read_text() for file in (ROOT / "src/agent/consul").glob("*.cc") if not file.name.endswith("_test.cc"))
+    of_consul = re.findall(r'"GET",\s*"(/[^"]*)"', sources)
+    own = with_names(route[4:].partition("{")[0] for route in operations() if route.startswith("GET "))
     assert "/v1/settings" in own
-    for address, paths in ((a.http, ["/", *own]), (consul, routes(of_consul))):
+    for address, paths in ((a.http, ["/", *own]), (consul, with_names(of_consul))):
         for path in paths:
             if path != "/v1/monitor":
                 seen[address + path] = get(address, path).getresponse().read().decode(errors="replace")

@@ -15,7 +15,9 @@
 #include <map>
 #include <thread>
 
-#include "agent/api/api.h"
+#include "agent/api/all.h"
+#include "agent/api/monitor.h"
+#include "agent/api/self.h"
 #include "hearsay/events.h"
 #include "hearsay/state.h"
 #include "http/client.h"
@@ -156,21 +158,20 @@ class ApiTest : public testing::Test {
     cluster_.rows = {make_member("web1", Status::alive, {{"role", "web"}}),
                      make_member("web2", Status::failed, {{"role", "web"}}),
                      make_member("db 1/\xff", Status::alive, {{"role", "db"}})};
-    AgentFacts facts;
-    facts.version = "1.2.3";
-    api_.set_facts(facts);
+    self_.facts.version = "1.2.3";
+    add_self_routes(router_, self_);
+    add_cluster_routes(router_, cluster_);
     live_.set_cluster(&cluster_);
     server_ = std::make_unique<http::Server>(
         loop_, http::ServerOptions{},
-        [this](const http::Request& request, auto exchange) { api_.handle(request, std::move(exchange)); });
-    api_.set_server(server_.get());
+        [this](const http::Request& request, auto exchange) { router_.handle(request, std::move(exchange)); });
+    self_.server = server_.get();
     port_ = server_->listen(parse_address("127.0.0.1:0", 0).value()).value().port;
     thread_ = std::thread([this] { loop_.run(); });
   }
   void TearDown() override {
     loop_.stop();
     thread_.join();
-    api_.close_streams();
     server_.reset();
   }
 
@@ -216,7 +217,9 @@ class ApiTest : public testing::Test {
   FakeCluster cluster_;
   std::promise<void> left_;
   LiveSettings live_{AgentConfig{}, {}};
-  Api api_{cluster_, live_, [this] { left_.set_value(); }};
+  AgentSelf self_{cluster_, live_, [this] { left_.set_value(); }};
+  Router router_;
+  Monitor monitor_{router_, cluster_};
   std::unique_ptr<http::Server> server_;
   std::uint16_t port_ = 0;
   std::thread thread_;

@@ -1,100 +1,85 @@
-"""Parses docs/reference/http.md: the routes, the fields of their answers, and the examples."""
-import json
+"""docs/reference/http.md: writes its tables from the OpenAPI description, and finds its examples."""
 import re
-from dataclasses import dataclass, field
+import textwrap
+
+from support.openapi import description, operations
 
 EXAMPLE = re.compile(r"^```\n(\$ curl .*?)^```$", re.M | re.S)
-PLACEHOLDER = re.compile(r"(?<![A-Za-z])[A-Z]{3,}(?![a-z])")
+BEGIN, END = "<!-- from src/api, by script/reference -->\n", "<!-- end -->\n"
 SHOWN_LINES = 7  # of an answer
 
 
-def anchor_of(heading):
-    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+def name_of(schema):
+    return schema["$ref"].rpartition("/")[2]
 
 
-def cells(row):
-    return [cell.strip() for cell in re.split(r"(?<!\\)\|", row)[1:-1]]
+def type_text(schema):
+    if "$ref" in schema:
+        return f"[{name_of(schema)}](http-types.md#{name_of(schema).lower()})"
+    if "anyOf" in schema:
+        return " or ".join(map(type_text, schema["anyOf"]))
+    if 0 < len(schema.get("enum", [])) < 8:
+        return ", ".join(f"`{word}`" for word in schema["enum"])
+    if "items" in schema:
+        return "list of " + type_text(schema["items"])
+    if isinstance(schema.get("additionalProperties"), dict):
+        return "map of " + type_text(schema["additionalProperties"])
+    if "properties" in schema:
+        return "object with " + " and ".join(f"`{key}`" for key in schema["properties"])
+    if schema.get("maximum", 2**32) < 2**32 - 1:
+        return f"{schema['minimum']} to {schema['maximum']}"
+    return "bytes" if schema.get("format") == "binary" else " or ".join(schema["type"]) if isinstance(schema["type"], list) else schema["type"]
 
 
-@dataclass
-class Section:
-    heading: str
-    text: str
-    fields: dict = field(default_factory=dict)  # "members[].name" -> its meaning
-
-    def __post_init__(self):
-        for table in re.findall(r"^\| (?:field|header) \| meaning \|\n\|.*\n((?:\|.*\n)*)", self.text, re.M):
-            for names, meaning in map(cells, table.splitlines()):
-                self.fields.update(dict.fromkeys(re.findall(r"`([^`]+)`", names), meaning))
-
-    def examples(self):
-        return EXAMPLE.findall(self.text)
-
-    def links(self):
-        return re.findall(r"\]\(#([\w-]+)\)", self.text)
+def table(title, rows):
+    """A row has a name, whether it is required, a schema, and a meaning."""
+    lines = [f"| `{name}`{'' if required else '?'} | {type_text(schema)} | " + meaning.replace("|", "\\|") + " |\n"
+             for name, required, schema, meaning in rows]
+    return f"\n| {title} | type | meaning |\n|---|---|---|\n" + "".join(lines) if lines else ""
 
 
-class Page:
-    def __init__(self, text):
-        parts = re.split(r"^##+ (.*)\n", text, flags=re.M)
-        self.sections = {anchor_of(heading): Section(heading, body) for heading, body in zip(parts[1::2], parts[2::2])}
-        self.metrics = set(re.findall(r"`(hearsay_\w+)", text))
-
-    def routes(self):
-        """The routes as the program writes them, such as "GET /v1/members/"."""
-        return {re.sub(r"[A-Z]+(/go/PATH)?$", "", section.heading.split("?")[0]) if "/v1/" in section.heading else section.heading
-                for section in self.sections.values() if re.match(r"[A-Z]+ /", section.heading)}
-
-    def unknown(self, answer, section):
-        """The fields of an answer to this section's route that the page does not explain."""
-        while not section.fields:  # it refers to another section: "The answer is that of PUT"
-            section = self.sections[section.links()[0]]
-        return self._unknown(answer, section.fields, "")
-
-    def _unknown(self, value, fields, name):
-        """`name` is the path of the value, such as "members[].tags"; it is empty for a whole answer."""
-        if isinstance(value, list) and any(isinstance(one, (dict, list)) for one in value):
-            return sorted({other for one in value for other in self._unknown(one, fields, name + "[]")})
-        if isinstance(value, dict) and (not name or any(self._fits(other, name, True) for other in fields)):
-            return [other for key, inner in value.items() for other in self._unknown(inner, fields, f"{name}.{key}".lstrip("."))]
-        known = [meaning for other, meaning in fields.items() if self._fits(other, name) and self._is_metric(meaning, other, name)]
-        if isinstance(value, dict) and known:
-            return self._linked(value, known[0], name)
-        return [] if known or value in (None, []) and any(self._fits(other, name, True) for other in fields) else [name]
-
-    @staticmethod
-    def _fits(path, name, is_within=False):
-        """Returns true if the row `path` explains the field `name`; "tags.KEY" explains all tags. With `is_within`,
-        returns true if the row explains a field inside of `name`."""
-        known = PLACEHOLDER.sub(r"[^\0]+", re.escape(path).replace(r"\[\]", r"(\[\])?"))
-        return re.fullmatch(known, name) is not None if not is_within else any(
-            re.fullmatch(PLACEHOLDER.sub(r"[^.]+", re.escape(path[:end])), name)
-            for end in range(len(path)) if path[end] in ".[")
-
-    def _is_metric(self, meaning, path, name):
-        """Returns false if the meaning names metrics, and none of them exists. In `hearsay_NAME_total`, NAME
-        stands for the field's name."""
-        words = dict(zip(PLACEHOLDER.findall(path), re.fullmatch(PLACEHOLDER.sub("(.+)", re.escape(path)), name).groups())) \
-            if PLACEHOLDER.search(path) else {"NAME": name.rpartition(".")[2]}
-        named = re.findall(r"`(hearsay_\w+)`", meaning)
-        return not named or any(PLACEHOLDER.sub(lambda m: words.get(m[0], m[0]), metric) in self.metrics for metric in named)
-
-    def _linked(self, value, meaning, name):
-        """The unknown fields of a value that another section explains, in its table or in a part of it."""
-        found = [[f"{name}: its fields"]]
-        for target in re.findall(r"\]\(#([\w-]+)\)", meaning):
-            fields = self.sections[target].fields
-            for root in {""} | {path[:end] for path in fields for end in range(len(path)) if path[end] == "."}:
-                inner = {path[len(root):].lstrip("."): meaning for path, meaning in fields.items() if path.startswith(root)}
-                found.append([f"{name}: {other}" for other in self._unknown(value, inner, "")])
-        return min(found, key=len)
+def fields(title, schema):
+    schema = description()["components"]["schemas"][name_of(schema)] if "$ref" in schema else schema
+    return table(title, [(name, name in schema.get("required", []), one, one["description"])
+                         for name, one in schema.get("properties", {}).items()])
 
 
-def answers_in(printed):
-    """All JSON in what curl printed: one answer, or the events of a stream."""
-    body = printed.partition("\n\n")[2] if printed.startswith("HTTP/") else printed
-    texts = re.findall(r"^data: (.*?)(?=\n\n|\Z)", body, re.M | re.S) or [body]
-    return [json.loads(text) for text in texts if text.lstrip().startswith("{")]
+def route_text(operation):
+    body = operation.get("requestBody", {})
+    answers = dict(operation["responses"]["200"]["content"])
+    events = {}
+    for one in answers.pop("text/event-stream", {}).get("x-events", []):
+        events.setdefault(one["event"], []).append(type_text(one["schema"]))
+    text = f"{operation['summary']} Permission: `{operation['x-permission']}`."
+    if "application/octet-stream" in body.get("content", {}):
+        text += " Body: " + body["description"]
+    text += "".join(f" Answer: {type_text(one['schema'])}." for one in answers.values())
+    if events:
+        text += " Events of its [stream](#streams): " + "; ".join(f"`{name}` {', '.join(data)}" for name, data in events.items()) + "."
+    text = textwrap.fill(text, 120, break_on_hyphens=False, break_long_words=False) + "\n"
+    for place, title in ("query", "parameter"), ("header", "header"):
+        text += table(title, [(one["name"], one["required"], one["schema"], one["description"])
+                              for one in operation.get("parameters", []) if one["in"] == place])
+    return text + "".join(fields("body", one["schema"]) for one in body.get("content", {}).values())
+
+
+def with_routes(page):
+    """Puts the description of each route below its heading. A new route gets a heading before the metrics."""
+    page = re.sub(f"\n{BEGIN}.*?{END}", "", page, flags=re.S)
+    for route, operation in operations().items():
+        heading = "### " + re.sub(r"{(\w+)}", lambda name: name[1].upper(), route) + "\n"
+        if heading not in page:
+            page = page.replace("## Metrics\n", f"{heading}\n## Metrics\n")
+        page = page.replace(heading, f"{heading}\n{BEGIN}{route_text(operation)}\n{END}")
+    return page
+
+
+def types_page():
+    text = (f"# Types of the HTTP API\n\n{BEGIN}\nThese are the bodies and answers of [the routes](http.md). "
+            "A field with a `?` may be missing.\n")
+    for name, schema in sorted(description()["components"]["schemas"].items()):
+        text += f"\n## {name}\n\n{schema['description']}\n{fields('field', schema)}"
+    return text.replace("(http-types.md#", "(#")
 
 
 def beginning(printed):

@@ -52,8 +52,8 @@ std::string_view token_of(const http::Request& request) {
 
 }  // namespace
 
-Right right_of_method(const http::Request& request) {
-  return request.method == "GET" ? Right::look : Right::change;
+Permission permission_of_method(const http::Request& request) {
+  return request.method == "GET" ? Permission::read : Permission::write;
 }
 
 Result<Access> Access::open(const AgentConfig& config) {
@@ -62,8 +62,8 @@ Result<Access> Access::open(const AgentConfig& config) {
   auto change = read_token(config.http_write_token_file);
   if (!change) return Failure(change.error());
   Access access;
-  access.look_token_ = *std::move(look);
-  access.change_token_ = *std::move(change);
+  access.read_token_ = *std::move(look);
+  access.write_token_ = *std::move(change);
   return access;
 }
 
@@ -76,25 +76,26 @@ Result<Access> Access::open_again(const AgentConfig& config) {
 }
 
 bool Access::is_token(std::string_view text) const {
-  return is_same(text, look_token_) || is_same(text, change_token_);
+  return is_same(text, read_token_) || is_same(text, write_token_);
 }
 
-std::optional<http::Response> Access::refuses(Right right, const http::Request& request,
+std::optional<http::Response> Access::refuses(Permission needed, const http::Request& request,
                                               const FindUser& find_user) const {
-  if (right == Right::look && look_token_.empty()) return std::nullopt;
+  if (needed == Permission::read && read_token_.empty()) return std::nullopt;
   const bool is_check = request.field(http::kOnBehalfField).has_value();
-  if (is_check && right == Right::change && (request.method == "GET" || request.path.starts_with("/v1/keys"))) {
+  if (is_check && needed == Permission::write &&
+      (request.method == "GET" || request.path.starts_with("/v1/keys"))) {
     return http::error_response(403, "refused", "a health check may not read secrets, because its output is public",
                                 "check another URL");
   }
   const std::string_view token = token_of(request);
-  if (is_same(token, change_token_)) return std::nullopt;
-  if (right == Right::look && is_same(token, look_token_)) return std::nullopt;
+  if (is_same(token, write_token_)) return std::nullopt;
+  if (needed == Permission::read && is_same(token, read_token_)) return std::nullopt;
   const auto user = find_user();
   // In a container, all users that it does not know have this id. So it does not identify anybody.
   constexpr unsigned kOverflowUser = 65534;
   if (user && (*user == 0 || (*user == ::geteuid() && *user != kOverflowUser))) return std::nullopt;
-  const char* what = right == Right::look ? "look at this" : "do this";
+  const char* what = needed == Permission::read ? "look at this" : "do this";
   if (token.empty() && is_check) {
     return http::error_response(403, "refused", "a health check may not " + std::string(what) + " without a token",
                                 "send a token in the check's header; a redirect to another port drops it");
@@ -108,7 +109,7 @@ std::optional<http::Response> Access::refuses(Right right, const http::Request& 
       : user ? "user " + std::to_string(*user) + " may not " + what + " here"
              : "a client on another machine may not " + std::string(what) + " without a token",
       std::string("ask as the agent's own user or as root on its machine, or with the token of ") +
-          (right == Right::look ? "http_read_token_file" : "http_write_token_file") +
+          (needed == Permission::read ? "http_read_token_file" : "http_write_token_file") +
           " (--token-file FILE, or \"Authorization: Bearer TOKEN\")");
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/permission.h"
 #include "hearsay/result.h"
 #include "http/message.h"
 
@@ -19,9 +20,10 @@ namespace hearsay::agent {
 
 struct AgentConfig;
 
-enum class Right : std::uint8_t { look, change };
-// Read for GET, change for all other methods.
-Right right_of_method(const http::Request& request);
+using api::Permission;
+
+// For Consul's API: read for GET, write for all other methods.
+Permission permission_of_method(const http::Request& request);
 
 class Access {
  public:
@@ -30,16 +32,17 @@ class Access {
   // The same for a reload. Refuses pipes, which can be read only once.
   static Result<Access> open_again(const AgentConfig& config);
 
-  // The refusal for a caller without this right; none: the caller has it. `find_user` is http::Exchange::user, and
-  // is only called if necessary.
+  // The refusal for a caller without this permission; none: the caller has it. `find_user` is http::Exchange::user,
+  // and is only called if necessary.
   using FindUser = std::function<std::optional<unsigned>()>;
-  std::optional<http::Response> refuses(Right right, const http::Request& request, const FindUser& find_user) const;
+  std::optional<http::Response> refuses(Permission needed, const http::Request& request,
+                                        const FindUser& find_user) const;
   bool is_token(std::string_view text) const;
   bool operator==(const Access&) const = default;
 
  private:
-  std::string look_token_;  // empty: there is none
-  std::string change_token_;
+  std::string read_token_;  // empty: there is none
+  std::string write_token_;
 };
 
 }  // namespace hearsay::agent

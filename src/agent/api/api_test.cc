@@ -1,5 +1,3 @@
-#include "agent/api/api.h"
-
 #include <gmock/gmock.h>
 
 #include "support/api_fixture.h"
@@ -62,7 +60,7 @@ TEST_F(ApiTest, only_who_may_write_may_send_a_larger_body) {
     http::Request head;
     head.method = method;
     head.target = target;
-    return api_.larger_body(head, [user] { return std::optional(user); });
+    return router_.larger_body(head, [user] { return std::optional(user); });
   };
   EXPECT_EQ(larger("POST", "/v1/kv", 0), 4u << 20);
   EXPECT_EQ(larger("POST", "/v1/kv", 65534), 0u);
@@ -125,7 +123,7 @@ TEST_F(ApiTest, tags_are_replaced) {
 
 TEST_F(ApiTest, changed_tags_are_answered_with_what_the_disk_said) {
   Result<void> disk;
-  api_.set_keep([&](const auto& done) { done(disk); });
+  self_.when_saved = [&](const auto& done) { done(disk); };
   EXPECT_TRUE(ask("PUT", "/v1/tags", R"({"tags":{"a":"b"}})").body.at("kept").as_bool());
   disk = fail(Errc::io, "no space left", "free some");
   const auto full = ask("PUT", "/v1/tags", R"({"tags":{"a":"c"}})");
@@ -171,7 +169,7 @@ TEST_F(ApiTest, settings_in_force_are_told_with_their_source) {
 TEST_F(ApiTest, a_reload_answers_with_what_changed_or_with_all_faults) {
   EXPECT_EQ(ask("POST", "/v1/reload").status, 409u) << "nothing to reload with";
   Reloaded result;
-  api_.set_reload([&result](const auto& done) { done(result); });
+  self_.reload = [&result](const auto& done) { done(result); };
   result.changed = {"tags"};
   result.needs_restart = {"bind"};
   const auto done = ask("POST", "/v1/reload");
@@ -232,7 +230,7 @@ TEST_F(ApiTest, an_agent_that_looks_for_its_cluster_is_alive_and_not_ready) {
 }
 
 TEST_F(ApiTest, an_agent_that_left_its_cluster_and_has_nobody_to_join_is_not_ready) {
-  on_loop([&] { return api_.set_has_left_before(true), true; });
+  on_loop([&] { return self_.has_left_before = true; });
   EXPECT_THAT(ask("GET", "/v1/ready").response.body, HasSubstr("it left its cluster the last time"));
   cluster_.node.members[static_cast<int>(Status::alive)] = 2;
   EXPECT_EQ(ask("GET", "/v1/ready").status, 200u) << "somebody has joined it";
@@ -274,7 +272,7 @@ TEST_F(ApiTest, a_monitor_hears_notices_as_they_happen) {
   std::vector<std::string> seen;
   const auto ended = client().events(
       {"GET", "/v1/monitor", {}, std::chrono::seconds(10)}, std::chrono::seconds(10), -1,
-      [&] { asio::post(loop_, [this] { api_.on_notice(failed("n1")); }); },
+      [&] { asio::post(loop_, [this] { monitor_.on_notice(failed("n1")); }); },
       [&](const http::Client::Event& event) {
         const auto notice = http::parse_json(event.data).value();
         seen.push_back(event.name);
@@ -292,7 +290,7 @@ TEST_F(ApiTest, a_monitor_can_begin_with_the_past) {
   std::vector<std::string> seen;
   const auto ended = client().events(
       {"GET", "/v1/monitor?last=2", {}, std::chrono::seconds(10)}, std::chrono::seconds(10), -1,
-      [&] { asio::post(loop_, [this] { api_.on_notice(failed("n4")); }); },
+      [&] { asio::post(loop_, [this] { monitor_.on_notice(failed("n4")); }); },
       [&](const http::Client::Event& event) {
         seen.emplace_back(std::string_view(http::parse_json(event.data).value().at("member").as_string()));
         return seen.size() < 3;

@@ -3,46 +3,29 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/value.hpp>
-
-#include "agent/api/body.h"
 #include "agent/api/views.h"
 #include "agent/member/local_files.h"
 #include "agent/text.h"
-#include "http/json.h"
 #include "runtime/transfer/waiting.h"
 
 namespace hearsay::agent {
 namespace {
 
-namespace json = boost::json;
-
-json::object file_status_view(const FileStatus& status) {
-  json::array lacking;
-  for (const FileStatus::Lacking& one : status.lacking) {
-    lacking.push_back(json::object{{"member", http::clean_text(one.member)},
-                                   {"percent", one.percent},
-                                   {"trouble", http::clean_text(one.trouble)}});
-  }
-  return {{"file", file_view(status.file)},         {"members", status.members}, {"held", status.held},
-          {"lacking", std::move(lacking)},          {"others", status.others},   {"failed", status.failed},
-          {"line", http::clean_text(status.line())}};
+api::FileStatus file_status_view(const FileStatus& status) {
+  api::FileStatus out{file_view(status.file), status.members, status.held,  {},
+                      status.others,          status.failed,  status.line()};
+  for (const FileStatus::Lacking& one : status.lacking)
+    out.lacking.push_back({one.member, one.percent, one.trouble});
+  return out;
 }
 
-class FilesApi final : public RouteGroup {
+class FileRoutes {
  public:
-  FilesApi(Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {}
-
-  std::vector<Route> routes() override {
-    const auto run = [this](void (FilesApi::*answer)(const http::Request&, const std::string&, const Reply&)) {
-      return [this, answer](const http::Request& request, const std::string& name, const Reply& reply) {
-        (this->*answer)(request, name, reply);
-      };
-    };
-    return {{"GET", "/v1/files", run(&FilesApi::list)},
-            {"GET", "/v1/files/", run(&FilesApi::status)},
-            {"DELETE", "/v1/files/", run(&FilesApi::remove)},
-            {"GET", "/v1/file-contents/", run(&FilesApi::contents)}};
+  FileRoutes(Router& router, Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {
+    router.serve(api::kListFiles, &FileRoutes::list, *this);
+    router.serve(api::kGetFile, &FileRoutes::status, *this);
+    router.serve(api::kDeleteFile, &FileRoutes::remove, *this);
+    router.serve(api::kGetFileContents, &FileRoutes::contents, *this);
   }
 
  private:
@@ -56,97 +39,82 @@ class FilesApi final : public RouteGroup {
     return file;
   }
 
-  void list(const http::Request& request, const std::string& /*name*/, const Reply& reply) {
-    std::string prefix;
-    bool counts = true;
-    const auto read =
-        read_parameters(request, "ask for /v1/files?prefix=web/", [&](auto name, const std::string& value) {
-          if (name == "prefix") prefix = value;
-          if (name == "count") counts = value == "true";
-          return name == "prefix" || (name == "count" && (counts || value == "false"));
-        });
-    if (!read) return reply->respond(http::error_response(read.error()));
-    if (!counts) return list_own(prefix, reply);
-    with_file_view(cluster_, [this, prefix, reply](const services::files::View& view) {
+  void list(const api::FileQuery& request, const ReplyWith<api::FileList>& reply) {
+    if (!request.count.value_or(true)) return list_own(request.prefix, reply);
+    with_file_view(cluster_, [this, prefix = request.prefix, reply](const services::files::View& view) {
       const auto progress = own();
-      json::array all;
+      std::vector<api::FileInfo> all;
       for (const auto& file : view.files) {
         if (!file.name.starts_with(prefix)) continue;
         const FileStatus status = *status_of(view, file.name, progress);
-        json::object one = file_view(as_here(status.file));
-        one["held"] = status.held;
-        one["members"] = status.members;
+        api::FileInfo one = file_view(as_here(status.file));
+        one.held = status.held;
+        one.members = status.members;
         all.push_back(std::move(one));
       }
-      reply->respond(http::ok_json(json::object{{"files", std::move(all)}}));
+      reply.send({std::move(all)});
     });
   }
 
   // Its cost does not grow with the cluster, so programs may ask often.
-  void list_own(const std::string& prefix, const Reply& reply) {
+  void list_own(const std::string& prefix, const ReplyWith<api::FileList>& reply) {
     cluster_.info([this, prefix, reply](const NodeInfo& info, const SocketCounters& /*sockets*/, Now /*now*/) {
       const auto progress = own();
-      json::array all;
+      std::vector<api::FileInfo> all;
       for (const auto& file : services::files::read_announced(reader_of(cluster_), prefix))
         all.push_back(file_view(as_here(info_of(file, progress, info.self.tags))));
-      reply->respond(http::ok_json(json::object{{"files", std::move(all)}}));
+      reply.send({std::move(all)});
     });
   }
 
-  void status(const http::Request& /*request*/, const std::string& name, const Reply& reply) {
-    if (const auto fault = fault_of_file_name(name)) return reply->respond(http::error_response(*fault));
+  void status(const api::FileName& request, const ReplyWith<api::FileStatus>& reply) {
+    const std::string& name = request.name;
+    if (const auto fault = fault_of_file_name(name)) return reply.fail(*fault);
     with_file_view(cluster_, [this, name, reply](const services::files::View& view) {
       auto status = status_of(view, name, own());
-      if (!status) return reply->respond(http::error_response(status.error()));
+      if (!status) return reply.fail(status.error());
       status->file = as_here(status->file);
       cluster_.info(
           [reply, status = *status](const NodeInfo& node, const SocketCounters& /*sockets*/, Now /*now*/) mutable {
             transfer::count_unheard(status, node);
-            reply->respond(http::ok_json(file_status_view(status)));
+            reply.send(file_status_view(status));
           });
     });
   }
 
-  void remove(const http::Request& /*request*/, const std::string& name, const Reply& reply) {
+  void remove(const api::FileName& request, const ReplyWith<api::Deleted>& reply) {
+    const std::string& name = request.name;
     const std::string key = std::string(kFileKeyPrefix) + name;
-    if (!cluster_.read(ReadKv{key}))
-      return reply->respond(http::error_response(services::files::no_such_file(name)));
-    if (files_.needs_signature(key)) return reply->respond(http::error_response(lacks_signature(name)));
-    cluster_.ask(WriteKv{{KvChange{key}}}, [reply](const Result<KvVersion>& written) {
-      reply->respond(written ? http::ok_json(json::object{{"deleted", true}})
-                             : http::error_response(written.error()));
-    });
+    if (!cluster_.read(ReadKv{key})) return reply.fail(services::files::no_such_file(name));
+    if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
+    cluster_.ask(WriteKv{{KvChange{key}}}, reply.with([](const KvVersion&) { return api::Deleted{true}; }));
   }
 
   // By the id, not by the name, so that all parts are of one version.
-  void contents(const http::Request& request, const std::string& id, const Reply& reply) {
+  void contents(const api::FileRange& request, const ReplyWith<api::Binary>& reply) {
     constexpr std::uint32_t kPiece = services::files::kPieceBytes;
-    if (files_.engine() == nullptr) return reply->respond(http::error_response(files_.why_not()));
-    const auto hash = services::files::hash_of_hex(id);
-    const auto offset = to_number<std::uint64_t>(request.parameter("offset").value_or("0"));
-    if (!hash || !offset) {
-      return reply->respond(bad_request("the file ID or the offset is not valid",
-                                        "take the id from /v1/files, and ask for /v1/file-contents/ID?offset=0"));
-    }
+    if (files_.engine() == nullptr) return reply.fail(files_.why_not());
+    const auto hash = services::files::hash_of_hex(request.id);
+    if (!hash) return reply.reject("the file ID is not valid", "take the id from /v1/files");
     const auto all = own();
     const auto found = std::ranges::find_if(
         all, [&](const auto& one) { return one.first.id == *hash && one.second.state == FileInfo::State::held; });
     if (found == all.end()) {
-      return reply->respond(http::error_response(Error{Errc::not_found, "this agent does not have these contents",
-                                                       "they are still coming, or were replaced"}));
+      return reply.fail(
+          {Errc::not_found, "this agent does not have these contents", "they are still coming, or were replaced"});
     }
     const services::files::Contents wanted = found->first;
-    const std::uint64_t from = std::min(*offset, wanted.size);
+    const std::uint64_t from = std::min(request.offset, wanted.size);
     files_.in_background(
         [store = files_.engine()->store(), wanted, from] {
-          auto bytes = store->read(wanted, static_cast<std::uint32_t>(from / kPiece), kFilePartBytes / kPiece);
+          auto bytes = store->read(wanted, static_cast<std::uint32_t>(from / kPiece), api::kFilePartBytes / kPiece);
           if (bytes) bytes->erase(0, from % kPiece);
           return bytes;
         },
         [engine = files_.engine(), reply](Result<std::string>& bytes) {
           if (bytes) return reply->respond({200, "application/octet-stream", *std::move(bytes), {}});
           engine->look_at_store();
-          reply->respond(http::error_response(bytes.error()));
+          reply.fail(bytes.error());
         });
   }
 
@@ -156,19 +124,19 @@ class FilesApi final : public RouteGroup {
 
 }  // namespace
 
-json::object file_view(const FileInfo& file) {
-  return {{"name", file.name},
-          {"size", file.size},
-          {"mode", fmt::format("{:03o}", file.mode)},
-          {"sha256", file.sha256},
-          {"id", file.id},
-          {"origin", http::clean_text(file.origin)},
-          {"where", tags_view(file.where)},
-          {"put_at", time_text(file.put_at)},
-          {"state", name_of(file.state)},
-          {"bytes_here", file.bytes_here},
-          {"bytes_sent", file.bytes_sent},
-          {"trouble", http::clean_text(file.trouble)}};
+api::FileInfo file_view(const FileInfo& file) {
+  return {.name = file.name,
+          .size = file.size,
+          .mode = fmt::format("{:03o}", file.mode),
+          .sha256 = file.sha256,
+          .id = file.id,
+          .origin = file.origin,
+          .where = file.where,
+          .put_at = time_text(file.put_at),
+          .state = name_of(file.state),
+          .bytes_here = file.bytes_here,
+          .bytes_sent = file.bytes_sent,
+          .trouble = file.trouble};
 }
 
 services::files::Reader reader_of(const Cluster& cluster) {
@@ -186,8 +154,8 @@ Error lacks_signature(const std::string& name) {
           "name your private key with --key FILE"};
 }
 
-std::unique_ptr<RouteGroup> make_files_api(Cluster& cluster, LocalFiles& files) {
-  return std::make_unique<FilesApi>(cluster, files);
+void add_file_routes(Router& router, Cluster& cluster, LocalFiles& files) {
+  router.own<FileRoutes>(router, cluster, files);
 }
 
 }  // namespace hearsay::agent

@@ -5,7 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/route_group.h"
+#include "agent/api/router.h"
+#include "agent/member/cluster.h"
 #include "hearsay/files.h"
 #include "services/files/view.h"
 
@@ -13,14 +14,11 @@ namespace hearsay::agent {
 
 class LocalFiles;
 
-// The most that one request brings or fetches.
-inline constexpr std::size_t kFilePartBytes = std::size_t{4} << 20;
+// The cluster and the files must outlive the router.
+void add_file_routes(Router& router, Cluster& cluster, LocalFiles& files);
+void add_upload_routes(Router& router, Cluster& cluster, LocalFiles& files);
 
-// The cluster and the files outlive the results.
-std::unique_ptr<RouteGroup> make_files_api(Cluster& cluster, LocalFiles& files);
-std::unique_ptr<RouteGroup> make_file_uploads_api(Cluster& cluster, LocalFiles& files);
-
-boost::json::object file_view(const FileInfo& file);
+api::FileInfo file_view(const FileInfo& file);
 services::files::Reader reader_of(const Cluster& cluster);
 // Calls `then` at once or later.
 void with_file_view(Cluster& cluster, std::function<void(const services::files::View&)> then);

@@ -10,13 +10,12 @@
 #include "agent/api/cause.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
-#include "http/json.h"
+#include "api/json.h"
 
 namespace hearsay::agent {
 namespace {
 
 namespace json = boost::json;
-using http::clean_text;
 
 constexpr std::array kStatuses{Status::alive, Status::suspect, Status::leaving, Status::left, Status::failed};
 
@@ -67,88 +66,44 @@ std::vector<Number> numbers_of(const http::ServerCounters& http) {
   };
 }
 
-void put(json::object& out, const std::vector<Number>& numbers) {
+json::object number_fields(const std::vector<Number>& numbers) {
+  json::object out;
   for (const Number& number : numbers) out[number.field] = number.value;
+  return out;
 }
 
 std::uint64_t streams_refused(const NodeInfo& info) {
   return info.counters.values[static_cast<std::size_t>(Count::dropped_stream_limit)];
 }
 
-json::object agent_view(const AgentFacts& facts, const NodeInfo& info) {
-  return {{"version", facts.version},
-          {"gossip_addr", facts.bound},
-          {"advertise_addr", to_string(info.self.address)},
-          {"http_addr", facts.http},
-          {"https_addr", facts.https},
-          {"http_socket", facts.http_socket},
-          {"data_dir", facts.data_dir},
-          {"label", clean_text(facts.label)},
-          {"profile", facts.profile},
-          {"encrypted", info.encrypted},
-          {"started", time_text(facts.started)}};
-}
-
-json::object heartbeat_info_view(const HeartbeatInfo& heartbeat) {
-  json::array watched;
-  for (const WatchedMember& member : heartbeat.watched) {
-    json::object one = heartbeat_view(member.seen);
-    one["member"] = clean_text(member.name);
-    watched.push_back(std::move(one));
-  }
-  return {{"heartbeat", heartbeat.heartbeat},
-          {"age_of_news_ms", heartbeat.age_of_news / std::chrono::milliseconds(1)},
-          {"highest_phi", heartbeat.highest_phi},
-          {"highest_phi_member", clean_text(heartbeat.highest_phi_member)},
-          {"watched", std::move(watched)}};
-}
-
-json::object node_view(const NodeInfo& info, Now now) {
-  json::object out;
-  out["family"] = name_of(info.heartbeat ? Family::heartbeat : Family::swim);
-  put(out, numbers_of(info));
-  json::array links;
-  for (const Link& link : info.links) links.push_back(link_view(link, now));
-  out["links"] = std::move(links);
-  json::array conflicts;
-  for (const NameConflict& conflict : info.conflicts) conflicts.push_back(conflict_view(conflict));
-  out["conflicts"] = std::move(conflicts);
-  for (const ServiceReport& service : info.services) {
-    json::object own;
-    add_fields(service, own);
-    out[text_view(service.kind())] = std::move(own);
-  }
-  if (info.heartbeat) out["heartbeat"] = heartbeat_info_view(*info.heartbeat);
-  json::array catch_ups;
-  for (const CatchUp& catch_up : info.catch_ups) catch_ups.push_back(catch_up_view(catch_up));
-  out["catch_ups"] = std::move(catch_ups);
-  out["cut_off"] = info.cut_off ? json::object{{"since", time_view(info.cut_off->since, now)},
-                                               {"lost", info.cut_off->lost},
-                                               {"line", cut_off_text(*info.cut_off, now)}}
-                                : json::value();
-  out["has_left"] = info.has_left;
-  out["defunct"] = info.defunct;
+api::HeartbeatFigures heartbeat_figures(const HeartbeatInfo& info) {
+  api::HeartbeatFigures out{info.heartbeat, whole_ms(info.age_of_news), info.highest_phi, info.highest_phi_member};
+  for (const WatchedMember& member : info.watched)
+    out.watched.emplace_back(heartbeat_view(member.seen)).member = member.name;
   return out;
 }
 
-json::array refusals_view(const std::vector<Refusal>& refusals, Now now) {
-  json::array out;
-  for (const Refusal& refusal : refusals) {
-    json::object one{{"name", clean_text(refusal.name)},     {"addr", to_string(refusal.address)},
-                     {"reason", clean_text(refusal.reason)}, {"count", refusal.count},
-                     {"last", time_view(refusal.last, now)}, {"last_age_ms", age_view(refusal.last, now)}};
-    if (refusal.heard_from.valid()) one["heard_from"] = to_string(refusal.heard_from);
-    out.push_back(std::move(one));
-  }
+api::NodeFigures node_view(const NodeInfo& info, Now now) {
+  auto out = api::from_json<api::NodeFigures>(number_fields(numbers_of(info)));
+  out.family = name_of(info.heartbeat ? Family::heartbeat : Family::swim);
+  out.links = list_view(info.links, &link_view, now);
+  for (const NameConflict& conflict : info.conflicts)
+    out.conflicts.push_back({conflict.name, claims_view(conflict)});
+  for (const ServiceReport& service : info.services) out.other.fields[service.kind()] = fields_of(service);
+  if (info.heartbeat) out.heartbeat = heartbeat_figures(*info.heartbeat);
+  out.catch_ups = list_view(info.catch_ups, &catch_up_view);
+  if (info.cut_off)
+    out.cut_off = {time_view(info.cut_off->since, now), info.cut_off->lost, cut_off_text(*info.cut_off, now)};
+  out.has_left = info.has_left;
+  out.defunct = info.defunct;
   return out;
 }
 
-json::object sockets_view(const SocketCounters& sockets, const NodeInfo& info) {
-  json::object out;
-#define HEARSAY_SOCKET_COUNTER(name, help) out[#name] = sockets.name;
-  HEARSAY_SOCKET_COUNTERS(HEARSAY_SOCKET_COUNTER)
-#undef HEARSAY_SOCKET_COUNTER
-  out["streams_refused"] = streams_refused(info);
+api::RefusedNode refusal_view(const Refusal& refusal, Now now) {
+  api::RefusedNode out{refusal.name, to_string(refusal.address), refusal.reason, refusal.count};
+  out.last = time_view(refusal.last, now);
+  out.last_age_ms = age_view(refusal.last, now);
+  if (refusal.heard_from.valid()) out.heard_from = to_string(refusal.heard_from);
   return out;
 }
 
@@ -195,42 +150,30 @@ class MetricFields final : public Fields {
 
 }  // namespace
 
-json::object counters_view(const Counters& counters) {
-  json::object out;
-  for (std::size_t i = 0; i < kCounts; ++i) out[name_of(static_cast<Count>(i))] = counters.values[i];
-  return out;
-}
-
-json::object health_view(const NodeInfo& info, Now now) {
-  json::object out{{"status", info.defunct    ? "defunct"
-                              : info.has_left ? "left"
-                                              : name_of(info.self.status)},
-                   {"local_health", info.local_health}};
-  if (info.cut_off) out["why"] = cut_off_text(*info.cut_off, now);
-  return out;
-}
-
-json::object info_view(const AgentFacts& facts, const Figures& figures) {
+api::Info info_view(const api::AgentFacts& facts, const Figures& figures) {
   const auto& [info, sockets, http, now] = figures;
-  json::object members;
-  for (const Status status : kStatuses) members[name_of(status)] = info.members[static_cast<std::size_t>(status)];
-  json::object server;
-  put(server, numbers_of(http));
-  return {{"self", member_view(info.self, now)},
-          {"agent", agent_view(facts, info)},
-          {"members", std::move(members)},
-          {"node", node_view(info, now)},
-          {"refused", refusals_view(info.refusals, now)},
-          {"counters", counters_view(info.counters)},
-          {"sockets", sockets_view(sockets, info)},
-          {"http", std::move(server)}};
+  const auto count = [&](Status status) { return figures.node.members[static_cast<std::size_t>(status)]; };
+  api::Info out{member_view(info.self, now), facts};
+  out.agent.advertise_addr = to_string(info.self.address);
+  out.agent.encrypted = info.encrypted;
+  out.members = {count(Status::alive), count(Status::suspect), count(Status::leaving), count(Status::left),
+                 count(Status::failed)};
+  out.node = node_view(info, now);
+  out.refused = list_view(info.refusals, &refusal_view, now);
+  for (std::size_t i = 0; i < kCounts; ++i) out.counters[name_of(static_cast<Count>(i))] = info.counters.values[i];
+#define HEARSAY_SOCKET_COUNTER(name, help) out.sockets[#name] = sockets.name;
+  HEARSAY_SOCKET_COUNTERS(HEARSAY_SOCKET_COUNTER)
+#undef HEARSAY_SOCKET_COUNTER
+  out.sockets["streams_refused"] = streams_refused(info);
+  out.http = api::from_json<api::HttpFigures>(number_fields(numbers_of(http)));
+  return out;
 }
 
-std::string metrics_text(const AgentFacts& facts, const Figures& figures) {
+std::string metrics_text(std::string_view version, WallTime started, const Figures& figures) {
   const auto& [info, sockets, http, now] = figures;
   Metrics out;
   out.head("build_info", "1, with the version as its label");
-  out.sample("build_info{version=\"" + facts.version + "\"}", 1);
+  out.sample("build_info{version=\"" + std::string(version) + "\"}", 1);
   out.head("members", "members by status, as this node sees them");
   for (const Status status : kStatuses) {
     out.sample(std::string("members{status=\"") + name_of(status) + "\"}",
@@ -244,7 +187,7 @@ std::string metrics_text(const AgentFacts& facts, const Figures& figures) {
     service.fields(fields);
   }
   out.add("incarnation", "this node's incarnation", info.self.incarnation.value);
-  const auto up = std::max(Duration::zero(), now.wall - facts.started);
+  const auto up = std::max(Duration::zero(), now.wall - started);
   out.add("uptime_seconds", "since the agent started",
           static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(up).count()));
   for (std::size_t i = 0; i < kCounts; ++i) {

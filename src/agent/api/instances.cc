@@ -1,10 +1,4 @@
 // /v1/instances and /v1/checks: the services of this agent, with the output of their checks.
-#include <algorithm>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
-#include <utility>
-
-#include "agent/api/body.h"
 #include "agent/api/services.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
@@ -15,96 +9,42 @@
 namespace hearsay::agent {
 namespace {
 
-namespace json = boost::json;
+// Other members get at most this much of each check, so that all fits into one answer.
+constexpr std::size_t kSharedOutputMax = 512;
 
-constexpr const char* kInstanceExample =
-    R"(send for example {"name":"web","port":8080,"tags":["eu"],"check":{"http":"http://127.0.0.1:8080/health","interval":"5s"}})";
-constexpr const char* kMaintenanceExample = R"(send {"maintenance":"new disk"}, or {"maintenance":null} to end it)";
-
-std::string text_in(const json::string& text) { return {text.data(), text.size()}; }
-
-// Of each check, other members are told at most this much, so that all fits into one answer.
-constexpr std::size_t kToldBytesMax = 512;
-
-json::array checks_view(const std::vector<CheckStatus>& checks, std::size_t output_max = SIZE_MAX) {
-  json::array out;
-  for (const CheckStatus& check : checks) {
-    out.push_back(json::object{
-        {"id", http::clean_text(check.definition.id)},
-        {"name", http::clean_text(check.definition.name)},
-        {"kind", http::clean_text(check.kind)},
-        {"health", name_of(check.health)},
-        {"output", http::clean_text(std::string_view(check.output).substr(0, output_max))},
-        {"flaps", check.flaps},
-        {"checked", check.checked ? json::value(time_text(*check.checked)) : json::value()},
-        {"counts", check.counts},
-    });
-  }
+api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
+  api::LocalCheck out{check.definition.id, check.definition.name, check.kind, name_of(check.health)};
+  out.output = check.output.substr(0, output_max);
+  out.flaps = check.flaps;
+  if (check.checked) out.checked = time_text(*check.checked);
+  out.counts = check.counts;
   return out;
 }
 
-json::object local_view(const LocalInstance& instance, std::size_t output_max = SIZE_MAX) {
+api::LocalInstance local_view(const LocalInstance& instance, std::size_t output_max) {
   const ServiceInstance& it = instance.definition.instance;
-  const auto& maintenance = instance.definition.maintenance;
-  return {{"id", http::clean_text(it.id)},
-          {"service", http::clean_text(it.service)},
-          {"address", http::clean_text(it.address)},
-          {"port", it.port},
-          {"tags", list_view(it.tags)},
-          {"meta", tags_view(it.meta)},
-          {"health", name_of(instance.health)},
-          {"maintenance", maintenance ? json::value(http::clean_text(*maintenance)) : json::value()},
-          {"configured", instance.configured},
-          {"checks", checks_view(instance.checks, output_max)}};
-}
-
-// The body of a registration with the id of the path. Errors: invalid_argument.
-Result<json::object> body_with_id(const std::string& body, const std::string& id) {
-  auto parsed = http::parse_body(body);
-  if (!parsed) return fail(Errc::invalid_argument, parsed.error().cause, kInstanceExample);
-  json::object out;
-  for (auto& [key, value] : parsed->get_object()) {
-    const bool is_id = base::lower_case({key.data(), key.size()}) == "id";
-    if (!is_id) {
-      out[key] = std::move(value);
-    } else if (!value.is_string() || text_in(value.get_string()) != id) {
-      return fail(Errc::invalid_argument, "the body has another id than the path, " + in_quotes(id),
-                  "leave it out of the body");
-    }
-  }
-  out["id"] = http::clean_text(id);
+  api::LocalInstance out{it.id, it.service, it.address, it.port, it.tags, it.meta, name_of(instance.health)};
+  out.maintenance = instance.definition.maintenance;
+  out.configured = instance.configured;
+  out.checks = list_view(instance.checks, &check_view, output_max);
   return out;
 }
 
-void answer_instance(const LocalServices& local, const std::string& id, const Reply& reply) {
-  if (const auto found = local.instance(id)) {
-    json::object view = local_view(*found);
-    if (const std::string fault = local.saving_fault(); !fault.empty())
-      view["warning"] =
-          http::clean_text("changes are lost when the agent exits, because they are not saved: " + fault);
-    return reply->respond(http::ok_json(view));
-  }
-  reply->respond(http::error_response(Error{Errc::not_found, "this agent has no instance " + in_quotes(id),
-                                            "`hearsay service list` names those that it has"}));
-}
-
-json::object all_instances(const LocalServices& local, std::size_t output_max = SIZE_MAX) {
-  json::array instances;
-  for (const LocalInstance& one : local.instances()) instances.push_back(local_view(one, output_max));
+api::LocalInstances all_instances(const LocalServices& local, std::size_t output_max = SIZE_MAX) {
   std::vector<CheckStatus> checks = local.member_checks();
   std::erase_if(checks, [](const CheckStatus& check) { return check.kind == "machine"; });
   const std::vector<CheckStatus> of_machine = local.machine_checks();
   checks.insert(checks.begin() + (local.maintenance("") ? 1 : 0), of_machine.begin(), of_machine.end());
-  return {{"instances", std::move(instances)}, {"checks", checks_view(checks, output_max)}};
+  return {list_view(local.instances(), &local_view, output_max), list_view(checks, &check_view, output_max)};
 }
 
-void list_instances(LocalServices& local, const http::Request& /*request*/, const std::string& /*id*/,
-                    const Reply& reply) {
-  reply->respond(http::ok_json(all_instances(local)));
+Error no_local_instance(const std::string& id) {
+  return {Errc::not_found, "this agent has no instance " + in_quotes(id),
+          "`hearsay service list` names those that it has"};
 }
 
 // The output of checks stays with its member, so it is asked.
-void ask_member(Cluster& cluster, const std::string& member, const Reply& reply) {
+void ask_member(Cluster& cluster, const std::string& member, const ReplyWith<api::LocalInstances>& reply) {
   Query query{std::string(kChecksQuery), "", {member}};
   query.timeout = std::chrono::seconds(5);
   const auto answered = std::make_shared<bool>(false);
@@ -112,119 +52,98 @@ void ask_member(Cluster& cluster, const std::string& member, const Reply& reply)
       std::move(query),
       [reply, answered, member](const Result<QueryEnd>& end) {
         if (*answered) return;
-        if (!end) return reply->respond(http::error_response(end.error()));
-        reply->respond(http::error_response(
-            Error{Errc::timed_out, in_quotes(member) + " did not say what its checks found",
-                  "it may be too busy, run an older version, or be a program that embeds the library"}));
+        if (!end) return reply.fail(end.error());
+        reply.fail({Errc::timed_out, in_quotes(member) + " did not say what its checks found",
+                    "it may be too busy, run an older version, or be a program that embeds the library"});
       },
       [reply, answered](const QueryReply& told) {
         const auto body = http::parse_json(told.payload);
         if (!body || std::exchange(*answered, true)) return;
-        reply->respond(http::ok_json(*body));
+        reply.send(api::from_json<api::LocalInstances>(*body));
       }));
 }
 
-void show_definition(LocalServices& local, const http::Request& /*request*/, const std::string& id,
-                     const Reply& reply) {
-  const auto found = local.instance(id);
-  if (!found) return answer_instance(local, id, reply);
-  reply->respond(http::ok_json(definition_view(found->definition)));
+void get_instance(LocalServices& local, const api::InstanceId& request,
+                  const ReplyWith<api::ServiceDefinition>& reply) {
+  const auto found = local.instance(request.id);
+  found ? reply.send({{definition_view(found->definition)}}) : reply.fail(no_local_instance(request.id));
 }
 
-// Answers with the instance; without an id, with all.
-LocalServices::Done show_when_done(const LocalServices& local, const std::string& id, const Reply& reply) {
+LocalServices::Done show_when_done(const LocalServices& local, const std::string& id,
+                                   const ReplyWith<api::LocalInstance>& reply) {
   return [&local, id, reply](const Result<void>& done) {
-    if (!done) return reply->respond(http::error_response(local.or_elsewhere(done.error(), id)));
-    if (id.empty()) return reply->respond(http::ok_json(all_instances(local)));
-    answer_instance(local, id, reply);
+    if (!done) return reply.fail(local.or_elsewhere(done.error(), id));
+    const auto found = local.instance(id);
+    if (!found) return reply.fail(no_local_instance(id));
+    api::LocalInstance view = local_view(*found, SIZE_MAX);
+    if (const std::string fault = local.saving_fault(); !fault.empty())
+      view.warning = "changes are lost when the agent exits, because they are not saved: " + fault;
+    reply.send(view);
   };
 }
 
-void register_instance(LocalServices& local, const http::Request& request, const std::string& id,
-                       const Reply& reply) {
-  const auto body = body_with_id(request.body, id);
-  if (!body) return reply->respond(http::error_response(body.error()));
-  auto service = read_service(*body, Source::api);
-  if (!service) return reply->respond(http::error_response(service.error()));
-  local.add(*std::move(service), OtherChecks::keep_added, show_when_done(local, id, reply));
-}
-
-void deregister_instance(LocalServices& local, const http::Request& /*request*/, const std::string& id,
-                         const Reply& reply) {
-  const auto removed = local.remove(id);
-  if (!removed) return reply->respond(http::error_response(local.or_elsewhere(removed.error(), id)));
-  reply->respond(http::ok_json(json::object{{"id", http::clean_text(id)}, {"deregistered", true}}));
-}
-
-// Without an id, of the whole member.
-void change_maintenance(LocalServices& local, const http::Request& request, const std::string& id,
-                        const Reply& reply) {
-  bool given = false;
-  std::optional<std::string> reason;
-  const auto read =
-      read_entries(request.body, kMaintenanceExample, [&](auto key, const auto& value) -> Result<bool> {
-        given = key == "maintenance" && (value.is_string() || value.is_null());
-        if (given && value.is_string()) reason = text_in(value.get_string());
-        return given;
-      });
-  if (!read) return reply->respond(http::error_response(read.error()));
-  if (!given) return reply->respond(bad_request("the body has no \"maintenance\"", kMaintenanceExample));
-  local.set_maintenance(id, std::move(reason), show_when_done(local, id, reply));
-}
-
-void report_check(LocalServices& local, const http::Request& request, const std::string& id, const Reply& reply) {
-  const std::string example =
-      R"(send {"health":"passing"}, "warning" or "critical", with "output":"TEXT" if need be)";
-  std::optional<Health> health;
-  std::string output;
-  const auto read = read_entries(request.body, example, [&](auto key, const auto& value) -> Result<bool> {
-    if ((key != "health" && key != "output") || !value.is_string()) return false;
-    if (key == "output") {
-      output = text_in(value.get_string());
-      return true;
+void register_instance(LocalServices& local, const api::Registration& request,
+                       const ReplyWith<api::LocalInstance>& reply) {
+  boost::json::object body;
+  for (const auto& [key, value] : request.definition.fields) {
+    if (base::lower_case(key) != "id") {
+      body[key] = value;
+    } else if (value != boost::json::string(request.id)) {
+      return reply.reject("the body has another id than the path, " + in_quotes(request.id),
+                          "leave it out of the body");
     }
-    const auto given = read_health(text_in(value.get_string()));
-    if (!given) return Failure(given.error());
-    health = *given;
-    return true;
+  }
+  body["id"] = http::clean_text(request.id);
+  auto service = read_service(body, Source::api);
+  if (!service) return reply.fail(service.error());
+  local.add(*std::move(service), OtherChecks::keep_added, show_when_done(local, request.id, reply));
+}
+
+void deregister_instance(LocalServices& local, const api::InstanceId& request,
+                         const ReplyWith<api::Deregistered>& reply) {
+  const auto removed = local.remove(request.id);
+  removed ? reply.send({request.id, true}) : reply.fail(local.or_elsewhere(removed.error(), request.id));
+}
+
+void set_instance_maintenance(LocalServices& local, const api::InstanceMaintenance& request,
+                              const ReplyWith<api::LocalInstance>& reply) {
+  local.set_maintenance(request.id, request.maintenance, show_when_done(local, request.id, reply));
+}
+
+void set_member_maintenance(LocalServices& local, const api::Maintenance& request,
+                            const ReplyWith<api::LocalInstances>& reply) {
+  local.set_maintenance("", request.maintenance, [&local, reply](const Result<void>& done) {
+    done ? reply.send(all_instances(local)) : reply.fail(done.error());
   });
-  if (!read) return reply->respond(http::error_response(read.error()));
-  if (!health) return reply->respond(bad_request("the body has no \"health\"", example));
-  const auto done = local.report(id, *health, std::move(output));
-  if (!done) return reply->respond(http::error_response(done.error()));
-  reply->respond(http::ok_json(json::object{{"id", http::clean_text(id)}, {"health", name_of(*health)}}));
+}
+
+void report_check(LocalServices& local, const api::CheckReport& request,
+                  const ReplyWith<api::CheckReported>& reply) {
+  const auto health = read_health(request.health);
+  if (!health) return reply.reject(health.error().cause, "use passing, warning or critical");
+  const auto done = local.report(request.id, *health, request.output);
+  done ? reply.send({request.id, name_of(*health)}) : reply.fail(done.error());
 }
 
 }  // namespace
 
 void answer_checks(Cluster& cluster, const LocalServices& local, const ChecksAsked& asked) {
-  std::string text = json::serialize(all_instances(local, kToldBytesMax));
-  if (text.size() > kQueryStreamBytesMax) text = json::serialize(all_instances(local, 0));
+  std::string text = api::serialize(all_instances(local, kSharedOutputMax));
+  if (text.size() > kQueryStreamBytesMax) text = api::serialize(all_instances(local, 0));
   cluster.ask(AnswerQuery{asked.ticket, std::move(text)});
 }
 
-std::vector<Route> instance_routes(Cluster& cluster, LocalServices* local) {
-  const auto run = [local](void (*answer)(LocalServices&, const http::Request&, const std::string&, const Reply&)) {
-    return [local, answer](const http::Request& request, const std::string& id, const Reply& reply) {
-      if (local != nullptr) return answer(*local, request, id, reply);
-      reply->respond(http::error_response(
-          Error{Errc::wrong_state, "this agent has no services of its own", "ask another agent"}));
-    };
+void add_instance_routes(Router& router, Cluster& cluster, LocalServices& local) {
+  const auto list = [&cluster](LocalServices& own, const api::LocalInstancesQuery& request, const auto& reply) {
+    request.member ? ask_member(cluster, *request.member, reply) : reply.send(all_instances(own));
   };
-  // Headers and URLs of checks may have passwords, so reading them needs the right to change.
-  const auto as_for_changes = [](const http::Request&) { return Right::change; };
-  const auto list = [&cluster, own = run(&list_instances)](const http::Request& request, const std::string& id,
-                                                           const Reply& reply) {
-    if (const auto member = request.parameter("member")) return ask_member(cluster, std::string(*member), reply);
-    own(request, id, reply);
-  };
-  return {{"GET", "/v1/instances", list},
-          {"PATCH", "/v1/instances", run(&change_maintenance)},
-          {"GET", "/v1/instances/", run(&show_definition), as_for_changes},
-          {"PUT", "/v1/instances/", run(&register_instance)},
-          {"DELETE", "/v1/instances/", run(&deregister_instance)},
-          {"PATCH", "/v1/instances/", run(&change_maintenance)},
-          {"PUT", "/v1/checks/", run(&report_check)}};
+  router.serve(api::kListInstances, list, local);
+  router.serve(api::kSetMemberMaintenance, &set_member_maintenance, local);
+  router.serve(api::kGetInstance, &get_instance, local);
+  router.serve(api::kRegisterInstance, &register_instance, local);
+  router.serve(api::kDeregisterInstance, &deregister_instance, local);
+  router.serve(api::kSetInstanceMaintenance, &set_instance_maintenance, local);
+  router.serve(api::kReportCheck, &report_check, local);
 }
 
 }  // namespace hearsay::agent

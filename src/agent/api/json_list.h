@@ -2,6 +2,7 @@
 // cluster or its data.
 #pragma once
 
+#include <algorithm>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/api/reply.h"
 #include "http/server.h"
 
 namespace hearsay::agent {
@@ -20,19 +22,14 @@ namespace hearsay::agent {
 // Returns the next item. Null: this one is left out. None: there are no more.
 using NextItem = std::function<std::optional<boost::json::value>()>;
 
-// The views of these items; `view` returns null for one that is left out.
+// The views of these items; `view` returns none for one that is left out.
 template <class Item, class View>
 NextItem views_of(std::shared_ptr<const std::vector<Item>> items, View view) {
   return [all = std::move(items), show = std::move(view),
           at = std::size_t{0}]() mutable -> std::optional<boost::json::value> {
     if (at == all->size()) return std::nullopt;
-    return std::optional<boost::json::value>(std::in_place, show((*all)[at++]));
+    return std::optional<boost::json::value>(std::in_place, api::to_json(show((*all)[at++])));
   };
-}
-
-template <class Item, class View>
-NextItem views_of(std::vector<Item> items, View view) {
-  return views_of(std::make_shared<const std::vector<Item>>(std::move(items)), std::move(view));
 }
 
 // Writes `[...]` between two texts.
@@ -52,14 +49,28 @@ inline http::BodyWriter json_list(NextItem items, std::string before = "", std::
   };
 }
 
-// Writes an object with the fields of `before`, the list as the field `name`, and the fields of `after`.
-inline http::BodyWriter json_with_list(const boost::json::object& before, std::string_view name, NextItem items,
-                                       const boost::json::object& after = {}) {
-  std::string head = boost::json::serialize(before);
-  head.pop_back();
-  head += (before.empty() ? "\"" : ",\"") + std::string(name) + "\":";
-  std::string tail = boost::json::serialize(after).substr(1);
-  return json_list(std::move(items), std::move(head), after.empty() ? tail : "," + tail);
+// Writes a struct, with the items in place of its empty member `list`.
+inline http::BodyWriter json_with_list(const api::Shape& shape, const void* answer, const void* list,
+                                       NextItem items) {
+  const auto field = std::ranges::find(shape.fields, list, [&](const api::Field& one) { return one.in(answer); });
+  const std::string text = api::write_text(shape, answer);
+  const std::size_t end = text.find("\"" + std::string(field->name) + "\":[]") + field->name.size() + 3;
+  return json_list(std::move(items), text.substr(0, end), text.substr(end + 2));
+}
+
+// An answer whose `list` has the views of these items.
+template <class Answer, class Row, class Item, class View>
+Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::*list,
+                      std::shared_ptr<const std::vector<Item>> items, View view) {
+  static_assert(std::is_convertible_v<decltype(view(items->front())), std::optional<Row>>);
+  return {
+      json_with_list(api::kShape<Answer>, &answer, &(answer.*list), views_of(std::move(items), std::move(view)))};
+}
+
+template <class Answer, class Row, class Item, class View>
+Slices<Answer> sliced(const std::type_identity_t<Answer>& answer, std::vector<Row> Answer::*list,
+                      std::vector<Item> items, View view) {
+  return sliced(answer, list, std::make_shared<const std::vector<Item>>(std::move(items)), std::move(view));
 }
 
 }  // namespace hearsay::agent

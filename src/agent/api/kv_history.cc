@@ -1,105 +1,57 @@
 // /v1/kv-history, /v1/kv-siblings: former values of keys, and concurrent ones.
-#include <boost/json/value.hpp>
-
-#include "agent/api/body.h"
+#include "agent/api/all.h"
 #include "agent/api/json_list.h"
 #include "agent/api/kv_views.h"
-#include "agent/api/route_group.h"
+#include "agent/api/views.h"
 #include "agent/text.h"
-#include "hearsay/kv.h"
-#include "http/json.h"
+#include "api/bytes.h"
 
 namespace hearsay::agent {
 namespace {
 
-namespace json = boost::json;
-
-json::object past_value_view(const KvUpdate& one) {
-  json::object view;
-  if (one.value) {
-    put_value(*one.value, view);
-  } else if (one.ended) {
-    view["ended"] = time_text(*one.ended);
-  } else {
-    view["deleted"] = true;
-  }
-  put_version(one.version, view);
-  return view;
+api::KvPastValue past_value_view(const KvUpdate& one) {
+  api::KvPastValue out{.deleted = !one.value && !one.ended, .stamp = stamp_view(one.version)};
+  if (one.value) out.content = api::kv_value_of(*one.value);
+  if (!one.value && one.ended) out.ended = time_text(*one.ended);
+  return out;
 }
 
-json::object past_view(const KvPasts::Past& past) {
-  json::array out;
-  for (const KvUpdate& one : past.values) out.push_back(past_value_view(one));
-  return {{"key", http::clean_text(past.key)}, {"values", std::move(out)}};
+api::KvHistory past_view(const KvPasts::Past& past) { return {past.key, list_view(past.values, &past_value_view)}; }
+
+void list_kv_history(Cluster& cluster, const api::KvHistoryQuery& request,
+                     const ReplyWith<api::KvHistories>& reply) {
+  ListKvHistory list;
+  list.prefix = request.prefix;
+  list.after = request.after;
+  if (request.since) list.since = wall_now() - *request.since;
+  reply.send_slices([&cluster, list] {
+    KvPasts found = cluster.read(list);
+    return sliced({time_text(list.since), {}, found.after}, &api::KvHistories::keys, std::move(found.keys),
+                  &past_view);
+  });
 }
 
-http::BodyWriter values_writer(const std::string& key, NextItem values) {
-  return json_with_list(json::object{{"key", http::clean_text(key)}}, "values", std::move(values));
+void get_kv_history(Cluster& cluster, const api::KvKey& request, const ReplyWith<api::KvHistory>& reply) {
+  if (cluster.read(ReadKvHistory{request.key}).empty()) return reply.fail(no_key(request.key));
+  reply.send_slices([&cluster, key = request.key] {
+    return sliced({key}, &api::KvHistory::values, cluster.read(ReadKvHistory{key}), &past_value_view);
+  });
 }
 
-class KvHistoryApi final : public RouteGroup {
- public:
-  explicit KvHistoryApi(Cluster& cluster) : cluster_(cluster) {}
-
-  std::vector<Route> routes() override {
-    return {
-        {"GET", "/v1/kv-history", [this](const auto& request, const auto&, Reply reply) { all(request, reply); }},
-        {"GET", "/v1/kv-history/", [this](const auto&, const auto& key, Reply reply) { one(key, reply); }},
-        {"GET", "/v1/kv-siblings/", [this](const auto&, const auto& key, Reply reply) { siblings(key, reply); }}};
-  }
-
- private:
-  void all(const http::Request& request, const Reply& reply) {
-    ListKvHistory list;
-    const auto read =
-        read_parameters(request, "ask for example for /v1/kv-history?since=12h&prefix=app/&after=app/limit",
-                        [&](auto name, const auto& value) -> Result<bool> {
-                          if (name == "since") {
-                            const auto ago = parse_duration(value);
-                            if (!ago || *ago < Duration{})
-                              return fail(Errc::invalid_argument, in_quotes(value) + " is not a duration", "");
-                            list.since = wall_now() - *ago;
-                          } else if (name == "prefix") {
-                            list.prefix = value;
-                          } else if (name == "after") {
-                            list.after = value;
-                          } else {
-                            return false;
-                          }
-                          return true;
-                        });
-    if (!read) return reply->respond(http::error_response(read.error()));
-    reply->respond_in_slices("", [this, list] {
-      KvPasts found = cluster_.read(list);
-      json::object after;
-      if (found.after) after["after"] = http::clean_text(*found.after);
-      return json_with_list(json::object{{"since", time_text(list.since)}}, "keys",
-                            views_of(std::move(found.keys), &past_view), after);
-    });
-  }
-
-  void one(const std::string& key, const Reply& reply) {
-    if (cluster_.read(ReadKvHistory{key}).empty()) return reply->respond(http::error_response(no_key(key)));
-    reply->respond_in_slices("", [this, key] {
-      return values_writer(key, views_of(cluster_.read(ReadKvHistory{key}), &past_value_view));
-    });
-  }
-
-  void siblings(const std::string& key, const Reply& reply) {
-    if (cluster_.read(ReadKvSiblings{key}).empty()) return reply->respond(http::error_response(no_key(key)));
-    reply->respond_in_slices("", [this, key] {
-      const auto view = [](const KvEntry& entry) { return entry_view(entry, true); };
-      return values_writer(key, views_of(cluster_.read(ReadKvSiblings{key}), view));
-    });
-  }
-
-  Cluster& cluster_;
-};
+void get_kv_siblings(Cluster& cluster, const api::KvKey& request, const ReplyWith<api::KvSiblings>& reply) {
+  if (cluster.read(ReadKvSiblings{request.key}).empty()) return reply.fail(no_key(request.key));
+  reply.send_slices([&cluster, key = request.key] {
+    const auto view = [](const KvEntry& entry) { return entry_view(entry, true); };
+    return sliced({key}, &api::KvSiblings::values, cluster.read(ReadKvSiblings{key}), view);
+  });
+}
 
 }  // namespace
 
-std::unique_ptr<RouteGroup> make_kv_history_api(Cluster& cluster) {
-  return std::make_unique<KvHistoryApi>(cluster);
+void add_kv_history_routes(Router& router, Cluster& cluster) {
+  router.serve(api::kListKvHistory, &list_kv_history, cluster);
+  router.serve(api::kGetKvHistory, &get_kv_history, cluster);
+  router.serve(api::kGetKvSiblings, &get_kv_siblings, cluster);
 }
 
 }  // namespace hearsay::agent

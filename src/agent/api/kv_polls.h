@@ -8,7 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/route_group.h"
+#include "agent/api/reply.h"
+#include "agent/member/cluster.h"
 #include "hearsay/kv.h"
 
 namespace hearsay::agent {
@@ -21,6 +22,7 @@ std::string present_version(const Cluster& cluster, const std::string& key);
 class KvPolls : public std::enable_shared_from_this<KvPolls> {
  public:
   explicit KvPolls(Cluster& cluster) : cluster_(cluster) {}
+  const Cluster& cluster() const { return cluster_; }
 
   // Answers when the key's version differs from `known`, or after the timeout.
   void add(const std::string& key, const std::string& known, Duration timeout, const Reply& reply);

@@ -1,13 +1,11 @@
 #include "agent/api/kv_stream.h"
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <utility>
 
 #include "agent/api/kv_views.h"
 #include "agent/api/views.h"
-#include "http/json.h"
+#include "api/json.h"
 
 namespace hearsay::agent {
 namespace {
@@ -38,12 +36,12 @@ void KvStream::open(const std::shared_ptr<http::Exchange>& reply) {
   if (!stream_) return withdraw_();
   stream_->on_taken([self = shared_from_this()] {  // the callback keeps this object alive
     self->ahead_ = 0;
-    self->tell();
+    self->send_more();
   });
 }
 
 void KvStream::on_end(const Error& error) {
-  if (stream_) stream_->deliver("error", boost::json::serialize(error_view(error)));
+  if (stream_) stream_->deliver("error", api::serialize(error_view(error)));
   stream_ = nullptr;
 }
 
@@ -57,7 +55,7 @@ void KvStream::on_updates(const KvUpdates& updates) {
   if (!stream_ || std::exchange(is_due_, true)) return;
   stream_->in_turn([self = shared_from_this()] {
     self->is_due_ = false;
-    self->tell();
+    self->send_more();
   });
 }
 
@@ -68,11 +66,11 @@ void KvStream::list_more() {
   if (lists_) listed_ = entries.back().key;
 }
 
-void KvStream::tell() {
+void KvStream::send_more() {
   while (stream_ && ahead_ < kAheadBytesMax) {
     if (!news_.empty()) {
       const auto next = news_.extract(news_.begin());
-      tell(next.key(), next.mapped());
+      send_changes(next.key(), next.mapped());
     } else if (lists_) {
       list_more();
     } else {
@@ -94,18 +92,17 @@ std::vector<KvEntry> KvStream::values_of(const std::string& key) const {
   return values;
 }
 
-void KvStream::tell(const std::string& key, const News& news) {
-  std::vector<boost::json::object> told;
-  for (const KvEntry& entry : values_of(key)) told.push_back(entry_view(entry, true));
-  if (told.empty()) {
+void KvStream::send_changes(const std::string& key, const News& news) {
+  std::vector<api::KvEntry> changes;
+  for (const KvEntry& entry : values_of(key)) changes.push_back(entry_view(entry, true));
+  if (changes.empty()) {
     if (news.times == 0) return;  // it was deleted after the listing; a change will report that
-    told.push_back({{"key", http::clean_text(key)}, {"deleted", true}});
-    put_version(news.version, told.front());
+    changes.push_back({.key = key, .deleted = true, .stamp = stamp_view(news.version)});
   }
-  if (news.times > 1) told.front()["skipped"] = news.times - 1;
+  if (news.times > 1) changes.front().skipped = news.times - 1;
   current_ = false;
-  for (const auto& out : told) {
-    const std::string data = boost::json::serialize(out);
+  for (const auto& out : changes) {
+    const std::string data = api::serialize(out);
     ahead_ += data.size();
     stream_->deliver("change", data);
   }

@@ -37,8 +37,8 @@ class KvStream : public std::enable_shared_from_this<KvStream> {
   void on_updates(const KvUpdates& updates);
   void on_end(const Error& error);
   // Sends as much as the reader can take.
-  void tell();
-  void tell(const std::string& key, const News& news);
+  void send_more();
+  void send_changes(const std::string& key, const News& news);
   std::vector<KvEntry> values_of(const std::string& key) const;
   void list_more();
 
@@ -51,7 +51,7 @@ class KvStream : public std::enable_shared_from_this<KvStream> {
   std::string listed_;  // keys up to this one were listed; they were sent, or are in news_
   bool lists_ = true;   // there are more keys to list
   bool current_ = false;
-  bool is_due_ = false;    // tell() waits for its turn
+  bool is_due_ = false;    // send_more() waits for its turn
   std::size_t ahead_ = 0;  // bytes that the reader has not yet read
 };
 

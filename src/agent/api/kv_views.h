@@ -1,10 +1,10 @@
-// The shared configuration as JSON of the API.
+// The shared configuration in the structs of the API.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <string>
 #include <string_view>
 
+#include "api/types/kv.h"
 #include "hearsay/kv.h"
 #include "hearsay/result.h"
 
@@ -14,12 +14,8 @@ namespace hearsay::agent {
 std::string version_text(const KvVersion& version);
 // Whether it is valid UTF-8.
 bool is_text(std::string_view value);
-// Adds "value", or "base64" if the value is no text, or is long and shorter in base64.
-void put_value(std::string_view value, boost::json::object& out);
-// "version", "written", "writer".
-void put_version(const KvVersion& version, boost::json::object& out);
-boost::json::object entry_view(const KvEntry& entry, bool with_value);
-
+api::KvStamp stamp_view(const KvVersion& version);
+api::KvEntry entry_view(const KvEntry& entry, bool with_value);
 Error no_key(const std::string& key);
 
 }  // namespace hearsay::agent

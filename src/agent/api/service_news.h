@@ -28,7 +28,7 @@ class ServiceNews {
   }
 
   // `version`: the service's present one.
-  void tell(const std::string& name, std::uint64_t version) const {
+  void notify(const std::string& name, std::uint64_t version) const {
     const std::string service = service_key(name);
     std::vector<std::weak_ptr<const Changed>> due;  // each may end its own watch, or others
     for (const std::string& watched : {std::string(), service}) {

@@ -1,11 +1,8 @@
 #include "agent/api/service_stream.h"
 
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <string_view>
 
 #include "agent/api/services.h"
-#include "http/json.h"
 
 namespace hearsay::agent {
 namespace {
@@ -28,7 +25,7 @@ void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstanc
         if (std::exchange(there->is_due_, true)) return;
         there->stream_->in_turn([there] {
           there->is_due_ = false;
-          there->tell();
+          there->send_more();
         });
       });
   if (self->wanted_.service.empty()) {
@@ -39,7 +36,7 @@ void ServiceStream::start(const Cluster& cluster, ServiceNews& news, FindInstanc
   }
   self->stream_->on_taken([self] {  // the callback keeps this object alive
     self->ahead_ = 0;
-    self->tell();
+    self->send_more();
   });
 }
 
@@ -47,17 +44,17 @@ ServiceStream::~ServiceStream() {
   if (end_) end_();
 }
 
-void ServiceStream::tell() {
+void ServiceStream::send_more() {
   while (ahead_ < kServiceAheadMax && !changed_.empty()) {
     const std::string service = *changed_.begin();
-    if (tell(service)) changed_.erase(service);
+    if (send_changes(service)) changed_.erase(service);
   }
   if (!changed_.empty() || current_) return;
   stream_->deliver("current", "{}");
   current_ = true;
 }
 
-bool ServiceStream::tell(const std::string& service) {
+bool ServiceStream::send_changes(const std::string& service) {
   const auto view = cluster_.read(ReadService{service});
   std::set<std::pair<std::string_view, std::string_view>> present;
   if (view) {
@@ -71,10 +68,7 @@ bool ServiceStream::tell(const std::string& service) {
   std::erase_if(sent, [&](const auto& entry) {
     const auto& [member, id] = entry.first;
     if (is_full() || present.contains({member, id})) return false;
-    send({{"service", http::clean_text(view ? view->service : service)},
-          {"member", http::clean_text(member)},
-          {"id", http::clean_text(id)},
-          {"deleted", true}});
+    send({.service = view ? view->service : service, .member = member, .id = id, .deleted = true});
     return true;
   });
   if (is_full()) return false;
@@ -88,16 +82,14 @@ bool ServiceStream::tell(const std::string& service) {
     const auto [before, is_new] = sent.try_emplace({one.member, one.id}, now);
     if (!is_new && before->second == now) continue;
     before->second = now;
-    boost::json::object change{{"service", http::clean_text(view->service)}};
-    for (auto& field : found_view(one)) change.insert(std::move(field));
-    send(change);
+    send({.service = view->service, .member = one.member, .id = one.id, .details = details_view(one)});
     if (is_full()) return false;
   }
   return true;
 }
 
-void ServiceStream::send(const boost::json::object& change) {
-  const std::string data = boost::json::serialize(change);
+void ServiceStream::send(const api::InstanceChange& change) {
+  const std::string data = api::serialize(change);
   ahead_ += data.size();
   current_ = false;
   stream_->deliver("change", data);

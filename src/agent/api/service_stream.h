@@ -5,7 +5,6 @@
 // reader misses only states that are over.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -16,6 +15,7 @@
 
 #include "agent/api/service_news.h"
 #include "agent/member/cluster.h"
+#include "api/types/services.h"
 #include "hearsay/catalogue.h"
 #include "http/server.h"
 
@@ -42,10 +42,10 @@ class ServiceStream : public std::enable_shared_from_this<ServiceStream> {
 
   ServiceStream(const Cluster& cluster, FindInstances wanted) : cluster_(cluster), wanted_(std::move(wanted)) {}
   // Sends as much as the reader can take.
-  void tell();
+  void send_more();
   // False: there is more of this service than the reader can take now.
-  bool tell(const std::string& service);
-  void send(const boost::json::object& change);
+  bool send_changes(const std::string& service);
+  void send(const api::InstanceChange& change);
 
   const Cluster& cluster_;
   const FindInstances wanted_;
@@ -54,7 +54,7 @@ class ServiceStream : public std::enable_shared_from_this<ServiceStream> {
   std::set<std::string> changed_;  // services to compare
   std::map<std::string, std::map<Place, Sent>> sent_;
   bool current_ = false;
-  bool is_due_ = false;    // tell() waits for its turn
+  bool is_due_ = false;    // send_more() waits for its turn
   std::size_t ahead_ = 0;  // bytes that the reader has not yet read
 };
 

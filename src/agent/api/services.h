@@ -2,34 +2,26 @@
 // (instances.cc), and targets for Prometheus (prometheus_targets.cc).
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <memory>
 #include <vector>
 
-#include "agent/api/route_group.h"
+#include "agent/api/router.h"
 #include "agent/checks/local_services.h"
+#include "agent/member/cluster.h"
 #include "hearsay/catalogue.h"
 
 namespace hearsay::agent {
 
-class ServicesApi : public RouteGroup {
- public:
-  // Takes every notice of the node's services. ServiceChanged answers those who wait for it.
-  virtual void on_notice(const ServiceReport& notice) = 0;
-};
+// Returns a function that takes every notice, and answers those who wait for a change of a service.
+std::function<void(const Notice&)> add_catalogue_routes(Router& router, Cluster& cluster);
+void add_instance_routes(Router& router, Cluster& cluster, LocalServices& local);
 
-// Both must outlive it. Without `local`, requests about this agent's own instances are refused.
-std::unique_ptr<ServicesApi> make_services_api(Cluster& cluster, LocalServices* local);
-
-// Its parts.
-std::vector<Route> instance_routes(Cluster& cluster, LocalServices* local);
-std::vector<Route> prometheus_routes(Cluster& cluster);
 // Answers another member that asks what the checks of this agent found.
 void answer_checks(Cluster& cluster, const LocalServices& local, const ChecksAsked& asked);
 // All instances of a service, without a copy.
 std::shared_ptr<const std::vector<FoundInstance>> instances_of(const Cluster& cluster, const std::string& service);
 // Whether it has the health and the tags that were asked for.
 bool is_wanted(const FindInstances& find, const FoundInstance& instance);
-boost::json::object found_view(const FoundInstance& instance);
+api::InstanceDetails details_view(const FoundInstance& instance);
 
 }  // namespace hearsay::agent

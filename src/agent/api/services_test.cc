@@ -27,33 +27,17 @@ FoundInstance found(const std::string& member, std::uint16_t port, Health health
   return out;
 }
 
-// Imitates the catalogue, and routes requests without the rest of the agent's API.
+// Imitates the catalogue.
 class ServicesApiTest : public ApiTest {
  protected:
   void SetUp() override {
+    ApiTest::SetUp();
     cluster_.rows = {make_member("n1", Status::alive, {{"my.role", "web"}}), make_member("n2", Status::left),
                      make_member("n3", Status::alive)};
     cluster_.said = {{"n1", 1, 1, {{"addresses", "http=10.0.0.1:7980", 1, {}}}},
                      {"n2", 1, 1, {{"addresses", "http=10.0.0.2:7980", 1, {}}}}};
     cluster_.node.self.name = "n1";
     cluster_.reads = [this](const std::any& question) { return on_question(question); };
-    routes_ = services_->routes();
-    server_ = std::make_unique<http::Server>(
-        loop_, http::ServerOptions{},
-        [this](const http::Request& request, auto exchange) { route(request, std::move(exchange)); });
-    port_ = server_->listen(parse_address("127.0.0.1:0", 0).value()).value().port;
-    thread_ = std::thread([this] { loop_.run(); });
-  }
-
-  void route(const http::Request& request, const Reply& reply) {
-    for (const Route& route : routes_) {
-      const bool named = route.path.ends_with('/');
-      if (request.method != route.method || !request.path.starts_with(route.path) ||
-          named == (request.path.size() == route.path.size()))
-        continue;
-      return route.run(request, request.path.substr(route.path.size()), reply);
-    }
-    reply->respond({404, "text/plain", "", {}});
   }
 
   std::any on_question(const std::any& question) const {
@@ -81,7 +65,7 @@ class ServicesApiTest : public ApiTest {
     on_loop([&] {
       web_.instances = std::move(instances);
       ++web_.version;
-      services_->on_notice(ServiceChanged{"web", web_.version, 0, 0, 0, {}});
+      wake_({kNow, ServiceReport(ServiceChanged{"web", web_.version, 0, 0, 0, {}})});
       return true;
     });
   }
@@ -95,8 +79,7 @@ class ServicesApiTest : public ApiTest {
 
   ServiceView web_{"web", 7, {found("n1", 80, Health::critical), found("n2", 81, Health::passing, {"eu"})}};
   bool measures_ = true;
-  std::unique_ptr<ServicesApi> services_ = make_services_api(cluster_, nullptr);
-  std::vector<Route> routes_;
+  const std::function<void(const Notice&)> wake_ = add_catalogue_routes(router_, cluster_);
 };
 
 TEST_F(ServicesApiTest, services_and_their_instances_are_listed) {
@@ -125,7 +108,6 @@ TEST_F(ServicesApiTest, what_cannot_be_answered_is_refused) {
   EXPECT_EQ(ask("GET", "/v1/services/web?near=n9").status, 404);
   measures_ = false;
   EXPECT_THAT(ask("GET", "/v1/services/web?near=n1").error("cure"), HasSubstr("coordinates = true"));
-  EXPECT_EQ(ask("GET", "/v1/instances").status, 409) << "it has none";
 }
 
 TEST_F(ServicesApiTest, a_request_waits_until_the_service_changes) {
@@ -159,14 +141,18 @@ TEST_F(ServicesApiTest, prometheus_finds_instances_and_agents) {
   const auto targets = ask("GET", "/v1/prometheus/targets");
   EXPECT_EQ(targets.response.type, "application/json");
   EXPECT_EQ(
-      json::serialize(targets.body),
-      R"([{"targets":["[fd00::1]:80"],"labels":{"service":"web","member":"n1","__meta_hearsay_id":"web",)"
-      R"("__meta_hearsay_health":"critical","__meta_hearsay_tags":",eu,v1,","__meta_hearsay_meta_my_path":"/m"}}])")
+      targets.body,
+      http::parse_json(
+          R"([{"targets":["[fd00::1]:80"],"labels":{"service":"web","member":"n1","__meta_hearsay_id":"web",)"
+          R"("__meta_hearsay_health":"critical","__meta_hearsay_tags":",eu,v1,","__meta_hearsay_meta_my_path":"/m"}}])")
+          .value())
       << "without a port there is nothing to ask";
   EXPECT_EQ(json::serialize(ask("GET", "/v1/prometheus/targets?service=db").body), "[]");
-  EXPECT_EQ(json::serialize(ask("GET", "/v1/prometheus/agents").body),
-            R"([{"targets":["10.0.0.1:7980"],"labels":{"member":"n1","__meta_hearsay_status":"alive",)"
-            R"("__meta_hearsay_tag_my_role":"web"}}])")
+  EXPECT_EQ(
+      ask("GET", "/v1/prometheus/agents").body,
+      http::parse_json(R"([{"targets":["10.0.0.1:7980"],"labels":{"member":"n1","__meta_hearsay_status":"alive",)"
+                       R"("__meta_hearsay_tag_my_role":"web"}}])")
+          .value())
       << "n2 has left, and n3 answers only on its machine";
 }
 
@@ -178,7 +164,7 @@ class InstancesApiTest : public ServicesApiTest {
       if (done) done(boxed(NodeState{}));
       return [] {};
     };
-    services_ = make_services_api(cluster_, &local_);
+    add_instance_routes(router_, cluster_, local_);
     ServicesApiTest::SetUp();
   }
 

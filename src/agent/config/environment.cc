@@ -13,10 +13,10 @@ namespace {
 
 constexpr std::string_view kPrefix = "HEARSAY_";
 // Variables of commands that ask an agent, of programs that an agent runs, and of this project's scripts and tests.
-constexpr std::string_view kOthers[] = {
-    "HTTP_ADDR",     "HTTP_CA_FILE", "HTTP_TOKEN_FILE", "LEADER_ADDRESS", "LEADER_EPOCH",
-    "LEADER_MEMBER", "LEADER_STATE", "ZONE_NAME",       "ZONE_STATE",     "ZONE_MEMBERS",
-    "DIR",           "FORMAT",       "PROGRAM",         "NODES",          "SEEDS"};
+constexpr std::string_view kOthers[] = {"HTTP_ADDR",      "HTTP_CA_FILE", "HTTP_TOKEN_FILE", "HTTP_TRACE",
+                                        "LEADER_ADDRESS", "LEADER_EPOCH", "LEADER_MEMBER",   "LEADER_STATE",
+                                        "ZONE_NAME",      "ZONE_STATE",   "ZONE_MEMBERS",    "DIR",
+                                        "FORMAT",         "PROGRAM",      "NODES",           "SEEDS"};
 
 // The parts of the text if each is KEY=VALUE, otherwise the whole text.
 settings::Texts entries_of(std::string_view text, std::string_view separators, bool may_be_empty) {

@@ -171,7 +171,7 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
 
 http::Guard Server::Impl::guard_of(const http::Request& request) {
   return [this, head = with_bearer(request)](const auto& find_user) -> std::optional<http::Response> {
-    const auto refusal = access.refuses(right_of_method(head), head, find_user);
+    const auto refusal = access.refuses(permission_of_method(head), head, find_user);
     if (!refusal) return std::nullopt;
     ++counted.denied;
     return text_answer(403, "Permission denied: " + http::error_of(*refusal).cause + "; send the token of " +

@@ -6,10 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "agent/api/body.h"
 #include "agent/api/views.h"
 #include "agent/overview/summary.h"
 #include "agent/text.h"
+#include "api/json.h"
+#include "base/utf8.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
 
@@ -26,9 +27,9 @@ json::array pack_member(const Member& member, Now now) {
           to_string(member.address),
           static_cast<unsigned>(member.status),
           member.incarnation.value,
-          age_view(member.status_since, now),
-          age_view(member.last_contact, now),
-          age_view(member.unreachable_since.value_or(Time{}), now)};
+          api::to_json(age_view(member.status_since, now)),
+          api::to_json(age_view(member.last_contact, now)),
+          api::to_json(age_view(member.unreachable_since.value_or(Time{}), now))};
 }
 
 // What a member says of itself is the same everywhere, and is taken from `ours`.
@@ -53,20 +54,21 @@ Member unpack_member(const json::value& row, const MembersByName& ours, Now now)
   return member;
 }
 
-json::value standing_in(const MembersByName& members, const std::string& name) {
+std::optional<std::string> standing_in(const MembersByName& members, const std::string& name) {
   const auto found = members.find(name);
-  if (found == members.end()) return nullptr;
-  return json::string(found->second.unreachable_since ? "unreachable" : hearsay::name_of(found->second.status));
+  if (found == members.end()) return std::nullopt;
+  return found->second.unreachable_since ? "unreachable" : hearsay::name_of(found->second.status);
 }
 
-json::array differences_view(const MembersByName& ours, const MembersByName& theirs, bool theirs_is_cut) {
+std::vector<api::Difference> differences_view(const MembersByName& ours, const MembersByName& theirs,
+                                              bool theirs_is_cut) {
   MembersByName all = theirs;
   if (!theirs_is_cut) all.insert(ours.begin(), ours.end());
-  json::array out;
+  std::vector<api::Difference> out;
   for (const auto& [name, member] : all) {
-    const json::value here = standing_in(ours, name);
-    const json::value there = standing_in(theirs, name);
-    if (here != there) out.push_back(json::object{{"member", name}, {"here", here}, {"there", there}});
+    const auto here = standing_in(ours, name);
+    const auto there = standing_in(theirs, name);
+    if (here != there) out.push_back({name, here, there});
   }
   return out;
 }
@@ -89,19 +91,20 @@ json::object pack_members(const std::vector<Member>& members, Now now) {
   return {{"members", std::move(rows)}, {"more", bytes > kRowBytesMax}};
 }
 
-Result<json::object> other_view(const Round& round) {
+Result<api::View> other_view(const Round& round) {
   if (round.heard.empty() || round.heard.front().what == Heard::What::down)
     return fail(Errc::not_found, "that member is down", "`hearsay members` lists who is there");
   const Heard& heard = round.heard.front();
   const std::string seen_by = http::clean_text(heard.member->name);
   if (heard.what == Heard::What::silent) {
-    return fail(Errc::timed_out, in_quotes(seen_by) + " did not answer within " + duration_text(kAnswerTimeout),
+    return fail(Errc::timed_out,
+                base::in_quotes(seen_by) + " did not answer within " + duration_text(kAnswerTimeout),
                 "`hearsay why` and `hearsay reach` show what is known of it");
   }
   if (heard.what == Heard::What::unable) {
     return fail(
         Errc::refused,
-        in_quotes(seen_by) +
+        base::in_quotes(seen_by) +
             " cannot say what it sees: it runs Serf, an older hearsay, or a program that embeds the library",
         "ask on its own machine");
   }
@@ -113,19 +116,14 @@ Result<json::object> other_view(const Round& round) {
     member.is_self = member.name == seen_by;
     theirs.emplace(member.name, member);
   }
-  std::vector<Member> members;
-  json::array rows;
-  for (const auto& [name, member] : theirs) {
-    members.push_back(member);
-    rows.push_back(member_view(member, round.ended));
-  }
+  const auto members = list_view(theirs, [](const auto& one) { return one.second; });
   const bool more = field(heard.answer, "more") == true;
-  json::object out{{"seen_by", seen_by}, {"at", time_text(round.ended.wall)}};
-  out["summary"] = summary_view(members, {}, false, nullptr);
-  out["members"] = std::move(rows);
-  out["more"] = more;
-  out["differences"] = differences_view(ours, theirs, more);
-  return out;
+  return api::View{seen_by,
+                   time_text(round.ended.wall),
+                   summary_view(members, {}, false, nullptr),
+                   list_view(members, &member_view, round.ended),
+                   more,
+                   differences_view(ours, theirs, more)};
 }
 
 }  // namespace hearsay::agent::overview

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agent/overview/asking.h"
+#include "api/types/overview.h"
 
 namespace hearsay::agent::overview {
 
@@ -12,6 +13,6 @@ namespace hearsay::agent::overview {
 boost::json::object pack_members(const std::vector<Member>& members, Now now);
 
 // For /v1/views/NAME, from a round with one member. Errors: not_found, refused, timed_out.
-Result<boost::json::object> other_view(const Round& round);
+Result<api::View> other_view(const Round& round);
 
 }  // namespace hearsay::agent::overview

@@ -4,7 +4,6 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
-#include "agent/api/body.h"
 #include "agent/api/views.h"
 #include "agent/overview/other_view.h"
 #include "agent/text.h"
@@ -29,21 +28,8 @@ Duration shared_for(const NodeInfo& info) {
                             std::chrono::milliseconds(5) * info.members[static_cast<std::size_t>(Status::alive)]);
 }
 
-Result<bool> take_flag(std::string_view name, const std::string& value, bool& flag) {
-  flag = value == "true";
-  if (flag || value == "false") return true;
-  return fail(Errc::invalid_argument, std::string(name) + " is neither true nor false", "");
-}
-
-json::value gap_view(const char* gap) { return gap == nullptr ? json::value() : json::value(json::string(gap)); }
-
-// The entries are JSON already.
-std::string list_of(const std::vector<Timeline::Entry>& entries, std::string_view event) {
-  std::string out;
-  for (const Timeline::Entry& entry : entries) {
-    if (entry.event == event) out.append(out.empty() ? "" : ",").append(entry.json);
-  }
-  return "[" + out + "]";
+std::optional<std::string> gap_view(const char* gap) {
+  return gap ? std::optional<std::string>(gap) : std::nullopt;
 }
 
 }  // namespace
@@ -58,22 +44,14 @@ auto Overview::while_alive(Function function) {
 Overview::Overview(boost::asio::io_context& loop, Cluster& cluster, std::string name)
     : cluster_(cluster), name_(std::move(name)), sample_timer_(loop), timeline_(wall_now()), look_timer_(loop) {}
 
-void Overview::start() {
+void Overview::start(Router& router) {
+  router.serve(api::kGetSummary, &Overview::summary, *this);
+  router.serve(api::kGetTimeline, &Overview::timeline, *this);
+  router.serve(api::kGetReach, &Overview::reach, *this);
+  router.serve(api::kGetSpread, &Overview::spread, *this);
+  router.serve(api::kGetView, &Overview::view, *this);
   cluster_.ask(TakeQueries{{std::string(kQuery)}});
   sample_later();
-}
-
-std::vector<Route> Overview::routes() {
-  const auto run = [this](void (Overview::*serve)(const http::Request&, const std::string&, const Reply&)) {
-    return [this, serve](const http::Request& request, const std::string& name, const Reply& reply) {
-      (this->*serve)(request, name, reply);
-    };
-  };
-  return {{"GET", "/v1/summary", run(&Overview::summary)},
-          {"GET", "/v1/timeline", run(&Overview::timeline)},
-          {"GET", "/v1/reach", run(&Overview::reach)},
-          {"GET", "/v1/spread", run(&Overview::spread)},
-          {"GET", "/v1/views/", run(&Overview::view)}};
 }
 
 // ---- what this agent remembers, and tells others ----
@@ -168,7 +146,7 @@ void Overview::after_survey(const Reply& reply, std::function<void()> then) {
   awaiting_survey_.push_back(std::move(then));
 }
 
-void Overview::make_summary(std::function<void(json::object, Now)> done) {
+void Overview::make_summary(std::function<void(api::Summary, Now)> done) {
   maybe_begin_survey();
   cluster_.info(while_alive([this, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
     const bool cut_off = info.cut_off.has_value();
@@ -181,85 +159,67 @@ void Overview::make_summary(std::function<void(json::object, Now)> done) {
   }));
 }
 
-void Overview::summary(const http::Request& request, const std::string&, const Reply& reply) {
-  bool wait = false;
-  const auto read =
-      read_parameters(request, "ask for /v1/summary?wait=true", [&](auto name, const auto& value) -> Result<bool> {
-        if (name != "wait") return false;
-        return take_flag(name, value, wait);
-      });
-  if (!read) return reply->respond(http::error_response(read.error()));
+void Overview::summary(const api::SummaryQuery& request, const ReplyWith<api::Summary>& reply) {
   const auto respond = [this, reply] {
-    make_summary([reply](json::object out, Now now) {
-      out["at"] = time_text(now.wall);
-      reply->respond(http::ok_json(std::move(out)));
+    make_summary([reply](api::Summary out, Now now) {
+      out.at = time_text(now.wall);
+      reply.send(out);
     });
   };
-  if (!wait) return respond();
+  if (!request.wait) return respond();
   after_survey(reply, respond);
 }
 
-void Overview::reach(const http::Request& request, const std::string&, const Reply& reply) {
-  if (!request.query.empty()) return reply->respond(bad_request("/v1/reach takes no parameters", "send none"));
+void Overview::reach(api::Nothing, const ReplyWith<api::Reach>& reply) {
   after_survey(reply, [this, reply] {
-    if (!*survey_) return reply->respond(http::error_response(survey_->error()));
+    if (!*survey_) return reply.fail(survey_->error());
     reply->respond({200, "application/json", (*survey_)->body, {}});
   });
 }
 
 // ---- questions of readers ----
 
-void Overview::spread(const http::Request& request, const std::string&, const Reply& reply) {
+void Overview::spread(const api::SpreadQuery& request, const ReplyWith<api::Spread>& reply) {
   auto found = find_subject(cluster_, request);
-  if (!found) return reply->respond(http::error_response(found.error()));
+  if (!found) return reply.fail(found.error());
   cluster_.info(while_alive([this, reply, subject = *found](const NodeInfo& info, const SocketCounters&, Now) {
     const Duration interval = shared_for(info);
     const auto make = [this, subject, interval](const SharedAnswers::Done& done) {
       ask(cluster_, weak_from_this(), "", subject.question, [subject, interval, done](const Result<Round>& round) {
-        done(round ? http::ok_json(spread_view(subject, *round, interval)) : http::error_response(round.error()));
+        done(round ? response_of(spread_view(subject, *round, interval)) : http::error_response(round.error()));
       });
     };
     spreads_.serve(json::serialize(subject.question), interval, reply, make);
   }));
 }
 
-void Overview::view(const http::Request& request, const std::string& name, const Reply& reply) {
-  if (!request.query.empty()) return reply->respond(bad_request("a view takes no parameters", "send none"));
-  if (!cluster_.read(ReadMember{name})) {
-    return reply->respond(http::error_response(Error{Errc::not_found, "no member is called " + in_quotes(name),
-                                                     "`hearsay members` lists those that this agent knows"}));
-  }
+void Overview::view(const api::MemberName& request, const ReplyWith<api::View>& reply) {
+  const std::string& name = request.name;
+  if (!cluster_.read(ReadMember{name})) return reply.fail(unknown_member(name));
   views_.serve(name, std::chrono::seconds(1), reply, [this, name](const SharedAnswers::Done& done) {
     ask(cluster_, weak_from_this(), name, {{"ask", "members"}}, [done](const Result<Round>& round) {
       if (!round) return done(http::error_response(round.error()));
       auto out = other_view(*round);
-      done(out ? http::ok_json(*std::move(out)) : http::error_response(out.error()));
+      done(out ? response_of(*out) : http::error_response(out.error()));
     });
   });
 }
 
 // ---- the timeline and its streams ----
 
-void Overview::timeline(const http::Request& request, const std::string&, const Reply& reply) {
-  bool watch = false;
-  std::string after;
-  const auto read = read_parameters(request, "ask for /v1/timeline?watch=true&after=ID",
-                                    [&](auto name, const auto& value) -> Result<bool> {
-                                      if (name == "watch") return take_flag(name, value, watch);
-                                      after = value;
-                                      return name == "after";
-                                    });
-  if (!read) return reply->respond(http::error_response(read.error()));
-  if (watch) return open_stream(std::string(request.field("last-event-id").value_or(after)), reply);
-  const Timeline::Rest rest = timeline_.after(after);
-  std::string body = json::serialize(json::object{{"at", time_text(wall_now())},
-                                                  {"started", time_text(timeline_.started())},
-                                                  {"complete_since", time_text(timeline_.complete_since())},
-                                                  {"last_id", timeline_.last_id()},
-                                                  {"gap", gap_view(rest.gap)}});
-  body.pop_back();
-  body += ",\"notices\":" + list_of(rest.entries, "notice") + ",\"samples\":" + list_of(rest.entries, "sample");
-  reply->respond({200, "application/json", body + "}\n", {}});
+void Overview::timeline(const api::TimelineQuery& request, const ReplyWith<api::Timeline>& reply) {
+  if (request.watch) return open_stream(request.last_event_id.value_or(request.after), reply);
+  const Timeline::Rest rest = timeline_.after(request.after);
+  api::Timeline out{time_text(wall_now()), time_text(timeline_.started()), time_text(timeline_.complete_since()),
+                    timeline_.last_id(), gap_view(rest.gap)};
+  for (const Timeline::Entry& entry : rest.entries) {
+    if (entry.event == std::string_view("notice")) {
+      out.notices.push_back(api::parse<api::TimelineNotice>(entry.json));
+    } else {
+      out.samples.push_back(api::parse<api::Sample>(entry.json));
+    }
+  }
+  reply.send(out);
 }
 
 void Overview::open_stream(const std::string& after, const Reply& reply) {
@@ -267,13 +227,9 @@ void Overview::open_stream(const std::string& after, const Reply& reply) {
   if (!stream) return;
   const Timeline::Rest rest = after.empty() ? Timeline::Rest{} : timeline_.after(after);
   const bool resumed = !after.empty() && rest.gap == nullptr;
-  const json::object hello{{"seen_by", http::clean_text(name_)},
-                           {"at", time_text(wall_now())},
-                           {"started", time_text(timeline_.started())},
-                           {"resumed", resumed},
-                           {"gap", gap_view(rest.gap)}};
+  const api::Hello hello{name_, time_text(wall_now()), time_text(timeline_.started()), resumed, gap_view(rest.gap)};
   // With an id, a reader can resume even if nothing happens until it loses the stream.
-  stream->send("hello", json::serialize(hello), resumed ? after : timeline_.last_id());
+  stream->send("hello", api::serialize(hello), resumed ? after : timeline_.last_id());
   if (resumed) {
     for (const Timeline::Entry& entry : rest.entries) stream->send(entry.event, entry.json, entry.id);
   }
@@ -302,15 +258,15 @@ void Overview::look() {
   if (!published_.empty() && Clock::now() >= published_told_ + kLookInterval) {
     std::vector<std::string> names(published_.begin(), published_.end());
     names.resize(std::min(names.size(), kPublishersNamed));
-    const json::object told{{"members", list_view(names)}, {"more", published_.size() > names.size()}};
-    send_to_all({"state", "", json::serialize(told)});
+    send_to_all({"state", "", api::serialize(api::Publishers{names, published_.size() > names.size()})});
     published_.clear();
     published_told_ = Clock::now();
   }
-  make_summary([this](json::object out, Now now) {
-    const bool changed = std::exchange(sent_summary_, out) != out;
-    out["at"] = time_text(now.wall);
-    const std::string data = json::serialize(out);
+  make_summary([this](api::Summary out, Now now) {
+    const std::string text = api::serialize(out);
+    const bool changed = std::exchange(sent_summary_, text) != text;
+    out.at = time_text(now.wall);
+    const std::string data = api::serialize(out);
     for (Reader& reader : readers_) {
       if (!std::exchange(reader.has_summary, true) || changed) reader.stream->send("summary", data);
     }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
-#include <boost/json/object.hpp>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/route_group.h"
+#include "agent/api/router.h"
 #include "agent/overview/reach.h"
 #include "agent/overview/shared_answers.h"
 #include "agent/overview/spread.h"
@@ -27,19 +26,18 @@ namespace hearsay::agent::overview {
 class Overview : public std::enable_shared_from_this<Overview> {
  public:
   Overview(boost::asio::io_context& loop, Cluster& cluster, std::string name);
-  void start();
+  void start(Router& router);
 
-  std::vector<Route> routes();
   void on_notice(const Notice& notice);
   // Answers a query named kQuery.
   void answer(const QueryAsked& asked, Time now);
 
  private:
-  void summary(const http::Request& request, const std::string& name, const Reply& reply);
-  void timeline(const http::Request& request, const std::string& name, const Reply& reply);
-  void reach(const http::Request& request, const std::string& name, const Reply& reply);
-  void spread(const http::Request& request, const std::string& name, const Reply& reply);
-  void view(const http::Request& request, const std::string& name, const Reply& reply);
+  void summary(const api::SummaryQuery& request, const ReplyWith<api::Summary>& reply);
+  void timeline(const api::TimelineQuery& request, const ReplyWith<api::Timeline>& reply);
+  void reach(api::Nothing, const ReplyWith<api::Reach>& reply);
+  void spread(const api::SpreadQuery& request, const ReplyWith<api::Spread>& reply);
+  void view(const api::MemberName& request, const ReplyWith<api::View>& reply);
 
   // A function that does nothing once this object is gone.
   template <class Function>
@@ -52,7 +50,7 @@ class Overview : public std::enable_shared_from_this<Overview> {
   void on_survey(const Result<Round>& round);
   // Calls `then` when the survey is fresh, or has failed.
   void after_survey(const Reply& reply, std::function<void()> then);
-  void make_summary(std::function<void(boost::json::object, Now)> done);
+  void make_summary(std::function<void(api::Summary, Now)> done);
 
   void open_stream(const std::string& after, const Reply& reply);
   void send_to_all(const Timeline::Entry& entry);
@@ -82,7 +80,7 @@ class Overview : public std::enable_shared_from_this<Overview> {
   std::vector<Reader> readers_;
   boost::asio::steady_timer look_timer_;
   bool looks_ = false;  // the timer runs
-  boost::json::object sent_summary_;
+  std::string sent_summary_;
   std::set<std::string> published_;  // members with a new state that readers have not been told of
   Clock::time_point published_told_{};
 };

@@ -9,6 +9,8 @@
 
 #include "agent/api/views.h"
 #include "agent/text.h"
+#include "api/json.h"
+#include "base/utf8.h"
 #include "hearsay/kv.h"
 #include "http/json.h"
 
@@ -36,35 +38,30 @@ json::value packed(const std::optional<Coordinate>& coordinate) {
   return out;
 }
 
-json::value coordinate_view(const json::value& told) {
-  const json::array& all = list_in(told);
-  if (all.size() != Coordinate::kDimensions + 2 || !std::ranges::all_of(all, &json::value::is_int64))
-    return nullptr;
-  return json::object{
-      {"position", json::array(all.begin() + 2, all.end())}, {"height", all[0]}, {"adjustment", all[1]}};
+std::optional<api::Coordinate> coordinate_view(const json::value& sent) {
+  const auto all = api::from_json<std::vector<std::int64_t>>(sent);
+  if (all.size() != Coordinate::kDimensions + 2 || !std::ranges::all_of(list_in(sent), &json::value::is_int64))
+    return std::nullopt;
+  return api::Coordinate{{all.begin() + 2, all.end()}, all[0], all[1]};
 }
 
-json::array names_in(const json::value& told) {
-  json::array out;
-  for (const json::value& name : list_in(told)) {
-    if (name.is_string() && out.size() < kReportItemsMax) out.push_back(name);
+std::vector<std::string> names_in(const json::value& sent) {
+  std::vector<std::string> out;
+  for (const json::value& name : list_in(sent)) {
+    if (name.is_string() && out.size() < kReportItemsMax) out.push_back(text_in(name));
   }
   return out;
 }
 
-json::object row_view(const Heard& heard) {
-  json::object out{{"name", http::clean_text(heard.member->name)},
-                   {"zone", http::clean_text(heard.member->zone)},
-                   {"status", hearsay::name_of(heard.member->status)},
-                   {"answer", name_of(heard.what)}};
+api::Surveyed row_view(const Heard& heard) {
+  api::Surveyed out{heard.member->name, heard.member->zone, hearsay::name_of(heard.member->status),
+                    name_of(heard.what)};
   if (heard.what != Heard::What::answered) return out;
-  out["knows"] = number_in(field(heard.answer, "knows"));
-  out["local_health"] = number_in(field(heard.answer, "health"));
-  out["store"] = text_in(field(heard.answer, "store"));
-  out["suspects"] = names_in(field(heard.answer, "suspects"));
-  out["failed"] = names_in(field(heard.answer, "failed"));
-  out["more"] = field(heard.answer, "more") == true;
-  out["coordinate"] = coordinate_view(field(heard.answer, "place"));
+  const json::value& sent = heard.answer;
+  out.report = {number_in(field(sent, "knows")),      number_in(field(sent, "health")),
+                text_in(field(sent, "store")),        names_in(field(sent, "suspects")),
+                names_in(field(sent, "failed")),      field(sent, "more") == true,
+                coordinate_view(field(sent, "place"))};
   return out;
 }
 
@@ -95,37 +92,31 @@ Complaints gather_complaints(const Round& round) {
   return all;
 }
 
-void add_lines(const Round& round, Survey& survey, json::object& out) {
+void add_lines(const Round& round, Survey& survey, api::Reach& out) {
   const Complaints complaints = gather_complaints(round);
-  json::array lines;
   for (const auto& [ends, complaint] : complaints) {
     const bool one_way = !complaints.contains({ends.second, ends.first});
     survey.lines.push_back({ends.first, ends.second, one_way});
-    if (lines.size() == kBrokenLinesMax) continue;
-    lines.push_back(
-        json::object{{"from", ends.first},
-                     {"to", ends.second},
-                     {"one_way", one_way},
-                     {"said_by", list_view(complaint.by)},
-                     {"since", time_text(round.ended.wall - complaint.age)},
-                     {"line", ends.first + " -> " + ends.second + " loses packets" +
-                                  (one_way ? "; nobody says so of the way back" : ", and so does the way back")}});
+    if (out.lines.size() == kBrokenLinesMax) continue;
+    out.lines.push_back({ends.first, ends.second, one_way, complaint.by,
+                         time_text(round.ended.wall - complaint.age),
+                         ends.first + " -> " + ends.second + " loses packets" +
+                             (one_way ? "; nobody says so of the way back" : ", and so does the way back")});
   }
-  out["lines"] = std::move(lines);
-  out["more_lines"] = complaints.size() > kBrokenLinesMax;
+  out.more_lines = complaints.size() > kBrokenLinesMax;
 }
 
 // An agent that starts anew is not told of members that are down.
 std::vector<std::string> failed_elsewhere(const Round& round) {
   std::set<std::string> names;
   for (const Heard& heard : round.heard) {
-    for (const json::value& name : names_in(field(heard.answer, "failed"))) names.insert(text_in(name));
+    for (const std::string& name : names_in(field(heard.answer, "failed"))) names.insert(name);
   }
   for (const Member& member : *round.members) names.erase(http::clean_text(member.name));
   return {names.begin(), names.end()};
 }
 
-void add_stores(const Round& round, std::optional<EqualStores>& equal, Survey& survey, json::object& out) {
+void add_stores(const Round& round, std::optional<EqualStores>& equal, Survey& survey, api::Reach& out) {
   const auto store_of = [](const Heard& heard) { return text_in(field(heard.answer, "store")); };
   std::map<std::string, std::size_t> votes;
   for (const Heard& heard : round.heard) {
@@ -142,9 +133,7 @@ void add_stores(const Round& round, std::optional<EqualStores>& equal, Survey& s
   } else if (!equal || equal->hash != common->first) {
     equal = EqualStores{common->first, round.ended.wall};
   }
-  out["stores"] = json::object{{"equal", equal.has_value()},
-                               {"equal_since", equal ? json::value(time_text(equal->since)) : json::value()},
-                               {"differing", list_view(survey.differing)}};
+  out.stores = {equal.has_value(), equal ? std::optional(time_text(equal->since)) : std::nullopt, survey.differing};
 }
 
 }  // namespace
@@ -183,27 +172,25 @@ json::object make_report(const NodeInfo& info, const std::vector<Member>& member
 
 Survey make_survey(const Round& round, std::optional<EqualStores>& equal) {
   Survey survey;
-  json::object out;
-  json::array rows;
+  api::Reach out;
   for (const Heard& heard : round.heard) {
     const std::string name = http::clean_text(heard.member->name);
-    if (heard.member->is_self) out["seen_by"] = name;
+    if (heard.member->is_self) out.seen_by = name;
     if (heard.what == Heard::What::answered) ++survey.answered;
     if (heard.what == Heard::What::silent) survey.silent.push_back(name);
     if (heard.what == Heard::What::unable) survey.unable.push_back(name);
-    if (heard.member->status != Status::left) rows.push_back(row_view(heard));
+    if (heard.member->status != Status::left) out.members.push_back(row_view(heard));
   }
   survey.failed_elsewhere = failed_elsewhere(round);
   survey.interval = survey_interval(survey.answered + survey.silent.size() + survey.unable.size());
-  out["at"] = time_text(round.ended.wall);
-  out["interval_ms"] = ms_of(survey.interval);
-  out["answered"] = survey.answered;
-  out["silent"] = survey.silent.size();
-  out["unable"] = survey.unable.size();
-  out["members"] = std::move(rows);
+  out.at = time_text(round.ended.wall);
+  out.interval_ms = ms_of(survey.interval);
+  out.answered = survey.answered;
+  out.silent = survey.silent.size();
+  out.unable = survey.unable.size();
   add_lines(round, survey, out);
   add_stores(round, equal, survey, out);
-  survey.body = http::ok_json(json::value(std::move(out))).body;
+  survey.body = api::serialize(out) + "\n";
   return survey;
 }
 

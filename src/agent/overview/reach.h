@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "agent/overview/asking.h"
+#include "api/types/overview.h"
 #include "hearsay/coordinates.h"
 
 namespace hearsay::agent::overview {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/route_group.h"
+#include "agent/api/reply.h"
 #include "agent/overview/asking.h"
 
 namespace hearsay::agent::overview {

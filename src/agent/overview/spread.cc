@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "agent/api/body.h"
 #include "agent/text.h"
+#include "api/json.h"
 #include "base/hash.h"
+#include "base/utf8.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
 #include "hearsay/state.h"
@@ -39,9 +40,10 @@ Result<Subject> event_subject(const Cluster& cluster, const std::string& name, s
     return event.name == name && (!time || event.time.value == *time);
   });
   if (found == events.rend()) {
-    return fail(Errc::not_found,
-                "this agent knows no event " + in_quotes(name) + (time ? " of time " + std::to_string(*time) : ""),
-                "`hearsay timeline` shows recent events");
+    return fail(
+        Errc::not_found,
+        "this agent knows no event " + base::in_quotes(name) + (time ? " of time " + std::to_string(*time) : ""),
+        "`hearsay timeline` shows recent events");
   }
   return Subject{
       "event", name, std::to_string(found->time.value), {{"ask", "event"}, {"hash", event_hash(*found)}}};
@@ -51,7 +53,8 @@ Result<Subject> key_subject(const Cluster& cluster, const std::string& key) {
   const auto entry = cluster.read(ReadKv{key});
   const auto past = entry ? std::vector<KvUpdate>() : cluster.read(ReadKvHistory{key});
   if (!entry && past.empty())
-    return fail(Errc::not_found, "this agent knows no key " + in_quotes(key), "`hearsay kv list` shows the keys");
+    return fail(Errc::not_found, "this agent knows no key " + base::in_quotes(key),
+                "`hearsay kv list` shows the keys");
   const KvVersion version = entry ? entry->version : past.front().version;
   json::object question{{"ask", "key"}, {"key", key}, {"time", version.time}, {"deleted", !entry}};
   question["writer"] = http::clean_text(version.writer);
@@ -61,7 +64,7 @@ Result<Subject> key_subject(const Cluster& cluster, const std::string& key) {
 Result<Subject> state_subject(const Cluster& cluster, const std::string& member) {
   const auto state = member.empty() ? std::nullopt : cluster.read(ReadState{member});
   if (!state) {
-    return fail(Errc::not_found, "this agent knows nothing that " + in_quotes(member) + " has published",
+    return fail(Errc::not_found, "this agent knows nothing that " + base::in_quotes(member) + " has published",
                 "`hearsay state` shows what members have published");
   }
   json::object question{{"ask", "state"}, {"generation", state->generation}, {"version", state->version}};
@@ -144,27 +147,15 @@ json::object Arrivals::answer(const Cluster& cluster, const json::value& questio
   return holds(held >= wanted, held == wanted ? age_of(key_hash(key)) : std::nullopt);
 }
 
-Result<Subject> find_subject(const Cluster& cluster, const http::Request& request) {
-  http::Fields named;
-  std::optional<std::uint64_t> time;
-  const auto read = read_parameters(request, kSpreadCure, [&](auto name, const auto& value) -> Result<bool> {
-    if (name == "time") {
-      time = to_number<std::uint64_t>(value);
-      if (!time) return fail(Errc::invalid_argument, "the time " + in_quotes(value) + " is not a number", "");
-      return true;
-    }
-    named.emplace_back(name, value);
-    return name == "event" || name == "key" || name == "state";
-  });
-  if (!read) return Failure(read.error());
-  if (named.size() != 1) return fail(Errc::invalid_argument, "name one event, key or state", kSpreadCure);
-  const auto& [kind, name] = named.front();
-  if (kind == "event") return event_subject(cluster, name, time);
-  if (time) return fail(Errc::invalid_argument, "only an event has a time", kSpreadCure);
-  return kind == "key" ? key_subject(cluster, name) : state_subject(cluster, name);
+Result<Subject> find_subject(const Cluster& cluster, const api::SpreadQuery& request) {
+  if (request.event.has_value() + request.key.has_value() + request.state.has_value() != 1)
+    return fail(Errc::invalid_argument, "name one event, key or state", kSpreadCure);
+  if (request.event) return event_subject(cluster, *request.event, request.time);
+  if (request.time) return fail(Errc::invalid_argument, "only an event has a time", kSpreadCure);
+  return request.key ? key_subject(cluster, *request.key) : state_subject(cluster, *request.state);
 }
 
-json::object spread_view(const Subject& subject, const Round& round, Duration interval) {
+api::Spread spread_view(const Subject& subject, const Round& round, Duration interval) {
   auto first = Clock::time_point::max();
   for (const Heard& heard : round.heard) first = std::min(first, arrival_of(heard).value_or(first));
   std::size_t has = 0;
@@ -174,27 +165,27 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
   std::size_t skipped = 0;
   std::vector<std::string> lacking;
   std::int64_t took_ms = -1;
-  json::array rows;
+  std::vector<api::Holder> rows;
   for (const Heard& heard : round.heard) {
     if (heard.what == Heard::What::down) continue;
     const std::string name = http::clean_text(heard.member->name);
-    json::object row{{"name", name}, {"zone", http::clean_text(heard.member->zone)}, {"after_ms", nullptr}};
+    api::Holder row{name, heard.member->zone};
     if (heard.what != Heard::What::answered) {
       ++(heard.what == Heard::What::silent ? silent : unable);
-      row["answer"] = name_of(heard.what);
+      row.answer = name_of(heard.what);
     } else if (field(heard.answer, "has") == true) {
       ++has;
-      row["answer"] = "has";
+      row.answer = "has";
     } else if (field(heard.answer, "skipped") == true) {
       ++skipped;
-      row["answer"] = name_of(Heard::What::unable);
+      row.answer = name_of(Heard::What::unable);
     } else {
       lacking.push_back(name);
-      row["answer"] = "lacks";
+      row.answer = "lacks";
     }
     if (const auto arrival = arrival_of(heard)) {
       ++timed;
-      row["after_ms"] = ms_of(*arrival - first);
+      row.after_ms = ms_of(*arrival - first);
       took_ms = std::max(took_ms, ms_of(*arrival - first));
     }
     rows.push_back(std::move(row));
@@ -213,18 +204,18 @@ json::object spread_view(const Subject& subject, const Round& round, Duration in
   if (silent > 0) line += "; " + std::to_string(silent) + " did not answer";
   if (unable > 0) line += "; " + std::to_string(unable) + " cannot say";
   if (skipped > 0) line += "; " + std::to_string(skipped) + " skipped it as older than their join";
-  return {{"kind", subject.kind},
-          {"name", name},
-          {"version", http::clean_text(subject.version)},
-          {"at", time_text(round.ended.wall)},
-          {"interval_ms", ms_of(interval)},
-          {"has", has},
-          {"lacks", lacking.size()},
-          {"silent", silent},
-          {"unable", unable + skipped},
-          {"took_ms", took_ms < 0 ? json::value() : json::value(took_ms)},
-          {"line", line},
-          {"members", std::move(rows)}};
+  return {.kind = subject.kind,
+          .name = name,
+          .version = subject.version,
+          .at = time_text(round.ended.wall),
+          .interval_ms = ms_of(interval),
+          .has = has,
+          .lacks = lacking.size(),
+          .silent = silent,
+          .unable = unable + skipped,
+          .took_ms = took_ms < 0 ? std::nullopt : std::optional(took_ms),
+          .line = line,
+          .members = std::move(rows)};
 }
 
 }  // namespace hearsay::agent::overview

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "agent/overview/asking.h"
+#include "api/types/overview.h"
 #include "http/message.h"
 
 namespace hearsay::agent::overview {
@@ -38,8 +39,8 @@ struct Subject {
   boost::json::object question;
 };
 // From the parameters of /v1/spread. Errors: invalid_argument, not_found.
-Result<Subject> find_subject(const Cluster& cluster, const http::Request& request);
+Result<Subject> find_subject(const Cluster& cluster, const api::SpreadQuery& request);
 
-boost::json::object spread_view(const Subject& subject, const Round& round, Duration interval);
+api::Spread spread_view(const Subject& subject, const Round& round, Duration interval);
 
 }  // namespace hearsay::agent::overview

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "agent/api/views.h"
+#include "api/json.h"
+#include "base/utf8.h"
 #include "http/json.h"
 
 namespace hearsay::agent::overview {
 namespace {
-
-namespace json = boost::json;
 
 using Names = std::vector<std::string>;
 
@@ -21,11 +21,7 @@ class Sentence {
 
   void add(const char* kind, Level level, std::size_t count, const std::string& text, Names members = {}) {
     members.resize(std::min(members.size(), kNamesMax));
-    parts_.push_back(json::object{{"kind", kind},
-                                  {"level", word_of(level)},
-                                  {"count", count},
-                                  {"text", text},
-                                  {"members", list_view(members)}});
+    parts_.push_back({kind, word_of(level), count, text, std::move(members)});
     line_ += (line_.empty() ? "" : ", ") + text;
     level_ = std::max(level_, level);
   }
@@ -33,9 +29,7 @@ class Sentence {
   void add_count(const char* kind, Level level, const Names& members, const std::string& text) {
     if (!members.empty()) add(kind, level, members.size(), std::to_string(members.size()) + " " + text, members);
   }
-  json::object view(const std::string& seen_by) const {
-    return {{"seen_by", seen_by}, {"level", word_of(level_)}, {"line", line_}, {"parts", parts_}};
-  }
+  api::Summary view(const std::string& seen_by) const { return {seen_by, word_of(level_), line_, parts_}; }
 
  private:
   static constexpr std::size_t kNamesMax = 16;
@@ -43,7 +37,7 @@ class Sentence {
     return level == Level::good ? "good" : level == Level::warn ? "warn" : "bad";
   }
 
-  json::array parts_;
+  std::vector<api::SummaryPart> parts_;
   std::string line_;
   Level level_ = Level::good;
 };
@@ -120,7 +114,7 @@ std::size_t Troubles::accusers_of(const Names& suspects) const {
   return all.size();
 }
 
-json::object summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
+api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
                           const Survey* survey, const std::vector<ServiceSummary>& services,
                           bool rotation_unfinished) {
   using Level = Sentence::Level;

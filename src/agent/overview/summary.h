@@ -1,7 +1,6 @@
 // The state of a cluster in one sentence: "97 of 100 alive, 1 suspected by 3, 2 failed, all stores equal".
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "agent/overview/reach.h"
+#include "api/types/overview.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/notice.h"
 
@@ -30,9 +30,9 @@ class Troubles {
   std::map<std::string, Trouble> members_;
 };
 
-// {"seen_by","level","line","parts"}. Without a survey, the parts about lines and stores are missing.
-boost::json::object summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
-                                 const Survey* survey, const std::vector<ServiceSummary>& services = {},
-                                 bool rotation_unfinished = false);
+// Without a survey, the parts about lines and stores are missing.
+api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
+                          const Survey* survey, const std::vector<ServiceSummary>& services = {},
+                          bool rotation_unfinished = false);
 
 }  // namespace hearsay::agent::overview

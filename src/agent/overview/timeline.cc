@@ -3,23 +3,24 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <limits>
 #include <map>
 #include <utility>
 
 #include "agent/api/views.h"
 #include "agent/text.h"
+#include "api/json.h"
+#include "base/utf8.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
+#include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
+#include "hearsay/zones.h"
 #include "http/json.h"
 
 namespace hearsay::agent::overview {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::size_t kMemberNoticeBytesMax = 128u << 10;
 constexpr std::size_t kOtherNoticeBytesMax = 64u << 10;
@@ -28,8 +29,6 @@ constexpr std::size_t kSamplesMax = std::chrono::hours(1) / kSampleInterval;
 
 enum class Group : std::uint8_t { joins, verdicts, events, changes };
 constexpr const char* kGroupNames[] = {"joins", "verdicts", "events", "changes"};
-constexpr const char* kLevelNames[] = {"alive", "suspect", "failed", "local_health"};
-constexpr const char* kTotalNames[] = {"bytes_in", "bytes_out", "packets_in", "packets_out", "probes_failed"};
 
 std::optional<Group> group_of(std::string_view kind) {
   constexpr std::pair<std::string_view, Group> kRemembered[] = {
@@ -53,28 +52,34 @@ std::string shortened(std::string_view text) {
   return http::clean_text(text.substr(0, end)) + "...";
 }
 
-void add_subject(const Notice& notice, std::optional<Status> before, json::object& out) {
+void add_subject(const Notice& notice, std::optional<Status> before, api::TimelineNotice& out) {
   constexpr std::size_t kKeysNamed = 4;
   if (const auto* change = notice.as<MemberChange>()) {
-    out["member"] = http::clean_text(change->member.name);
-    out["status"] = hearsay::name_of(change->member.status);
-    out["before"] = before ? json::value(json::string(hearsay::name_of(*before))) : json::value();
-    const std::string words = explain(change->evidence, change->member.address);
-    if (!words.empty()) out["words"] = shortened(words);
+    out.member = change->member.name;
+    out.status = hearsay::name_of(change->member.status);
+    out.before.emplace();
+    if (before) *out.before = hearsay::name_of(*before);
+    out.words = shortened(explain(change->evidence, change->member.address));
   } else if (const auto* link = notice.as<LinkChange>()) {
-    out["member"] = http::clean_text(link->link.member);
+    out.member = link->link.member;
   } else if (const auto* conflict = notice.as<NameConflict>()) {
-    out["member"] = http::clean_text(conflict->name);
+    out.member = conflict->name;
   } else if (const auto* event = notice.as<UserEvent>()) {
-    out["name"] = http::clean_text(event->name);
-    out["time"] = event->time.value;
+    out.name = event->name;
+    out.time = event->time.value;
   } else if (const auto* kv = notice.as<KvChanged>()) {
     const auto named = static_cast<std::ptrdiff_t>(std::min(kv->keys.size(), kKeysNamed));
-    out["keys"] = list_view(std::vector<std::string>(kv->keys.begin(), kv->keys.begin() + named));
+    out.keys = std::vector<std::string>(kv->keys.begin(), kv->keys.begin() + named);
   } else if (const auto* service = notice.as<ServiceChanged>()) {
-    out["name"] = http::clean_text(service->service);
+    out.name = service->service;
   } else if (const auto* leader = notice.as<LeaderChanged>()) {
-    out["name"] = http::clean_text(leader->leader.name);
+    out.name = leader->leader.name;
+  } else if (const auto* arrived = notice.as<FileArrived>()) {
+    out.name = arrived->file.name;
+  } else if (const auto* zone = notice.as<ZoneChanged>()) {
+    out.name = zone->zone;
+    out.cut_off = zone->cut_off;
+    if (zone->members > 0) out.since = time_text(zone->since);
   }
 }
 
@@ -97,13 +102,10 @@ std::optional<Timeline::Entry> Timeline::add(const Notice& notice, std::optional
   const auto index = static_cast<std::size_t>(*group);
   ++counted_[index];
   const std::string id = id_of(++last_);
-  json::object out{{"id", id},
-                   {"at", time_text(notice.at.wall)},
-                   {"kind", text_view(kind)},
-                   {"group", kGroupNames[index]},
-                   {"line", shortened(describe(notice))}};
+  api::TimelineNotice out{id, time_text(notice.at.wall), std::string(kind), kGroupNames[index],
+                          shortened(describe(notice))};
   add_subject(notice, before, out);
-  Entry entry{"notice", id, json::serialize(out)};
+  Entry entry{"notice", id, api::serialize(out)};
   Category& category = categories_[*group == Group::joins || *group == Group::verdicts ? 0 : 1];
   category.notices.push_back({last_, notice.at.wall, entry.json});
   category.bytes += entry.json.size() + kKeptOverheadBytes;
@@ -147,11 +149,12 @@ Timeline::Entry Timeline::add_sample(const NodeInfo& info, WallTime at) {
 }
 
 Timeline::Entry Timeline::entry_of(const Sample& sample) const {
-  json::object out{{"id", id_of(sample.number)}, {"at", time_text(sample.at)}, {"span_ms", sample.span_ms}};
-  for (std::size_t i = 0; i < sample.levels.size(); ++i) out[kLevelNames[i]] = sample.levels[i];
-  for (std::size_t i = 0; i < kTotals; ++i) out[kTotalNames[i]] = sample.increases[i];
-  for (std::size_t i = 0; i < kGroups; ++i) out[kGroupNames[i]] = sample.notices[i];
-  return {"sample", id_of(sample.number), json::serialize(out)};
+  api::Sample out{id_of(sample.number), time_text(sample.at), sample.span_ms};
+  std::tie(out.alive, out.suspect, out.failed, out.local_health) = std::tuple_cat(sample.levels);
+  std::tie(out.bytes_in, out.bytes_out, out.packets_in, out.packets_out, out.probes_failed) =
+      std::tuple_cat(sample.increases);
+  std::tie(out.joins, out.verdicts, out.events, out.changes) = std::tuple_cat(sample.notices);
+  return {"sample", id_of(sample.number), api::serialize(out)};
 }
 
 Timeline::Rest Timeline::after(std::string_view id) const {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <array>
-#include <boost/json/object.hpp>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "agent/overview/asking.h"
+#include "api/types/overview.h"
 
 namespace hearsay::agent::overview {
 

@@ -1,13 +1,11 @@
 // `hearsay monitor`: prints the agent's notices until Ctrl-C.
 #include <CLI/CLI.hpp>
-#include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/overview/text.h"
-#include "http/json.h"
 
 namespace hearsay::cli {
 namespace {
@@ -24,11 +22,9 @@ void declare_monitor(CLI::App& app, MonitorOptions& options) {
 int run_monitor(const MonitorOptions& options, Terminal& terminal) {
   const auto show = [&](const std::string& text) {
     if (options.json) return terminal.out(text + "\n");
-    const auto notice = http::parse_json(text);
-    if (!notice) return;
-    const std::string line = printable(text_at(*notice, "line"));
-    terminal.out(printable(text_at(*notice, "at")) + "  " +
-                 terminal.paint(style_of_kind(text_at(*notice, "kind")), line) + "\n");
+    const auto notice = api::parse<api::Notice>(text);
+    const std::string line = printable(notice.line);
+    terminal.out(printable(notice.at) + "  " + terminal.paint(style_of_kind(notice.kind), line) + "\n");
   };
   return follow(options, options.last, show, terminal);
 }

@@ -7,7 +7,8 @@
 #include <iterator>
 
 #include "agent/config/config.h"
-#include "base/base64.h"
+#include "api/bytes.h"
+#include "cli/client/trace.h"
 #include "http/json.h"
 #include "http/message.h"
 #include "runtime/disk/file.h"
@@ -30,6 +31,12 @@ Result<ApiClient> ApiClient::create(const ClientOptions& options) {
   return ApiClient(std::move(*endpoint), std::move(token));
 }
 
+int with_client(const ClientOptions& options, std::string_view command, Terminal& terminal,
+                const std::function<int(const ApiClient&)>& run) {
+  const auto client = ApiClient::create(options);
+  return client ? run(*client) : report(terminal, command, client.error());
+}
+
 Error ApiClient::with_cure(Error error) {
   if (error.code == Errc::unreachable && error.cure.empty()) {
     error.cure = "Is one running? `hearsay agent` starts one; --http ADDR or HEARSAY_HTTP_ADDR names another.";
@@ -37,9 +44,11 @@ Error ApiClient::with_cure(Error error) {
   return error;
 }
 
-Result<http::Response> ApiClient::fetch(const http::Call& call) const {
+Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const {
+  call.timeout = std::chrono::ceil<std::chrono::milliseconds>(timeout);
   auto response = client_.call(call);
   if (!response) return Failure(with_cure(response.error()));
+  trace_answer(call, response->status, "", response->type == "application/json" ? response->body : "");
   if (response->status < 400) return response;
   Error error = http::error_of(*response);
   if (!response->body.starts_with('{'))
@@ -47,20 +56,21 @@ Result<http::Response> ApiClient::fetch(const http::Call& call) const {
   return Failure(std::move(error));
 }
 
-Result<boost::json::value> ApiClient::call(std::string_view method, std::string target, std::string body,
-                                           std::chrono::milliseconds timeout) const {
-  const auto response = fetch({std::string(method), std::move(target), std::move(body), timeout});
-  if (!response) return Failure(response.error());
+std::optional<Error> ApiClient::exchange(const api::AnyRoute& route, const void* request, Duration timeout,
+                                         boost::json::value& answer) const {
+  const auto response = fetch(api::write_request(route, request), timeout);
+  if (!response) return response.error();
   auto value = http::parse_json(response->body);
   if (!value) {
-    return fail(Errc::refused, "what answers at " + address() + " is not a hearsay agent: " + value.error().cause,
-                "name the agent's address with --http ADDR or HEARSAY_HTTP_ADDR");
+    return Error{Errc::refused, "what answers at " + address() + " is not a hearsay agent: " + value.error().cause,
+                 "name the agent's address with --http ADDR or HEARSAY_HTTP_ADDR"};
   }
-  return value;
+  answer = *std::move(value);
+  return std::nullopt;
 }
 
-Result<boost::json::object> pairs_of(const std::vector<std::string>& options, const std::string& example) {
-  boost::json::object pairs;
+Result<Tags> pairs_of(const std::vector<std::string>& options, const std::string& example) {
+  Tags pairs;
   for (const auto& pair : options) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || equals == 0) {
@@ -72,34 +82,12 @@ Result<boost::json::object> pairs_of(const std::vector<std::string>& options, co
   return pairs;
 }
 
-void put_payload(boost::json::object& body, const std::string& word) {
-  std::string payload = word;
-  if (word == "-") payload.assign(std::istreambuf_iterator<char>(std::cin), {});
-  if (http::clean_text(payload) == payload) {
-    body["payload"] = payload;
-  } else {
-    body["base64"] = base::to_base64(as_bytes(payload));
-  }
+api::Payload read_payload(const std::string& word) {
+  return api::payload_of(word == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {}) : word);
 }
 
-std::string members_target(const MemberFilter& who) {
-  std::string target = "/v1/members";
-  char separator = '?';
-  const auto add = [&](const char* key, std::string_view value) {
-    target += separator + std::string(key) + "=" + http::percent_encode(value);
-    separator = '&';
-  };
-  for (const auto& status : who.status) add("status", status);
-  if (!who.name.empty()) add("name", who.name);
-  if (!who.zone.empty()) add("zone", who.zone);
-  for (const auto& tag : who.tags) add("tag", tag);
-  return target;
-}
-
-void print_notes(Terminal& terminal, const boost::json::value& answer) {
-  for (const auto& note : list_at(answer, "notes")) {
-    if (const auto* text = note.if_string()) terminal.err(printable({text->data(), text->size()}) + "\n");
-  }
+void print_notes(Terminal& terminal, const std::vector<std::string>& notes) {
+  for (const std::string& note : notes) terminal.err(printable(note) + "\n");
 }
 
 int report(Terminal& terminal, std::string_view command, const Error& error) {
@@ -120,60 +108,31 @@ int wrong_usage(Terminal& terminal, std::string_view command, std::string cause,
   return kUsage;
 }
 
-const boost::json::value& at(const boost::json::value& object, std::string_view key) {
-  static const boost::json::value kNothing;
-  if (!object.is_object()) return kNothing;
-  const auto* found = object.get_object().if_contains(boost::json::string_view(key.data(), key.size()));
-  return found == nullptr ? kNothing : *found;
+int wrong_usage(Terminal& terminal, std::string_view command, const Error& error) {
+  return wrong_usage(terminal, command, error.cause, error.cure);
 }
 
-std::string text_at(const boost::json::value& object, std::string_view key) {
-  const auto& value = at(object, key);
-  return value.is_string() ? std::string(value.get_string().data(), value.get_string().size()) : std::string();
+int print_json(Terminal& terminal, const boost::json::value& value) {
+  terminal.out(http::pretty(value) + "\n");
+  return kDone;
 }
 
-std::int64_t number_at(const boost::json::value& object, std::string_view key) {
-  const auto& value = at(object, key);
-  if (value.is_int64()) return value.get_int64();
-  return value.is_uint64() ? static_cast<std::int64_t>(value.get_uint64()) : 0;
-}
-
-double real_at(const boost::json::value& object, std::string_view key) {
-  const auto& value = at(object, key);
-  return value.is_number() ? value.to_number<double>() : 0;
-}
-
-const boost::json::array& list_at(const boost::json::value& object, std::string_view key) {
-  static const boost::json::array kNone;
-  const auto& list = at(object, key);
-  return list.is_array() ? list.get_array() : kNone;
-}
-
-std::string age_text(const boost::json::value& ms) {
-  if (!ms.is_int64() && !ms.is_uint64()) return "-";
-  const std::int64_t seconds = std::max<std::int64_t>(0, ms.to_number<std::int64_t>() / 1000);
+std::string age_text(std::optional<std::int64_t> ms) {
+  if (!ms) return "-";
+  const std::int64_t seconds = std::max<std::int64_t>(0, *ms / 1000);
   if (seconds < 120) return std::to_string(seconds) + "s";
   if (seconds < 2 * 3600) return std::to_string(seconds / 60) + "m";
   if (seconds < 2 * 86400) return std::to_string(seconds / 3600) + "h";
   return std::to_string(seconds / 86400) + "d";
 }
 
-std::string tags_text(const boost::json::value& tags) {
+std::string tags_text(const Tags& tags) {
   std::string out;
-  if (!tags.is_object()) return out;
-  for (const auto& entry : tags.get_object()) {
-    const std::string_view key(entry.key().data(), entry.key().size());
-    out += (out.empty() ? "" : ",") + std::string(key) + "=";
-    if (entry.value().is_string()) out += std::string_view(entry.value().get_string());
-  }
+  for (const auto& [key, value] : tags) out += (out.empty() ? "" : ",") + key + "=" + value;
   return printable(out);
 }
 
 std::string or_dash(std::string text) { return text.empty() ? "-" : printable(text); }
-
-std::string counted(std::int64_t count, const char* one, const char* many) {
-  return std::to_string(count) + " " + (count == 1 ? one : many);
-}
 
 std::string listed(const std::vector<std::string>& items) {
   std::string out;

@@ -4,9 +4,11 @@
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 #include <chrono>
+#include <concepts>
 #include <string>
 #include <string_view>
 
+#include "api/routes.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "hearsay/result.h"
@@ -14,16 +16,34 @@
 
 namespace hearsay::cli {
 
+// For slow commands. A join may wait for each peer's stream timeout (30 s on a WAN), a leave for its rumors.
+inline constexpr std::chrono::seconds kLong{120};
+// For an answer, in addition to the time that the agent is asked to wait.
+inline constexpr std::chrono::seconds kPatience{10};
+
+// The fields of an answer, and its JSON as the agent sent it, which may be of another version.
+template <class Fields>
+struct Answer : Fields {
+  boost::json::value json{};
+};
+
 class ApiClient {
  public:
   // Errors: invalid_argument, if the address is invalid; io, if the token's file cannot be read.
   static Result<ApiClient> create(const ClientOptions& options);
 
-  // The answer as JSON. Errors: those of the agent; if none answers, with the command that starts one.
-  Result<boost::json::value> call(std::string_view method, std::string target, std::string body = {},
-                                  std::chrono::milliseconds timeout = std::chrono::seconds(10)) const;
-  // The unchanged answer. Errors: as above.
-  Result<http::Response> fetch(const http::Call& call) const;
+  // Errors: those of the agent; if none answers, with the command that starts one.
+  template <class Request, class Fields>
+  Result<Answer<Fields>> call(const api::Route<Request, Fields>& route,
+                              const std::type_identity_t<Request>& request = {},
+                              Duration timeout = kPatience) const {
+    Answer<Fields> answer;
+    if (auto error = exchange(route, &request, timeout, answer.json)) return Failure(*std::move(error));
+    api::read_json(answer.json, *route.answer, static_cast<Fields*>(&answer));
+    return answer;
+  }
+  // For an answer that is not JSON; api::call_of makes the call. Errors: as above.
+  Result<http::Response> fetch(http::Call call, Duration timeout = kPatience) const;
   const http::Client& client() const { return client_; }
   std::string address() const { return http::to_string(endpoint_); }
   // Adds the cure for "no agent answers".
@@ -32,51 +52,48 @@ class ApiClient {
  private:
   ApiClient(http::Endpoint endpoint, std::string token)
       : endpoint_(endpoint), client_(std::move(endpoint), std::move(token)) {}
+  std::optional<Error> exchange(const api::AnyRoute& route, const void* request, Duration timeout,
+                                boost::json::value& answer) const;
+
   http::Endpoint endpoint_;
   http::Client client_;
 };
 
-// For slow commands. A join may wait for each peer's stream timeout (30 s on a WAN), a leave for its rumors.
-inline constexpr std::chrono::seconds kLong{120};
-// For an answer, in addition to the time that the agent is asked to wait.
-inline constexpr std::chrono::seconds kPatience{10};
-
-// Selects members; * and ? stand for any text.
-struct MemberFilter {
-  std::vector<std::string> status;
-  std::string name;
-  std::vector<std::string> tags;  // KEY=PATTERN
-  std::string zone{};
-};
-// The target /v1/members with this filter.
-std::string members_target(const MemberFilter& who);
+// An option that is empty was not given.
+inline std::optional<std::string> if_given(const std::string& option) {
+  return option.empty() ? std::nullopt : std::optional(option);
+}
 // Prints what the agent remarks about the filters of a request to standard error.
-void print_notes(Terminal& terminal, const boost::json::value& answer);
+void print_notes(Terminal& terminal, const std::vector<std::string>& notes);
 
 // Prints "hearsay join: cause", and the cure on its own line. Returns kFailed.
 int report(Terminal& terminal, std::string_view command, const Error& error);
 // The same for options that exclude each other. Returns kUsage.
 int wrong_usage(Terminal& terminal, std::string_view command, std::string cause, std::string cure);
+int wrong_usage(Terminal& terminal, std::string_view command, const Error& error);
 
-// Makes an object from KEY=VALUE arguments. Errors: invalid_argument, with the example as cure.
-Result<boost::json::object> pairs_of(const std::vector<std::string>& options, const std::string& example);
-// Adds a PAYLOAD argument to a request's body; "-" reads it from standard input.
-void put_payload(boost::json::object& body, const std::string& word);
+// For --format json. Returns kDone.
+int print_json(Terminal& terminal, const boost::json::value& value);
+// Ends a command that has no text to print: reports the error, or prints the answer as JSON.
+template <class Fields>
+int error_or_json(Terminal& terminal, std::string_view command, const Result<Answer<Fields>>& answer) {
+  return answer ? print_json(terminal, answer->json) : report(terminal, command, answer.error());
+}
 
-// These read answers. They return an empty text or 0 if a field is missing or has another type.
-std::string text_at(const boost::json::value& object, std::string_view key);
-std::int64_t number_at(const boost::json::value& object, std::string_view key);
-double real_at(const boost::json::value& object, std::string_view key);
-const boost::json::array& list_at(const boost::json::value& object, std::string_view key);
-const boost::json::value& at(const boost::json::value& object, std::string_view key);
+// Reads KEY=VALUE arguments. Errors: invalid_argument, with the example as cure.
+Result<Tags> pairs_of(const std::vector<std::string>& options, const std::string& example);
+// A PAYLOAD argument; "-" reads it from standard input.
+api::Payload read_payload(const std::string& word);
 
 // "3s", "12m", "5h", "9d": precise enough to compare rows.
-std::string age_text(const boost::json::value& ms);
+std::string age_text(std::optional<std::int64_t> ms);
 // "role=web,dc=eu".
-std::string tags_text(const boost::json::value& tags);
+std::string tags_text(const Tags& tags);
 std::string or_dash(std::string text);
 // "1 member", "2 members".
-std::string counted(std::int64_t count, const char* one, const char* many);
+std::string counted(std::integral auto count, const char* one, const char* many) {
+  return std::to_string(count) + " " + (count == 1 ? one : many);
+}
 // "a, b".
 std::string listed(const std::vector<std::string>& items);
 

@@ -1,15 +1,13 @@
 #include "cli/client/follow.h"
 
-#include <boost/json/value.hpp>
 #include <optional>
 
 #include "cli/client/api_client.h"
-#include "http/json.h"
+#include "cli/client/trace.h"
 
 namespace hearsay::cli {
 namespace {
 
-constexpr std::chrono::seconds kConnectTimeout{10};
 // The agent sends something at least every 15 s.
 constexpr std::chrono::seconds kSilenceMax{45};
 constexpr int kRetryMs = 2000;
@@ -26,14 +24,16 @@ int follow(const ClientOptions& options, const Stream& stream, Terminal& termina
   bool ever_open = false;
   bool lost = false;
   for (;;) {
+    const http::Call call = stream.request(ever_open);
     const auto ended = client->client().events(
-        {"GET", stream.target(ever_open), {}, kConnectTimeout}, kSilenceMax, interrupts.fd(),
+        call, kSilenceMax, interrupts.fd(),
         [&] {
           if (lost) say("connected again" + stream.again);
           ever_open = true;
           lost = false;
         },
         [&](const http::Client::Event& event) {
+          trace_answer(call, 200, event.name, event.data);
           if (event.name == "bye") say("the agent stops");
           return event.name == "bye" || stream.take(event);
         });
@@ -51,14 +51,13 @@ int follow(const ClientOptions& options, unsigned last, const std::function<void
     if (event.name == "notice") {
       show(event.data);
     } else if (event.name == "dropped") {
-      const auto dropped = http::parse_json(event.data);
-      const std::int64_t count = dropped ? number_at(*dropped, "dropped") : 0;
+      const auto count = api::parse<api::Dropped>(event.data).dropped;
       terminal.err("hearsay monitor: " + std::to_string(count) +
                    " notices are missing here: this reader was too slow\n");
     }
     return true;
   };
-  const auto target = [last](bool again) { return "/v1/monitor?last=" + std::to_string(again ? 0 : last); };
+  const auto target = [last](bool again) { return api::call_of(api::kMonitor, {again ? 0 : last}); };
   return follow(options, {"monitor", target, take, "; `hearsay members` shows what has changed meanwhile"},
                 terminal);
 }

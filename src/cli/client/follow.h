@@ -13,8 +13,8 @@ namespace hearsay::cli {
 
 struct Stream {
   std::string command;  // the command's name for messages: "monitor"
-  // The target for the first connection, and for later ones.
-  std::function<std::string(bool again)> target;
+  // The request for the first connection, and for later ones.
+  std::function<http::Call(bool again)> request;
   std::function<bool(const http::Client::Event&)> take;  // false: end the stream
   std::string again;                                     // printed after a reconnection
   const console::Interrupts* interrupts = nullptr;       // if the caller already handles Ctrl-C

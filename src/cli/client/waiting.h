@@ -1,11 +1,11 @@
 // The options --wait and --timeout of commands that inform all members, and the result of waiting.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <chrono>
 #include <optional>
 #include <string>
 
+#include "api/types/common.h"
 #include "cli/command.h"
 #include "hearsay/result.h"
 
@@ -18,7 +18,7 @@ struct WaitingOptions {
 void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help);
 
 // Adds the options to the body. Returns how long the agent's answer may take. Errors: invalid_argument.
-Result<std::chrono::milliseconds> put_waiting(boost::json::object& body, const WaitingOptions& options);
+Result<std::chrono::milliseconds> put_waiting(api::WaitFor& body, const WaitingOptions& options);
 
 // Texts for the result of waiting, as in "held by 3 of 3 members after 20 ms".
 struct WaitingText {
@@ -26,8 +26,8 @@ struct WaitingText {
   std::string missing;  // "not known to hold it: "
   std::string others;   // " more cannot hold it: they run no hearsay"
 };
-void print_waiting(Terminal& terminal, const boost::json::value& answer, const WaitingText& options);
+void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& result, const WaitingText& options);
 // Returns the exit status. If the wait failed, prints the reason.
-int report_waiting(Terminal& terminal, std::string_view command, const boost::json::value& answer);
+int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result);
 
 }  // namespace hearsay::cli

@@ -1,18 +1,13 @@
 // `hearsay event`: sends an event to every member.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
 #include "cli/client/waiting.h"
 #include "cli/command.h"
 #include "cli/options.h"
-#include "http/json.h"
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 struct EventOptions : ClientOptions {
   std::string name;
@@ -30,30 +25,24 @@ void declare_event(CLI::App& app, EventOptions& options) {
   add_waiting_options(app, options.waiting, "until this many members are known to have heard it: 95%, all, or 7");
 }
 
-int run_event(const EventOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "event", client.error());
-  json::object body{{"name", http::clean_text(options.name)}, {"coalesce", options.coalesce}};
-  put_payload(body, options.payload);
-  const auto patience = put_waiting(body, options.waiting);
-  if (!patience) {
-    report(terminal, "event", patience.error());
-    return kUsage;
-  }
-  const auto answer = client->call("POST", "/v1/events", json::serialize(body), *patience);
+int run_event(const ApiClient& client, const EventOptions& options, Terminal& terminal) {
+  api::EventRequest body{options.name, read_payload(options.payload), options.coalesce};
+  const auto patience = put_waiting(body.waiting, options.waiting);
+  if (!patience) return wrong_usage(terminal, "event", patience.error());
+  const auto answer = client.call(api::kSendEvent, body, *patience);
   if (!answer) return report(terminal, "event", answer.error());
   if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
+    print_json(terminal, answer->json);
   } else {
-    terminal.out("on its way to all members, time " + std::to_string(number_at(*answer, "time")) + "\n");
-    if (at(*answer, "crowded") == json::value(true) && !options.waiting.wait)
+    terminal.out("on its way to all members, time " + std::to_string(answer->time) + "\n");
+    if (answer->crowded && !options.waiting.wait)
       terminal.err(
           "warning: there are more events than the cluster can forward, and some members may miss this one; --wait "
           "all says who\n");
-    print_waiting(terminal, *answer,
+    print_waiting(terminal, answer->wait,
                   {"heard by ", "not known to have heard it: ", " more cannot say: they run no hearsay, or 0.1"});
   }
-  return report_waiting(terminal, "event", *answer);
+  return report_waiting(terminal, "event", answer->wait);
 }
 
 }  // namespace

@@ -1,19 +1,15 @@
 // `hearsay query`: asks members, and prints each answer when it comes.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
+#include "cli/client/trace.h"
 #include "cli/command.h"
 #include "cli/console/interrupts.h"
 #include "cli/options.h"
 #include "hearsay/queries.h"
-#include "http/json.h"
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 struct QueryOptions : ClientOptions {
   std::string name;
@@ -41,10 +37,10 @@ void declare_query(CLI::App& app, QueryOptions& options) {
 }
 
 // A member's answer. If it has several lines, it begins on its own line.
-std::string said(const json::value& reply) {
-  std::string payload = text_at(reply, "payload");
+std::string said(const api::QueryReply& reply) {
+  std::string payload = reply.payload;
   if (payload.ends_with('\n')) payload.pop_back();  // most programs print one
-  std::string text = printable(text_at(reply, "from")) + ":";
+  std::string text = printable(reply.from) + ":";
   if (payload.find('\n') == std::string::npos) return text + " " + printable(payload) + "\n";
   text += "\n";
   for (std::size_t begin = 0; begin < payload.size();) {
@@ -55,55 +51,47 @@ std::string said(const json::value& reply) {
   return text;
 }
 
-int run_query(const QueryOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "query", client.error());
-  const auto wrong_usage = [&](const Error& error) {
-    report(terminal, "query", error);
-    return kUsage;
-  };
+int run_query(const ApiClient& client, const QueryOptions& options, Terminal& terminal) {
   const auto tags = pairs_of(options.tags, "--tag role=^web$");
-  if (!tags) return wrong_usage(tags.error());
+  if (!tags) return wrong_usage(terminal, "query", tags.error());
   if (tags->size() < options.tags.size())
     terminal.err(
         "warning: of several --tag with the same key, only the last counts; write role=^(web|db)$ for either\n");
-  json::object body{
-      {"name", http::clean_text(options.name)}, {"relays", options.relays}, {"stream", !options.json}};
-  put_payload(body, options.payload);
-  json::array nodes;
-  for (const auto& name : options.nodes) nodes.emplace_back(http::clean_text(name));
-  if (!nodes.empty()) body["nodes"] = std::move(nodes);
-  if (!tags->empty()) body["tags"] = *tags;
+  api::QueryRequest body{options.name, read_payload(options.payload), options.nodes, *tags, options.relays};
+  body.stream = !options.json;
   auto patience = std::chrono::duration_cast<std::chrono::milliseconds>(kQueryTimeoutMax);
   if (options.timeout) {
     const auto timeout = agent::parse_duration(*options.timeout);
     if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > kQueryTimeoutMax) {
-      return wrong_usage({Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",
+      return wrong_usage(terminal, "query",
+                         {Errc::invalid_argument, "\"" + *options.timeout + "\" is not a valid timeout",
                           "write for example --timeout 5s"});
     }
     patience = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
-    body["timeout_ms"] = patience.count();
+    body.timeout_ms = patience.count();
   }
-  const http::Call call{"POST", "/v1/queries", json::serialize(body), patience + kPatience};
   if (options.json) {
-    const auto answer = client->call(call.method, call.target, call.body, call.timeout);
+    const auto answer = client.call(api::kSendQuery, body, patience + kPatience);
     if (!answer) return report(terminal, "query", answer.error());
-    terminal.out(http::pretty(*answer) + "\n");
-    print_notes(terminal, *answer);
-    return number_at(*answer, "answered") > 0 ? kDone : kFailed;
+    print_json(terminal, answer->json);
+    print_notes(terminal, answer->end.notes);
+    return answer->end.answered > 0 ? kDone : kFailed;
   }
+  http::Call call = api::call_of(api::kSendQuery, body);
+  call.timeout = patience + kPatience;
   const console::Interrupts interrupts;
   std::int64_t answered = 0;
-  const auto ended = client->client().events(
+  const auto ended = client.client().events(
       call, call.timeout, interrupts.fd(), [] {},
       [&](const auto& event) {
-        const auto told = http::parse_json(event.data);
-        if (told && event.name == "reply") {
+        trace_answer(call, 200, event.name, event.data);
+        if (event.name == "reply") {
           ++answered;
-          terminal.out(said(*told));
-        } else if (told && event.name == "end") {
-          print_notes(terminal, *told);
-          terminal.err(printable(text_at(*told, "line")) + "\n");
+          terminal.out(said(api::parse<api::QueryReply>(event.data)));
+        } else if (event.name == "end") {
+          const auto end = api::parse<api::QueryEnd>(event.data);
+          print_notes(terminal, end.notes);
+          terminal.err(printable(end.line) + "\n");
         }
         return event.name != "end";
       });

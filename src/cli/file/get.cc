@@ -44,7 +44,7 @@ class FileGetter {
       : client_(client), options_(options), timeout_(timeout), patience_(timeout), progress_(terminal) {}
 
   // Returns the file as the agent shows it.
-  Result<json::value> run(const std::string& path) {
+  Result<api::FileInfo> run(const std::string& path) {
     for (;;) {
       auto file = wait_until_held();
       if (!file) return file;
@@ -58,13 +58,13 @@ class FileGetter {
   }
 
  private:
-  Result<json::value> ask() const {
-    return client_.call("GET", file_target(options_.name)).map([](const json::value& status) {
-      return at(status, "file");
+  Result<api::FileInfo> ask() const {
+    return client_.call(api::kGetFile, {options_.name}).map([](const api::FileStatus& status) {
+      return status.file;
     });
   }
 
-  Result<json::value> wait_until_held() {
+  Result<api::FileInfo> wait_until_held() {
     for (;;) {
       auto file = ask();
       if (!file && was_known_ && is_restarting(file.error(), patience_, interrupts_)) continue;
@@ -73,38 +73,38 @@ class FileGetter {
       if (!file &&
           (file.error().code != Errc::not_found || patience_.waited() >= timeout_.value_or(kAnnouncementPatience)))
         return file;
-      if (file && text_at(*file, "state") == "held") return file;
+      if (file && file->state == "held") return file;
       if (auto reason = file ? reason_to_end(*file) : std::nullopt) return Failure(*std::move(reason));
       if (interrupts_.wait(kGetPauseMs)) return Failure(interrupted(""));
     }
   }
 
-  std::optional<Error> reason_to_end(const json::value& file) {
-    const std::string trouble = text_at(file, "trouble");
-    if (text_at(file, "state") == "unwanted") {
+  std::optional<Error> reason_to_end(const api::FileInfo& file) {
+    const std::string& trouble = file.trouble;
+    if (file.state == "unwanted") {
       if (!trouble.empty()) return Error{Errc::wrong_state, trouble, ""};
-      return Error{Errc::not_found, options_.name + " is only for members with " + tags_text(at(file, "where")),
+      return Error{Errc::not_found, options_.name + " is only for members with " + tags_text(file.where),
                    "give this member these tags with `hearsay tags`, or get it on another one"};
     }
-    const std::string has = size_at(file, "bytes_here") + " of " + size_at(file, "size");
+    const std::string has = base::size_text(file.bytes_here) + " of " + base::size_text(file.size);
     progress_.show_line("the agent has " + has + (trouble.empty() ? "" : ": " + printable(trouble)));
-    if (!patience_.is_over(number_at(file, "bytes_here"), !trouble.empty())) return std::nullopt;
+    if (!patience_.is_over(file.bytes_here, !trouble.empty())) return std::nullopt;
     return Error{Errc::timed_out, "the agent has only " + has + (trouble.empty() ? "" : ": " + trouble),
                  "the transfer continues; `hearsay file status " + options_.name + "` shows who has it"};
   }
 
-  Result<void> copy(const json::value& file, int fd, const std::string& what) {
+  Result<void> copy(const api::FileInfo& file, int fd, const std::string& what) {
     double done = 0;
     return fetch_contents(client_, file, interrupts_, [&](std::string_view bytes) -> Result<void> {
       if (!disk::write_all(fd, bytes)) return disk::io_fault("cannot write " + what, errno, "path");
       done += static_cast<double>(bytes.size());
-      progress_.show("copied", done / real_at(file, "size"));
+      progress_.show("copied", done / static_cast<double>(file.size));
       return {};
     });
   }
 
-  Result<void> replace(const json::value& file, const std::string& path) {
-    const auto destination = transfer::Destination::open(path, static_cast<std::uint64_t>(number_at(file, "size")));
+  Result<void> replace(const api::FileInfo& file, const std::string& path) {
+    const auto destination = transfer::Destination::open(path, file.size);
     if (!destination) return Failure(destination.error());
     return copy(file, (*destination)->fd(), path).and_then([&] {
       return (*destination)->commit(mode_of_file(file));
@@ -120,25 +120,24 @@ class FileGetter {
   bool was_known_ = false;
 };
 
-int run_file_get(const FileGetOptions& options, Terminal& terminal) {
+int run_file_get(const ApiClient& client, const FileGetOptions& options, Terminal& terminal) {
   const auto timeout = file_timeout(options.timeout);
   if (const auto fault = timeout ? fault_of_file_name(options.name) : timeout.error())
     return wrong_usage(terminal, "file get", fault->cause, fault->cure);
   if (options.to == "-" && ::isatty(STDOUT_FILENO) != 0)
     return wrong_usage(terminal, "file get", "standard output is a terminal", "send it to a file or a program");
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "file get", client.error());
   std::filesystem::path path = options.to;
   if (std::error_code none;
       options.to != "-" && (options.to.ends_with('/') || std::filesystem::is_directory(path, none)))
     path /= options.name.substr(options.name.rfind('/') + 1);
-  const auto file = FileGetter(*client, options, *timeout, terminal).run(path);
+  const auto file = FileGetter(client, options, *timeout, terminal).run(path);
   if (!file) return report(terminal, "file get", file.error());
   if (options.to == "-") return kDone;
-  terminal.out(options.json
-                   ? http::pretty(json::object{{"file", *file}, {"path", http::clean_text(path.string())}}) + "\n"
-                   : printable(path.string()) + "  " + size_at(*file, "size") + "  sha256 " +
-                         printable(text_at(*file, "sha256").substr(0, 12)) + "\n");
+  terminal.out(options.json ? http::pretty(json::object{{"file", api::to_json(*file)},
+                                                        {"path", http::clean_text(path.string())}}) +
+                                  "\n"
+                            : printable(path.string()) + "  " + base::size_text(file->size) + "  sha256 " +
+                                  printable(file->sha256.substr(0, 12)) + "\n");
   return kDone;
 }
 

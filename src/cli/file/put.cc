@@ -2,13 +2,11 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/api/files.h"
 #include "cli/file/client.h"
 #include "experiments/numbers.h"
-#include "http/json.h"
+#include "hearsay/files.h"
 #include "runtime/net/signature.h"
 #include "runtime/transfer/local_file.h"
 
@@ -17,7 +15,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::int64_t kCopiesToldFrom = 100'000;  // bytes; below, the hashes distort the count
+constexpr std::uint64_t kCopiesToldFrom = 100'000;  // bytes; below, the hashes distort the count
 
 struct FilePutOptions : ClientOptions {
   std::string path;
@@ -48,7 +46,7 @@ void declare_file_put(CLI::App& app, FilePutOptions& options) {
 }
 
 // Errors: invalid_argument.
-Result<json::object> plan_of(const FilePutOptions& options, const std::string& name) {
+Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::string& name) {
   if (options.path == "-" && !options.name)
     return fail(Errc::invalid_argument, "standard input has no name", "give one with --as NAME");
   if (auto fault = fault_of_file_name(name)) return Failure(*std::move(fault));
@@ -60,24 +58,24 @@ Result<json::object> plan_of(const FilePutOptions& options, const std::string& n
     return fail(Errc::invalid_argument, "\"" + mode + "\" is not a three-digit mode",
                 "write for example --mode 755; special bits do not travel");
   if (const auto wanted = parse_holders(options.wait.value_or("all")); !wanted) return Failure(wanted.error());
-  return pairs_of(options.where, "--where role=web").map([&](const json::object& where) {
-    return json::object{{"name", name}, {"where", where}, {"signed", !options.key_file.empty()}};
+  return pairs_of(options.where, "--where role=web").map([&](const Tags& where) {
+    return api::UploadRequest{.name = name, .where = where, .signed_ = !options.key_file.empty()};
   });
 }
 
-Result<void> send_parts(const ApiClient& client, const std::string& target, transfer::Source& source,
+Result<void> send_parts(const ApiClient& client, const std::string& id, transfer::Source& source,
                         Terminal& terminal) {
   console::Progress progress(terminal);
   const console::Interrupts interrupts;
   for (std::uint64_t offset = 0;;) {
-    auto bytes = source.read(agent::kFilePartBytes, interrupts.fd());
+    auto bytes = source.read(api::kFilePartBytes, interrupts.fd());
     if (interrupts.wait(0)) return Failure(interrupted("nothing was put"));
     if (bytes && bytes->empty() && offset == 0 && source.is_pipe())
       return fail(Errc::invalid_argument, "nothing came through the pipe, so nothing was put",
                   "has the command before it failed?");
     if (!bytes || bytes->empty()) return bytes.map([](const std::string& /*none*/) {});
     const std::size_t count = bytes->size();
-    const auto sent = client.call("PUT", target + "?offset=" + std::to_string(offset), *std::move(bytes), kLong);
+    const auto sent = client.call(api::kAppendUpload, {id, offset, *std::move(bytes)}, kLong);
     if (!sent) return Failure(sent.error());
     offset += count;
     if (source.size())
@@ -85,72 +83,68 @@ Result<void> send_parts(const ApiClient& client, const std::string& target, tran
   }
 }
 
-Result<void> upload(const ApiClient& client, const FilePutOptions& options, json::object plan,
+Result<void> upload(const ApiClient& client, const FilePutOptions& options, api::UploadRequest plan,
                     transfer::Source source, Terminal& terminal) {
   const std::uint32_t mode = source.mode();
-  plan["mode"] = options.mode.value_or(std::to_string((mode >> 6) * 100 + (mode >> 3 & 7) * 10 + (mode & 7)));
-  if (source.size()) plan["size"] = *source.size();
-  const auto begun = client.call("POST", "/v1/file-uploads", json::serialize(plan), kLong);
+  plan.mode = options.mode.value_or(std::to_string((mode >> 6) * 100 + (mode >> 3 & 7) * 10 + (mode & 7)));
+  plan.size = source.size();
+  const auto begun = client.call(api::kBeginUpload, plan, kLong);
   if (!begun) return Failure(begun.error());
-  const std::string target = "/v1/file-uploads/" + http::percent_encode(text_at(*begun, "upload"));
-  if (auto sent = send_parts(client, target, source, terminal); !sent) {
-    static_cast<void>(client.call("DELETE", target));  // otherwise the agent drops it after a while
+  if (auto sent = send_parts(client, begun->upload, source, terminal); !sent) {
+    static_cast<void>(
+        client.call(api::kCancelUpload, {begun->upload}));  // otherwise the agent drops it after a while
     return sent;
   }
-  const auto kept = client.call("POST", target, "", std::chrono::hours(1));
+  const auto kept = client.call(api::kFinishUpload, {begun->upload}, std::chrono::hours(1));
   if (!kept) return Failure(kept.error());
   if (options.key_file.empty()) return {};
-  return write_signed_key(client, options.key_file, text_at(*kept, "key"), text_at(*kept, "value"));
+  return write_signed_key(client, options.key_file, kept->key, kept->value);
 }
 
 std::string put_line(const Awaited& awaited, bool waited) {
-  const json::value& file = at(awaited.status, "file");
-  const std::string head = printable(text_at(file, "name")) + "  " + size_at(file, "size") + "  ";
-  const std::int64_t members = number_at(awaited.status, "members");
-  std::string text = head + "sha256 " + printable(text_at(file, "sha256").substr(0, 12)) + "  announced to " +
+  const api::FileInfo& file = awaited.status.file;
+  const std::string head = printable(file.name) + "  " + base::size_text(file.size) + "  ";
+  const auto members = awaited.status.members;
+  std::string text = head + "sha256 " + printable(file.sha256.substr(0, 12)) + "  announced to " +
                      counted(members, "member", "members");
   if (waited) {
-    const double copies = real_at(file, "bytes_sent") / std::max(real_at(file, "size"), 1.0);
-    text = head + std::to_string(number_at(awaited.status, "held")) + " of " +
-           counted(members, "member", "members") + " after " +
+    const double copies = static_cast<double>(file.bytes_sent) / std::max(static_cast<double>(file.size), 1.0);
+    text = head + std::to_string(awaited.status.held) + " of " + counted(members, "member", "members") + " after " +
            experiments::fixed_text(std::chrono::duration<double>(awaited.took).count(), 1) + " s";
-    if (number_at(file, "size") >= kCopiesToldFrom)
-      text += "; this one sent " + experiments::fixed_text(copies, 1) + " copies";
+    if (file.size >= kCopiesToldFrom) text += "; this one sent " + experiments::fixed_text(copies, 1) + " copies";
   }
-  if (const std::int64_t failed = number_at(awaited.status, "failed"); failed > 0)
+  if (const auto failed = awaited.status.failed; failed > 0)
     text += "\nnot counted: " + std::to_string(failed) + " failed; they fetch it when they are back";
-  if (const std::int64_t others = number_at(awaited.status, "others"); others > 0)
+  if (const auto others = awaited.status.others; others > 0)
     text +=
         "\nnot counted: " + std::to_string(others) + " that cannot hold files (`hearsay file put` there says why)";
   return text + "\n";
 }
 
-int run_file_put(const FilePutOptions& options, Terminal& terminal) {
+int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, "file put", error); };
   auto source = options.path == "-" ? transfer::Source::standard_input() : transfer::Source::open(options.path);
   if (!source) return failed(source.error());
   const std::string name = options.name.value_or(options.path.substr(options.path.rfind('/') + 1));
   const auto plan = plan_of(options, name);
-  if (!plan) return wrong_usage(terminal, "file put", plan.error().cause, plan.error().cure);
+  if (!plan) return wrong_usage(terminal, "file put", plan.error());
   const auto timeout = file_timeout(options.timeout);
-  if (!timeout) return wrong_usage(terminal, "file put", timeout.error().cause, timeout.error().cure);
+  if (!timeout) return wrong_usage(terminal, "file put", timeout.error());
   if (!options.key_file.empty()) {
     if (const auto signer = net::Signer::load(options.key_file); !signer) return failed(signer.error());
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return failed(client.error());
-  if (const auto put = upload(*client, options, *plan, *std::move(source), terminal); !put)
+  if (const auto put = upload(client, options, *plan, *std::move(source), terminal); !put)
     return failed(put.error());
   const console::Interrupts interrupts;
-  const auto awaited = options.wait ? wait_for_members(*client, name, *options.wait, *timeout, interrupts, terminal)
-                                    : client->call("GET", file_target(name)).map([](const json::value& status) {
+  const auto awaited = options.wait ? wait_for_members(client, name, *options.wait, *timeout, interrupts, terminal)
+                                    : client.call(api::kGetFile, {name}).map([](const auto& status) {
                                         return Awaited{status, std::nullopt};
                                       });
   if (!awaited) return failed(awaited.error());
   if (options.json) {
-    json::object out = awaited->status.as_object();
+    json::object out = awaited->status.json.as_object();
     out["took_ms"] = awaited->took / std::chrono::milliseconds(1);
-    terminal.out(http::pretty(out) + "\n");
+    print_json(terminal, out);
   } else {
     terminal.out(put_line(*awaited, options.wait.has_value()));
     if (awaited->failure) terminal.out(lacking_table(awaited->status, terminal));

@@ -3,8 +3,6 @@
 #include <sys/stat.h>
 
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <map>
 #include <tuple>
 
@@ -12,7 +10,6 @@
 #include "base/rng.h"
 #include "cli/file/client.h"
 #include "cli/sync/dir_sync.h"
-#include "http/json.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/seal.h"
 #include "runtime/transfer/hashing.h"
@@ -20,8 +17,6 @@
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 constexpr int kFileSyncPauseMs = 500;
 
@@ -43,18 +38,18 @@ class AgentFiles final : public FileContents {
       : client_(client), interrupts_(interrupts) {}
 
   bool is_in(const std::string& path, const std::string& value) override {
-    const json::value file = *http::parse_json(value);
+    const auto file = api::parse<api::FileInfo>(value);
     struct stat now {};
-    if (::stat(path.c_str(), &now) != 0 || now.st_size != number_at(file, "size") ||
+    if (::stat(path.c_str(), &now) != 0 || std::cmp_not_equal(now.st_size, file.size) ||
         (now.st_mode & 0777) != mode_of_file(file))
       return false;
-    Hashed& known = hashed_[text_at(file, "name")];
+    Hashed& known = hashed_[file.name];
     const Stamp stamp{now.st_ino, now.st_mtim.tv_sec, now.st_mtim.tv_nsec};
     if (known.stamp != stamp) known = {stamp, sha256_of(path)};
-    return known.sha256 == text_at(file, "sha256");
+    return known.sha256 == file.sha256;
   }
   Result<void> write(int fd, const std::string& value, const std::string& what) override {
-    return fetch_contents(client_, *http::parse_json(value), interrupts_,
+    return fetch_contents(client_, api::parse<api::FileInfo>(value), interrupts_,
                           [&](std::string_view bytes) -> Result<void> {
                             if (!disk::write_all(fd, bytes))
                               return disk::io_fault("cannot write " + what, errno, "directory");
@@ -62,7 +57,7 @@ class AgentFiles final : public FileContents {
                           });
   }
   std::optional<mode_t> mode_of(const std::string& value) override {
-    return mode_of_file(*http::parse_json(value));
+    return mode_of_file(api::parse<api::FileInfo>(value));
   }
   bool is_shared() const override { return true; }
 
@@ -94,41 +89,38 @@ struct Wanted {
   Files files{};
   std::string waits_for{};  // empty: `files` is complete
   std::string trouble{};
-  std::int64_t bytes_here = 0;
+  std::uint64_t bytes_here = 0;
 };
 
 Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
-  const auto ready = client.fetch({"GET", "/v1/ready", ""});
-  const auto answer = client.call("GET", "/v1/files?count=false&prefix=" + http::percent_encode(prefix));
+  const auto ready = client.call(api::kGetReadiness);
+  const auto answer = client.call(api::kListFiles, {.prefix = prefix, .count = false});
   if (!answer) return {{}, "the agent", describe(answer.error())};
   // An agent that has just started may know only some of the names.
   if (!ready) return {{}, "the agent", "it has not joined its cluster yet"};
   Wanted wanted;
-  for (const auto& file : list_at(*answer, "files")) {
-    const std::string name = text_at(file, "name"), state = text_at(file, "state");
-    if (!name.starts_with(prefix) || (state == "unwanted" && text_at(file, "trouble").empty())) continue;
-    wanted.bytes_here += number_at(file, "bytes_here");
+  for (const auto& file : answer->files) {
+    const std::string name = file.name, state = file.state;
+    if (!name.starts_with(prefix) || (state == "unwanted" && file.trouble.empty())) continue;
+    wanted.bytes_here += file.bytes_here;
     if (state != "held" && wanted.trouble.empty()) {
       wanted.waits_for = name;
-      wanted.trouble = text_at(file, "trouble");
+      wanted.trouble = file.trouble;
     }
-    json::object value;
-    for (const char* key : {"name", "size", "mode", "sha256", "id"}) value[key] = at(file, key);
-    wanted.files[name.substr(prefix.size())] = json::serialize(value);
+    wanted.files[name.substr(prefix.size())] =
+        api::serialize(api::FileInfo{name, file.size, file.mode, file.sha256, file.id});
   }
   return wanted;
 }
 
-int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
+int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Terminal& terminal) {
   using std::chrono::steady_clock;
   const auto spread = agent::parse_duration(options.spread.value_or("0"));
   if (!spread)
     return wrong_usage(terminal, "file sync", "\"" + *options.spread + "\" is not a duration",
                        "write for example --spread 5m");
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "file sync", client.error());
   const console::Interrupts interrupts;
-  AgentFiles contents(*client, interrupts);
+  AgentFiles contents(client, interrupts);
   auto sync = DirSync::open(
       options, {"file sync", "file", "files " + (options.prefix.empty() ? "/" : options.prefix), contents},
       interrupts, terminal);
@@ -141,7 +133,7 @@ int run_file_sync(const FileSyncOptions& options, Terminal& terminal) {
   std::string told;
   do {
     if (agent::inherits_orphans()) agent::reap_orphans();
-    const Wanted wanted = read_wanted(*client, options.prefix);
+    const Wanted wanted = read_wanted(client, options.prefix);
     if (!wanted.waits_for.empty()) {
       const std::string text =
           "waiting for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);

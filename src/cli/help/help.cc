@@ -1,6 +1,9 @@
 // `hearsay help`: the help of a command, the manual, or the reference.
 #include <CLI/CLI.hpp>
 
+#include "agent/config/schema.h"
+#include "agent/version.h"
+#include "api/openapi.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/help/manual.h"
@@ -19,10 +22,11 @@ void declare_help(CLI::App& app, HelpOptions& options) {
   options.program = app.get_parent();
   app.add_option("COMMAND", options.topic, "the command to explain (default: all of them)")->type_name("");
   app.add_flag("--man", options.man, "the whole manual, in man(7) format");
-  app.add_option("--reference", options.page,
-                 "all settings or all commands in Markdown, or a JSON Schema of agent.toml for editors")
-      ->type_name("settings|commands|schema")
-      ->check(CLI::IsMember({"settings", "commands", "schema"}));
+  app.add_option(
+         "--reference", options.page,
+         "all settings or all commands in Markdown, a JSON Schema of agent.toml, or the HTTP API in OpenAPI")
+      ->type_name("settings|commands|schema|openapi")
+      ->check(CLI::IsMember({"settings", "commands", "schema", "openapi"}));
 }
 
 int run_help(const HelpOptions& options, Terminal& terminal) {
@@ -31,6 +35,8 @@ int run_help(const HelpOptions& options, Terminal& terminal) {
     terminal.out(man_page(app));
     return kDone;
   }
+  if (options.page == "openapi")
+    return print_json(terminal, api::openapi(agent::version(), agent::definition_schemas()));
   if (!options.page.empty()) {
     terminal.out(reference_page(app, options.page));
     return kDone;

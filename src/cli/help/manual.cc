@@ -158,6 +158,7 @@ std::string man_page(const CLI::App& app) {
       "for a restart\n.TP\nSIGHUP\nreads the configuration again, and opens the file of standard error again\n";
   out +=
       ".SH ENVIRONMENT\n.TP\nHEARSAY_HTTP_ADDR\nthe agent to ask, when \\fB\\-\\-http\\fR does not say so\n.TP\n"
+      "HEARSAY_HTTP_TRACE\na file to which commands append the agent's answers, which may contain secrets\n.TP\n"
       "HEARSAY_HTTP_CA_FILE\nthe same for \\fB\\-\\-ca\\-file\\fR\n.TP\n"
       "HEARSAY_HTTP_TOKEN_FILE\nthe same for \\fB\\-\\-token\\-file\\fR\n.TP\n"
       "HEARSAY_CONFIG\nthe same for \\fB\\-\\-config\\fR of the agent\n.TP\nHEARSAY_JOIN, "

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "agent/config/environment.h"
+#include "agent/config/schema.h"
 #include "agent/config/settings.h"
 #include "base/words.h"
-#include "cli/help/config_schema.h"
 #include "cli/help/manual.h"
 
 namespace hearsay::cli {
@@ -55,7 +55,8 @@ std::string inner_tables(const settings::Descriptions& rows, const std::string& 
     for (const settings::Description& row : table.type.keys()) {
       out += "| " + code(row.key);
       for (const std::string& alias : base::split_at(row.aliases, " ")) out += ", " + code(alias);
-      out += " | " + code(fixed_default(row)) + " | " + range_text(row.type) + " | " + cell(row.help) + " |\n";
+      out +=
+          " | " + code(agent::fixed_default(row)) + " | " + range_text(row.type) + " | " + cell(row.help) + " |\n";
     }
     out += inner_tables(table.type.keys(), path + ".");
   }
@@ -139,7 +140,7 @@ std::string commands_page(const CLI::App& program) {
 
 std::string reference_page(const CLI::App& app, std::string_view page) {
   if (page == "settings") return settings_page(app);
-  if (page == "schema") return config_schema();
+  if (page == "schema") return agent::config_schema();
   return page == "commands" ? commands_page(app) : std::string();
 }
 

@@ -5,7 +5,6 @@
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <iostream>
@@ -16,7 +15,6 @@
 #include "cli/command.h"
 #include "cli/options.h"
 #include "hearsay/keys.h"
-#include "http/json.h"
 #include "runtime/disk/file.h"
 
 namespace hearsay::cli {
@@ -107,68 +105,64 @@ std::string name_of_key(const std::string& text) {
 
 // ---- the agent's answers ----
 
-Result<json::value> list_keys(const ApiClient& client) { return client.call("GET", "/v1/keys", {}, kKeyRoundMax); }
-
-Result<json::value> change_keys(const ApiClient& client, const std::string& action, const std::string& key,
-                                bool force) {
-  return client.call("POST", "/v1/keys", json::serialize(json::object{{action, key}, {"force", force}}),
-                     action == "rotate" ? kRotationMax : kKeyRoundMax);
+Result<Answer<api::KeyList>> list_keys(const ApiClient& client) {
+  return client.call(api::kListKeys, {}, kKeyRoundMax);
 }
 
-std::optional<Error> error_in(const json::value& answer) {
-  const auto& error = at(answer, "error");
-  if (!error.is_object()) return std::nullopt;
-  return Error{Errc::refused, text_at(error, "cause"), text_at(error, "cure")};
+Result<Answer<api::KeysChanged>> change_keys(const ApiClient& client, const std::string& action,
+                                             const std::string& key, bool force) {
+  api::KeyChange change{.force = force};
+  (action == "rotate"    ? change.rotate
+   : action == "install" ? change.install
+   : action == "use"     ? change.use
+                         : change.remove) = key;
+  return client.call(api::kChangeKeys, change, change.rotate ? kRotationMax : kKeyRoundMax);
 }
 
-std::string of_all(std::int64_t part, std::int64_t all) {
+std::optional<Error> error_in(const std::optional<api::ErrorDetail>& error) {
+  return error ? std::optional(Error{Errc::refused, error->cause, error->cure}) : std::nullopt;
+}
+
+std::string of_all(std::uint64_t part, std::uint64_t all) {
   return std::to_string(part) + " of " + std::to_string(all);
 }
 
-std::string done_text(const std::string& action, const json::value& answer) {
+std::string done_text(const std::string& action, const api::KeyRound& answer) {
   const char* verb = action == "install" ? "installed on " : action == "use" ? "used by " : "removed from ";
-  return verb + of_all(number_at(answer, "done"), number_at(answer, "asked")) + " members\n";
-}
-
-std::vector<std::string> names_in(const json::array& names) {
-  std::vector<std::string> all;
-  for (const auto& name : names) {
-    if (name.is_string()) all.push_back(printable({name.get_string().data(), name.get_string().size()}));
-  }
-  return all;
+  return verb + of_all(answer.done, answer.asked) + " members\n";
 }
 
 // The members that failed, did not answer, or sent a message.
-void print_members(Terminal& terminal, const json::value& answer) {
+void print_members(Terminal& terminal, const api::KeyRound& answer) {
   Table table({});
   bool any = false;
-  for (const auto& member : list_at(answer, "members")) {
-    const std::string result = text_at(member, "result");
-    const std::string message = text_at(member, "message");
+  for (const auto& member : answer.members) {
+    const std::string& result = member.result;
+    const std::string& message = member.message;
     if (result == "done" && message.empty()) continue;
     any = true;
     const Style style = result == "done" ? Style::plain : result == "failed" ? Style::bad : Style::warn;
-    table.add({{"  " + printable(text_at(member, "name"))}, {printable(result), style}, {printable(message)}});
+    table.add({{"  " + printable(member.name)}, {printable(result), style}, {printable(message)}});
   }
   if (any) terminal.out(table.render(terminal));
 }
 
-void print_keys(Terminal& terminal, const json::value& answer) {
-  const std::int64_t asked = number_at(answer, "asked");
+void print_keys(Terminal& terminal, const api::KeyList& answer) {
+  const auto asked = answer.round.asked;
   Table table({"KEY", "HELD BY", "ENCRYPTS FOR", "LACKED BY", "IN BASE64"});
-  std::vector<const json::value*> keys;
-  for (const auto& key : list_at(answer, "keys")) keys.push_back(&key);
-  std::ranges::stable_sort(keys, std::greater(), [](const auto* key) { return number_at(*key, "encrypts_for"); });
+  std::vector<const api::ClusterKey*> keys;
+  for (const auto& key : answer.keys) keys.push_back(&key);
+  std::ranges::stable_sort(keys, std::greater(), [](const auto* key) { return key->encrypts_for; });
   for (const auto* key : keys) {
-    const std::int64_t held = number_at(*key, "held_by");
-    const auto lacking = names_in(list_at(*key, "lacking"));
+    const auto held = key->held_by;
+    const auto& lacking = key->lacking;
     std::string holders = of_all(held, asked);
-    if (!lacking.empty()) holders += ": " + base::listed(names_in(list_at(*key, "holders")));
-    std::vector<Cell> row{{name_of_key(text_at(*key, "key"))},
+    if (!lacking.empty()) holders += ": " + printable(base::listed(key->holders));
+    std::vector<Cell> row{{name_of_key(key->key)},
                           {std::move(holders), held == asked ? Style::plain : Style::warn},
-                          {of_all(number_at(*key, "encrypts_for"), asked)},
+                          {of_all(key->encrypts_for, asked)},
                           {or_dash(base::listed(lacking)), lacking.empty() ? Style::plain : Style::warn},
-                          {printable(text_at(*key, "key"))}};
+                          {printable(key->key)}};
     table.add(std::move(row));
   }
   terminal.out(table.render(terminal));
@@ -181,11 +175,11 @@ void print_keys(Terminal& terminal, const json::value& answer) {
 
 // How a member gets the new key, judging by the settings of the agent that was asked.
 std::string way_to_the_keys(const ApiClient& client) {
-  const auto answer = client.call("GET", "/v1/settings");
+  const auto answer = client.call(api::kListSettings);
   std::string file;
   if (answer) {
-    for (const auto& setting : list_at(*answer, "settings")) {
-      if (text_at(setting, "key") == "keyring_file") file = text_at(setting, "value");
+    for (const auto& setting : answer->settings) {
+      if (setting.key == "keyring_file") file = setting.value;
     }
   }
   std::erase(file, '"');
@@ -196,10 +190,9 @@ std::string way_to_the_keys(const ApiClient& client) {
 }
 
 // "n3 (failed)" for each member that is down.
-std::vector<std::string> absent_in(const json::value& answer) {
+std::vector<std::string> absent_in(const std::vector<api::AbsentMember>& absent) {
   std::vector<std::string> names;
-  for (const auto& member : list_at(answer, "absent"))
-    names.push_back(printable(text_at(member, "name")) + " (" + printable(text_at(member, "status")) + ")");
+  for (const auto& member : absent) names.push_back(printable(member.name) + " (" + printable(member.status) + ")");
   return names;
 }
 
@@ -215,20 +208,20 @@ void print_absent(Terminal& terminal, const ApiClient& client, const std::vector
 
 // ---- rotate ----
 
-void print_rotation(Terminal& terminal, const ApiClient& client, const json::value& answer,
+void print_rotation(Terminal& terminal, const ApiClient& client, const api::KeysChanged& answer,
                     const std::string& key) {
-  for (const auto& step : list_at(answer, "steps")) {
-    terminal.out(printable(text_at(step, "fingerprint")) + " " + done_text(text_at(step, "action"), step));
-    print_members(terminal, step);
+  for (const auto& step : answer.rotation->steps) {
+    terminal.out(printable(step.fingerprint) + " " + done_text(step.action, step.round));
+    print_members(terminal, step.round);
   }
-  if (error_in(answer)) return;
+  if (answer.error) return;
   terminal.out("done: " + key + " is the only key" +
-               (list_at(answer, "steps").empty() ? "; it was so before, and nothing changed\n" : "\n"));
-  std::vector<std::string> names = absent_in(answer);
-  for (const auto& member : list_at(answer, "left_out")) {
-    const std::string name = printable(text_at(member, "name")) + " (";
+               (answer.rotation->steps.empty() ? "; it was so before, and nothing changed\n" : "\n"));
+  std::vector<std::string> names = absent_in(answer.absent);
+  for (const auto& member : answer.rotation->left_out) {
+    const std::string name = printable(member.name) + " (";
     if (std::ranges::none_of(names, [&](const std::string& one) { return one.starts_with(name); }))
-      names.push_back(name + printable(text_at(member, "reason")) + ")");
+      names.push_back(name + printable(member.reason) + ")");
   }
   print_absent(terminal, client, names, key);
 }
@@ -236,7 +229,7 @@ void print_rotation(Terminal& terminal, const ApiClient& client, const json::val
 int rotate(const KeysOptions& options, const ApiClient& client, Terminal& terminal) {
   const auto before = list_keys(client);
   if (!before) return report(terminal, "keys", before.error());
-  if (at(*before, "rotation_unfinished").is_null()) {
+  if (!before->rotation_unfinished) {
     return report(
         terminal, "keys rotate",
         {Errc::wrong_state, "this agent runs hearsay 0.3 or older, which leaves the steps to its own command",
@@ -249,18 +242,13 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
   if (!options.json) {
     terminal.out("changing to key " + name + "\n");
     // Named now, because the agent may end before it answers.
-    if (const auto down = absent_in(*before); !down.empty()) terminal.out("down: " + listed(down) + "\n");
-    print_members(terminal, *before);
+    if (const auto down = absent_in(before->absent); !down.empty()) terminal.out("down: " + listed(down) + "\n");
+    print_members(terminal, before->round);
     if (::isatty(STDERR_FILENO) != 0)
       terminal.err("the agent waits up to 60 s for members that return, and continues if you end this command\n");
   }
   const auto asked = change_keys(client, "rotate", *key, options.force);
-  json::value answer = json::object{{"action", "rotate"},
-                                    {"fingerprint", name},
-                                    {"steps", json::array()},
-                                    {"absent", list_at(*before, "absent")}};
-  if (asked && asked->is_object()) answer = *asked;
-  auto error = asked ? error_in(answer) : asked.error();
+  auto error = asked ? error_in(asked->error) : asked.error();
   if (error) {
     if (asked) error->cause += "; the rotation is unfinished";
     // Without a key, the same command would make another one.
@@ -273,48 +261,56 @@ int rotate(const KeysOptions& options, const ApiClient& client, Terminal& termin
   }
   const bool shows_key = options.show_keys && !is_key_fingerprint(*key);
   if (options.json) {
-    json::object& out = answer.get_object();
+    const api::KeysChanged unanswered{
+        .action = "rotate", .rotation = api::Rotation{name}, .absent = before->absent};
+    json::object out = (asked && asked->rotation ? asked->json : api::to_json(unanswered)).get_object();
     if (shows_key) out["key"] = *key;
     out["error"] =
         error ? json::value(json::object{{"cause", error->cause}, {"cure", error->cure}}) : json::value();
-    terminal.out(http::pretty(out) + "\n");
+    print_json(terminal, out);
     return error ? kFailed : kDone;
   }
-  if (asked) print_rotation(terminal, client, answer, name);
+  if (asked && asked->rotation) print_rotation(terminal, client, *asked, name);
   if (shows_key) terminal.out(*key + "\n");
   return error ? report(terminal, "keys rotate", *error) : kDone;
 }
 
-int run_keys(const KeysOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "keys", client.error());
+int show_keys(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
+  const auto answer = list_keys(client);
+  if (!answer || options.json)
+    return error_or_json(terminal, "keys", answer) != kDone || answer->error ? kFailed : kDone;
+  print_keys(terminal, *answer);
+  print_members(terminal, answer->round);
+  if (!answer->absent.empty()) terminal.out("not there: " + listed(absent_in(answer->absent)) + "\n");
+  return answer->error ? report(terminal, "keys", *error_in(answer->error)) : kDone;
+}
+
+int run_keys(const ApiClient& client, const KeysOptions& options, Terminal& terminal) {
   const std::string& action = options.action;
   const bool list = action == "list";
   const bool given = !options.key.empty() || !options.key_file.empty();
   if (list && given) return wrong_usage(terminal, "keys", "list takes no key", "leave it out");
   if (!options.key.empty() && !options.key_file.empty())
     return wrong_usage(terminal, "keys", "there is a key, and --key-file", "give one of the two");
-  if (action == "rotate") return rotate(options, *client, terminal);
-  if (!list && !given)
+  if (action == "rotate") return rotate(options, client, terminal);
+  if (list) return show_keys(client, options, terminal);
+  if (!given)
     return wrong_usage(terminal, "keys", action + " needs a key", "name it, or - to read it from standard input");
 
-  const auto key = list ? std::string() : read_key(options);
+  const auto key = read_key(options);
   if (!key) return report(terminal, "keys", key.error());
-  const auto answer = list ? list_keys(*client) : change_keys(*client, action, *key, options.force);
+  const auto answer = change_keys(client, action, *key, options.force);
   if (!answer) return report(terminal, "keys", answer.error());
-  const auto error = error_in(*answer);
+  const auto error = error_in(answer->error);
   if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
+    print_json(terminal, answer->json);
     return error ? kFailed : kDone;
   }
-  if (list) {
-    print_keys(terminal, *answer);
-  } else {
-    terminal.out(done_text(action, *answer));
-  }
-  print_members(terminal, *answer);
-  if (const auto down = absent_in(*answer); action == "install" || action == "use") {
-    print_absent(terminal, *client, down, name_of_key(*key));
+  const api::KeyRound round = answer->round.value_or(api::KeyRound{});
+  terminal.out(done_text(action, round));
+  print_members(terminal, round);
+  if (const auto down = absent_in(answer->absent); action == "install" || action == "use") {
+    print_absent(terminal, client, down, name_of_key(*key));
   } else if (!down.empty()) {
     terminal.out("not there: " + listed(down) + "\n");
   }

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/api/kv_views.h"
 #include "agent/text.h"
+#include "api/bytes.h"
 #include "base/base64.h"
 #include "cli/client/api_client.h"
 #include "cli/kv/copy.h"
@@ -25,44 +25,49 @@ constexpr std::string_view kBlank = " \t\r\n";
 
 Failure<Error> wrong(std::string cause) { return fail(Errc::invalid_argument, std::move(cause)); }
 
+// Null if it is missing.
+const json::value& at(const json::value& object, std::string_view key) {
+  static const json::value kMissing;
+  return object.is_object() && object.get_object().contains(key) ? object.at(key) : kMissing;
+}
+
 // Converts an entry of Consul to ours. Leaves others unchanged.
 Result<json::value> ours(json::value entry) {
   if (!entry.is_object()) return wrong("it is not an entry, {\"key\": ..., \"value\": ...}");
   const bool is_capital = entry.get_object().contains("Flags");  // Consul's HTTP API uses capitals
   if (!is_capital && !entry.get_object().contains("flags")) return entry;
   const json::value& value = at(entry, is_capital ? "Value" : "value");
-  json::object out{{"key", text_at(entry, is_capital ? "Key" : "key")}};
+  json::object out{{"key", api::from_json<std::string>(at(entry, is_capital ? "Key" : "key"))}};
   if (!value.is_null() && !(value.is_string() && base::from_base64(std::string_view(value.get_string()))))
     return wrong("its value is not base64, and entries with \"flags\" have that from Consul");
   out["base64"] = value.is_null() ? json::value("") : value;
   return json::value(std::move(out));
 }
 
-// The change that an entry describes; null: the entry has expired.
-Result<json::value> change_of(const json::value& entry) {
+// The change that an entry describes; none: the entry has expired.
+Result<std::optional<api::KvChange>> change_of(const json::value& entry) {
   if (!at(entry, "key").is_string())
     return wrong(R"(it has no "key"; an entry looks like {"key": "a", "value": "1"})");
-  const std::string key = text_at(entry, "key");
-  if (const auto fault = fault_of_kv_key(key)) return Failure(*fault);
+  const auto read = api::from_json<api::KvEntry>(entry);
+  if (const auto fault = fault_of_kv_key(read.key)) return Failure(*fault);
   const auto& base64 = at(entry, "base64");
   if (!at(entry, "value").is_string() && !at(entry, "value").is_null() && base64.is_null())
     return wrong("its \"value\" is not a string, and needs quotes");
-  if (!at(entry, "value").is_string() && !(base64.is_string() && base::from_base64(text_at(entry, "base64"))))
+  if (!at(entry, "value").is_string() && !(base64.is_string() && base::from_base64(*read.content.base64)))
     return wrong("it has no \"value\" and no \"base64\"");
   if (at(entry, "value").is_string() && base64.is_string()) return wrong("it has a \"value\" and a \"base64\"");
-  const std::string value = value_of(entry);
+  const std::string value = value_of(read.content);
   if (value.size() > kKvValueBytesMax) return wrong("the value is " + std::to_string(value.size()) + " bytes long");
-  json::object change{{"key", key}};
-  agent::put_value(value, change);
-  if (number_at(entry, "siblings") > 0) change["replaces"] = json::array();
-  if (at(entry, "ends_ms").is_int64()) {
+  api::KvChange change{read.key, api::kv_value_of(value)};
+  if (read.siblings > 0) change.replaces.emplace();
+  if (read.ends_ms) {
     const auto now = agent::wall_now().time_since_epoch() / std::chrono::milliseconds(1);
-    const std::int64_t left = number_at(entry, "ends_ms") - now;
-    if (left < 1000) return json::value();
+    const std::int64_t left = std::max<std::int64_t>(*read.ends_ms, 0) - now;
+    if (left < 1000) return std::optional<api::KvChange>();
     if (left > kKvTtlMax / std::chrono::milliseconds(1)) return wrong("its time to live is over ten years");
-    change["ttl_ms"] = left;
+    change.ttl_ms = left;
   }
-  return json::value(std::move(change));
+  return std::optional(std::move(change));
 }
 
 class Reader {
@@ -70,24 +75,24 @@ class Reader {
   // `where`: the place for error messages, such as "line 7".
   Result<void> add(Result<json::value> entry, const std::string& where) {
     if (entry) entry = ours(*std::move(entry));
-    auto change = entry ? change_of(*entry) : std::move(entry);
+    auto change = entry.and_then(&change_of);
     if (!change) {
       return fail(Errc::invalid_argument, where + ": " + change.error().cause,
                   "nothing was written; correct it, or take it out");
     }
-    if (change->is_null()) {
+    if (!*change) {
       ++changes.expired;
       return {};
     }
-    json::object& object = change->get_object();
-    const std::string key = text_at(*change, "key");
+    api::KvChange& object = **change;
+    const std::string key = object.key;
     const auto [before, is_new] = seen_.emplace(key, where);
-    if (!is_new && !object.contains("replaces")) {
+    if (!is_new && !object.replaces) {
       return fail(Errc::invalid_argument,
                   where + ": the key \"" + key + "\" appears in " + before->second + " already",
                   "nothing was written; take one of the two out");
     }
-    if (is_new) object.erase("replaces");  // the first value replaces the present ones, later ones become siblings
+    if (is_new) object.replaces.reset();  // the first value replaces the present ones, later ones become siblings
     changes.all.push_back(std::move(object));
     return {};
   }

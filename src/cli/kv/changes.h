@@ -1,18 +1,18 @@
 // Reads files for `hearsay kv import`: lines from `hearsay kv export`, and the formats of similar tools.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <cstddef>
 #include <istream>
 #include <vector>
 
+#include "api/types/kv.h"
 #include "hearsay/result.h"
 
 namespace hearsay::cli {
 
 struct KvChanges {
-  std::vector<boost::json::object> all;  // in the format of POST /v1/kv
-  std::size_t expired = 0;               // skipped entries that have expired
+  std::vector<api::KvChange> all;
+  std::size_t expired = 0;  // skipped entries that have expired
 };
 
 // Reads lines of JSON, or one document: a list of entries, or the output of `kv list --format json`. Entries with

@@ -1,4 +1,5 @@
 #include "cli/kv/changes.h"
+#include "api/json.h"
 
 #include <gmock/gmock.h>
 
@@ -17,7 +18,7 @@ std::string read(const std::string& text) {
   const auto changes = read_kv_changes(in);
   if (!changes) return changes.error().cause;
   std::string out;
-  for (const auto& change : changes->all) out += boost::json::serialize(change);
+  for (const auto& change : changes->all) out += api::serialize(change);
   return out;
 }
 

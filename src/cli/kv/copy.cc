@@ -2,20 +2,16 @@
 
 #include <unistd.h>
 
-#include <boost/json/value.hpp>
-
-#include "base/base64.h"
+#include "api/bytes.h"
 #include "cli/client/api_client.h"
 #include "hearsay/bytes.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
 
-std::string value_of(const boost::json::value& entry) {
-  if (!at(entry, "base64").is_string()) return text_at(entry, "value");
-  const auto bytes = base::from_base64(text_at(entry, "base64"));
-  return bytes ? std::string(as_text(*bytes)) : std::string();
+std::string value_of(const api::KvValue& entry) {
+  auto bytes = api::bytes_of(entry);
+  return bytes ? *std::move(bytes) : std::string();
 }
 
 void print_value(Terminal& terminal, std::string_view value) {
@@ -27,10 +23,10 @@ void print_value(Terminal& terminal, std::string_view value) {
   }
 }
 
-std::string short_value(const boost::json::value& entry) {
+std::string short_value(const api::KvValue& entry) {
   constexpr std::size_t kShownColumns = 40;
-  if (at(entry, "base64").is_string()) return "(" + std::to_string(value_of(entry).size()) + " bytes, no text)";
-  const std::string value = text_at(entry, "value");
+  if (entry.base64) return "(" + std::to_string(value_of(entry).size()) + " bytes, no text)";
+  const std::string value = value_of(entry);
   std::string line = printable(value.substr(0, std::min(value.find('\n'), std::size_t{4} * kShownColumns)));
   bool cut = line.size() < value.size() && value.find('\n') != value.size() - 1;
   while (console::columns_of(line) > kShownColumns) {
@@ -41,31 +37,26 @@ std::string short_value(const boost::json::value& entry) {
   return line + (cut ? "..." : "");
 }
 
-std::string second_of(const boost::json::value& entry, std::string_view field) {
-  std::string time = text_at(entry, field).substr(0, 19);
+std::string second_of(const std::string& exact) {
+  std::string time = exact.substr(0, 19);
   if (time.size() > 10) time[10] = ' ';
   return printable(time);
 }
 
 Result<void> each_entry(const ApiClient& client, const std::string& prefix, bool values,
-                        const std::function<void(const boost::json::value&)>& take) {
-  const std::string target = "/v1/kv?prefix=" + http::percent_encode(prefix) +
-                             "&most=1000&values=" + (values ? "true" : "false") + "&after=";
+                        const std::function<void(const api::KvEntry&)>& take) {
   std::string after;
   for (bool more = true; more;) {
-    const auto answer = client.call("GET", target + http::percent_encode(after));
+    const auto answer =
+        client.call(api::kListKv, {.prefix = prefix, .after = after, .most = 1000, .values = values});
     if (!answer) return Failure(answer.error());
-    for (const auto& entry : list_at(*answer, "entries")) {
+    for (const auto& entry : answer->entries) {
       take(entry);
-      after = text_at(entry, "key");
+      after = entry.key;
     }
-    more = at(*answer, "more").is_bool() && at(*answer, "more").get_bool();
+    more = answer->more;
   }
   return {};
-}
-
-std::string watch_target(const std::string& prefix) {
-  return "/v1/kv?watch=true&prefix=" + http::percent_encode(prefix);
 }
 
 void KvCopy::begin() {
@@ -73,7 +64,7 @@ void KvCopy::begin() {
   current_ = false;
 }
 
-void KvCopy::take(const http::Client::Event& event, const std::function<void(const boost::json::value&)>& tell) {
+void KvCopy::take(const http::Client::Event& event, const std::function<void(const api::KvEntry&)>& on_change) {
   if (event.name == "current") {
     // An entry that this stream has not sent was deleted while there was no connection.
     for (auto entry = entries_.begin(); entry != entries_.end();) {
@@ -81,27 +72,27 @@ void KvCopy::take(const http::Client::Event& event, const std::function<void(con
         ++entry;
         continue;
       }
-      const boost::json::object gone{{"key", entry->first}, {"deleted", true}};
+      const api::KvEntry gone{.key = entry->first, .deleted = true};
       entry = entries_.erase(entry);
-      tell(gone);
+      on_change(gone);
     }
     current_ = true;
     return;
   }
-  const auto change = event.name == "change" ? http::parse_json(event.data) : fail(Errc::refused, "");
-  if (!change) return;
+  if (event.name != "change") return;
+  const auto change = api::parse<api::KvEntry>(event.data);
   current_ = false;
-  const std::string key = text_at(*change, "key");
-  if (at(*change, "deleted").is_bool()) {
-    if (entries_.erase(key) > 0) tell(*change);
+  const std::string& key = change.key;
+  if (change.deleted) {
+    if (entries_.erase(key) > 0) on_change(change);
     return;
   }
   Entry& entry = entries_[key];
   entry.stream = stream_;
-  const std::string version = text_at(*change, "version");
+  const std::string& version = change.stamp.version;
   if (entry.version == version) return;
   entry.version = version;
-  tell(*change);
+  on_change(change);
 }
 
 }  // namespace hearsay::cli

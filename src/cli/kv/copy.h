@@ -2,8 +2,6 @@
 // (/v1/kv?watch=true).
 #pragma once
 
-#include <boost/json/object.hpp>
-#include <boost/json/value.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -15,25 +13,22 @@
 namespace hearsay::cli {
 
 // The value of an entry from the API, which has it as text or in base64.
-std::string value_of(const boost::json::value& entry);
+std::string value_of(const api::KvValue& entry);
 // Prints a value unchanged. On a terminal, escapes control characters.
 void print_value(Terminal& terminal, std::string_view value);
 // The beginning of the value. If it is no text, its length.
-std::string short_value(const boost::json::value& entry);
-// The time in this field, down to the second: "2026-12-20 05:40:00".
-std::string second_of(const boost::json::value& entry, std::string_view field = "written");
+std::string short_value(const api::KvValue& entry);
+// A time, down to the second: "2026-12-20 05:40:00".
+std::string second_of(const std::string& exact);
 // Reads all entries under a prefix, page by page.
 Result<void> each_entry(const ApiClient& client, const std::string& prefix, bool values,
-                        const std::function<void(const boost::json::value&)>& take);
-// The target of the stream.
-std::string watch_target(const std::string& prefix);
-
+                        const std::function<void(const api::KvEntry&)>& take);
 class KvCopy {
  public:
   // Call when a stream begins, which sends all entries again.
   void begin();
-  // Applies an event, and calls `tell` with each new change, deletions included.
-  void take(const http::Client::Event& event, const std::function<void(const boost::json::value&)>& tell);
+  // Applies an event, and calls `on_change` with each new change, deletions included.
+  void take(const http::Client::Event& event, const std::function<void(const api::KvEntry&)>& on_change);
 
   std::uint64_t stream() const { return stream_; }
   // The copy is complete, as of one moment.

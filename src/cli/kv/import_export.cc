@@ -1,6 +1,5 @@
 // `hearsay kv export` and `hearsay kv import`: the shared configuration as lines of JSON.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <fstream>
 #include <iostream>
@@ -19,7 +18,6 @@
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/kv_signed.h"
-#include "http/json.h"
 #include "services/files/record.h"
 
 namespace hearsay::cli {
@@ -42,15 +40,14 @@ int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
   bool is_current = false;
   const auto target = [&](bool) {
     lines.clear();
-    return watch_target(options.what) + "&raw=true";
+    return api::call_of(api::kListKv, {.prefix = options.what, .watch = true, .raw = true});
   };
   const auto take = [&](const http::Client::Event& event) {
     is_current = event.name == "current";
-    const auto change = event.name == "change" ? http::parse_json(event.data) : fail(Errc::refused, "");
-    if (!change) return !is_current;
-    const std::string key = text_at(*change, "key");
-    if (number_at(*change, "siblings") == 0) lines.erase(key);  // all values of this key follow
-    if (!at(*change, "deleted").is_bool()) lines[key] += event.data + "\n";
+    if (event.name != "change") return !is_current;
+    const auto change = api::parse<api::KvEntry>(event.data);
+    if (change.siblings == 0) lines.erase(change.key);  // all values of this key follow
+    if (!change.deleted) lines[change.key] += event.data + "\n";
     return true;
   };
   const int status = follow(options, {"kv export", target, take, ""}, terminal);
@@ -76,23 +73,23 @@ struct Imported {
 };
 
 // Makes all changes, in as few writes as possible. Errors: those of the agent.
-Result<Imported> write_changes(const ApiClient& client, std::vector<json::object>& changes, Terminal& terminal) {
+Result<Imported> write_changes(const ApiClient& client, std::vector<api::KvChange>& changes, Terminal& terminal) {
   constexpr std::size_t kWriteBytes = std::size_t{512} << 10;  // a single change may be larger
   Imported done;
   console::Progress progress(terminal);
   std::size_t most = kKvChangesMax;
   for (std::size_t next = 0; next < changes.size();) {
-    std::string body;
+    api::KvWrite body;
     std::size_t count = 0;
-    for (; next + count < changes.size() && count < most; ++count) {
-      const json::object& change = changes[next + count];
-      const std::string text = json::serialize(change);
+    for (std::size_t bytes = 0; next + count < changes.size() && count < most; ++count) {
+      const api::KvChange& change = changes[next + count];
+      bytes += api::serialize(change).size() + 1;
       // A write may have each key only once.
-      if (count > 0 && (change.contains("replaces") || body.size() + text.size() > kWriteBytes)) break;
-      body += (count == 0 ? "" : ",") + text;
+      if (count > 0 && (change.replaces || bytes > kWriteBytes)) break;
+      body.changes.push_back(change);
     }
-    const auto answer = client.call("POST", "/v1/kv", "{\"changes\":[" + body + "]}", kLong);
-    json::object& first = changes[next];
+    const auto answer = client.call(api::kWriteKv, body, kLong);
+    api::KvChange& first = changes[next];
     const Errc fault = answer ? Errc() : answer.error().code;
     if (answer) {
       ++done.writes;
@@ -102,7 +99,7 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<json::object
       continue;
     } else if (fault == Errc::outdated) {
       ++done.outdated;
-    } else if (fault == Errc::invalid_argument && first.erase("replaces") > 0) {
+    } else if (fault == Errc::invalid_argument && std::exchange(first.replaces, std::nullopt)) {
       ++done.replaced;
       continue;
     } else {
@@ -117,33 +114,32 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<json::object
 }
 
 // A backup has no files. An old announcement would replace a good file by one that no member has.
-bool announces_file(const json::value& entry) {
-  if (!text_at(entry, "key").starts_with(kFileKeyPrefix)) return false;
-  const std::string value = text_at(entry, "value");
+bool announces_file(const api::KvChange& entry) {
+  if (!entry.key.starts_with(kFileKeyPrefix)) return false;
+  const std::string value = entry.content.value.value_or("");
   const auto is_signed = read_signed(value);
   return (is_signed && is_signed->deleted) || services::files::decode_record(is_signed ? is_signed->value : value);
 }
 
 // Adds deletions of all keys under the prefix that are not among the changes. Returns their number.
 Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix,
-                                  std::vector<json::object>& changes) {
+                                  std::vector<api::KvChange>& changes) {
   if (changes.empty()) {  // usually the command before the pipe has failed
     return fail(Errc::invalid_argument, "there is nothing to import, and every existing key would be deleted",
                 "`hearsay kv delete` deletes keys by their names");
   }
   std::set<std::string> stay;
-  for (const json::object& change : changes) stay.emplace(change.at("key").as_string());
+  for (const api::KvChange& change : changes) stay.emplace(change.key);
   const std::size_t before = changes.size();
-  const auto listed = each_entry(client, prefix, false, [&](const json::value& entry) {
-    const std::string key = text_at(entry, "key");
-    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix))
-      changes.push_back({{"key", key}, {"delete", true}});
+  const auto listed = each_entry(client, prefix, false, [&](const api::KvEntry& entry) {
+    const std::string& key = entry.key;
+    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix)) changes.push_back({.key = key, .delete_ = true});
   });
   if (!listed) return Failure(listed.error());
   return changes.size() - before;
 }
 
-int run_kv_import(const KvLinesOptions& options, Terminal& terminal) {
+int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Terminal& terminal) {
   const bool from_file = !options.what.empty() && options.what != "-";
   std::ifstream file;
   if (from_file) file.open(options.what);
@@ -153,36 +149,29 @@ int run_kv_import(const KvLinesOptions& options, Terminal& terminal) {
   }
   auto changes = read_kv_changes(from_file ? file : std::cin);
   if (!changes) return report(terminal, "kv import", changes.error());
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv import", client.error());
-  if (const auto files =
-          std::erase_if(changes->all, [](const json::object& change) { return announces_file(change); })) {
-    terminal.err(
-        "hearsay kv import: note: " +
-        counted(static_cast<std::int64_t>(files), "key announces a file, and is", "keys announce files, and are") +
-        " left out; `hearsay file put` brings files back\n");
+  if (const auto files = std::erase_if(changes->all, &announces_file)) {
+    terminal.err("hearsay kv import: note: " +
+                 counted(files, "key announces a file, and is", "keys announce files, and are") +
+                 " left out; `hearsay file put` brings files back\n");
   }
   const auto deleted =
-      options.replace ? add_deletions(*client, *options.replace, changes->all) : Result<std::size_t>(0);
+      options.replace ? add_deletions(client, *options.replace, changes->all) : Result<std::size_t>(0);
   if (!deleted) return report(terminal, "kv import", deleted.error());
-  const auto done = write_changes(*client, changes->all, terminal);
+  const auto done = write_changes(client, changes->all, terminal);
   if (!done) return report(terminal, "kv import", done.error());
   const std::size_t values = changes->all.size() - done->outdated - *deleted;
-  if (options.json) {
-    terminal.out(http::pretty(json::object{{"values", values},
-                                           {"writes", done->writes},
-                                           {"expired", changes->expired},
-                                           {"deleted", *deleted},
-                                           {"outdated", done->outdated},
-                                           {"replaced", done->replaced}}) +
-                 "\n");
-    return kDone;
-  }
+  if (options.json)
+    return print_json(terminal, json::object{{"values", values},
+                                             {"writes", done->writes},
+                                             {"expired", changes->expired},
+                                             {"deleted", *deleted},
+                                             {"outdated", done->outdated},
+                                             {"replaced", done->replaced}});
   const auto also = [](std::size_t count, const char* one, const char* many) {
-    return count == 0 ? "" : "; " + counted(static_cast<std::int64_t>(count), one, many);
+    return count == 0 ? "" : "; " + counted(count, one, many);
   };
   terminal.out(
-      counted(static_cast<std::int64_t>(values), "value is written", "values are written") +
+      counted(values, "value is written", "values are written") +
       (done->writes > 1 ? ", in " + std::to_string(done->writes) + " writes" : "") +
       (changes->expired > 0 ? "; the time of " + std::to_string(changes->expired) + " more was over" : "") +
       also(*deleted, "key that was not among them is deleted", "keys that were not among them are deleted") +

@@ -1,15 +1,13 @@
 // `hearsay kv`: the shared configuration.
 #include <CLI/CLI.hpp>
 
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
-#include <boost/json/value_from.hpp>
 #include <filesystem>
 #include <iostream>
 #include <iterator>
 
-#include "agent/api/kv_views.h"
 #include "agent/text.h"
+#include "api/bytes.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/waiting.h"
@@ -17,7 +15,6 @@
 #include "cli/kv/copy.h"
 #include "cli/options.h"
 #include "hearsay/kv.h"
-#include "http/json.h"
 #include "http/message.h"
 #include "runtime/disk/file.h"
 
@@ -59,7 +56,7 @@ void add_write_options(CLI::App& app, KvOptions& options) {
   add_waiting_options(app, options.waiting, "until this many members are known to have it: 95%, all, or 7");
 }
 
-std::string key_target(const std::string& key) { return "/v1/kv/" + http::percent_encode(key); }
+using Changes = std::vector<api::KvChange>;
 
 // ---- get ----
 
@@ -68,19 +65,17 @@ void declare_kv_get(CLI::App& app, KvOptions& options) {
   add_key(app, options);
 }
 
-int run_kv_get(const KvOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv get", client.error());
+int run_kv_get(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   if (options.json) {
-    const auto found = client->call("GET", "/v1/kv?most=1&prefix=" + http::percent_encode(options.key));
+    const auto found = client.call(api::kListKv, {.prefix = options.key, .most = 1});
     if (!found) return report(terminal, "kv get", found.error());
-    const auto& entries = list_at(*found, "entries");
-    if (!entries.empty() && text_at(entries.front(), "key") == options.key) {
-      terminal.out(http::pretty(entries.front()) + "\n");
+    const auto& entries = found->entries;
+    if (!entries.empty() && entries.front().key == options.key) {
+      print_json(terminal, api::to_json(entries.front()));
       return kDone;
     }
   }
-  const auto answer = client->fetch({"GET", key_target(options.key), {}});
+  const auto answer = client.fetch(api::call_of(api::kGetKv, {options.key}));
   if (!answer) return report(terminal, "kv get", answer.error());
   print_value(terminal, answer->body);
   for (const auto& [name, value] : answer->fields) {
@@ -108,49 +103,45 @@ void declare_kv_put(CLI::App& app, KvOptions& options) {
 }
 
 // Sends the changes as one write. Errors: those of the agent.
-Result<json::value> send(const ApiClient& client, const KvOptions& options, json::array changes) {
-  if (options.if_version) {
-    for (auto& change : changes) change.get_object()["if_version"] = http::clean_text(*options.if_version);
+Result<Answer<api::KvWritten>> send(const ApiClient& client, const KvOptions& options, Changes changes) {
+  for (api::KvChange& change : changes) {
+    change.if_version = options.if_version;
+    if (!options.replaces.empty()) change.replaces = options.replaces;
   }
-  for (auto& change : changes) {
-    if (!options.replaces.empty()) change.get_object()["replaces"] = json::value_from(options.replaces);
-  }
-  json::object body{{"changes", std::move(changes)}};
-  const auto patience = put_waiting(body, options.waiting);
+  api::KvWrite body{std::move(changes)};
+  const auto patience = put_waiting(body.waiting, options.waiting);
   if (!patience) return Failure(patience.error());
-  return client.call("POST", "/v1/kv", json::serialize(body), *patience);
+  return client.call(api::kWriteKv, body, *patience);
 }
 
 // `done`: text for people, in addition to the version.
-int print_written(const std::string& command, const KvOptions& options, const json::value& answer,
+int print_written(const std::string& command, const KvOptions& options, const Answer<api::KvWritten>& answer,
                   const std::string& done, Terminal& terminal) {
   if (options.json) {
-    terminal.out(http::pretty(answer) + "\n");
+    print_json(terminal, answer.json);
   } else {
-    terminal.out(done + "version " + printable(text_at(answer, "version")) + "\n");
-    print_waiting(terminal, answer,
+    terminal.out(done + "version " + printable(answer.stamp.version) + "\n");
+    print_waiting(terminal, answer.wait,
                   {"held by ", "not known to have it: ", " more cannot have it: they run no hearsay, or 0.1"});
   }
-  return report_waiting(terminal, command, answer);
+  return report_waiting(terminal, command, answer.wait);
 }
 
-int write(const std::string& command, const KvOptions& options, json::array changes, const std::string& done,
-          Terminal& terminal) {
-  json::object ignored;
+int write(const ApiClient& client, const std::string& command, const KvOptions& options, Changes changes,
+          const std::string& done, Terminal& terminal) {
+  api::WaitFor ignored;
   if (const auto patience = put_waiting(ignored, options.waiting); !patience)
-    return wrong_usage(terminal, command, patience.error().cause, patience.error().cure);
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, command, client.error());
-  const auto answer = send(*client, options, std::move(changes));
+    return wrong_usage(terminal, command, patience.error());
+  const auto answer = send(client, options, std::move(changes));
   if (!answer) return report(terminal, command, answer.error());
   return print_written(command, options, *answer, done, terminal);
 }
 
 // Makes a key below `prefix` of each file below the directory. Follows links. Skips names that begin with "..",
 // which belong to `kv sync`.
-Result<json::array> changes_of_dir(const std::string& dir, const std::string& prefix) {
+Result<Changes> changes_of_dir(const std::string& dir, const std::string& prefix) {
   namespace fs = std::filesystem;
-  json::array changes;
+  Changes changes;
   std::error_code error;
   fs::recursive_directory_iterator at(dir, fs::directory_options::follow_directory_symlink, error);
   for (; !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
@@ -162,9 +153,7 @@ Result<json::array> changes_of_dir(const std::string& dir, const std::string& pr
     if (!at->is_regular_file(error)) continue;
     const auto value = disk::read_file(path);
     if (!value) return Failure(value.error());
-    json::object change{{"key", http::clean_text(prefix + path.substr(dir.size()))}};
-    agent::put_value(*value, change);
-    changes.push_back(std::move(change));
+    changes.push_back({prefix + path.substr(dir.size()), api::kv_value_of(*value)});
     if (changes.size() <= kKvChangesMax) continue;
     return fail(Errc::too_large,
                 dir + " has more than " + std::to_string(kKvChangesMax) + " files, too many for one write",
@@ -176,19 +165,18 @@ Result<json::array> changes_of_dir(const std::string& dir, const std::string& pr
   return changes;
 }
 
-int put_dir(const KvOptions& options, Terminal& terminal) {
+int put_dir(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   if (options.value || !options.file.empty())
     return wrong_usage(terminal, "kv put", "there is a directory and a value", "give one of the two");
   const auto with_slash = [](const std::string& path) { return path.ends_with('/') ? path : path + "/"; };
   auto changes = changes_of_dir(with_slash(options.dir), with_slash(options.key));
   if (!changes) return report(terminal, "kv put", changes.error());
-  const std::string done =
-      counted(static_cast<std::int64_t>(changes->size()), "key is written", "keys are written");
-  return write("kv put", options, *std::move(changes), done + ", ", terminal);
+  const std::string done = counted(changes->size(), "key is written", "keys are written");
+  return write(client, "kv put", options, *std::move(changes), done + ", ", terminal);
 }
 
-int run_kv_put(const KvOptions& options, Terminal& terminal) {
-  if (!options.dir.empty()) return put_dir(options, terminal);
+int run_kv_put(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
+  if (!options.dir.empty()) return put_dir(client, options, terminal);
   std::string value = options.value.value_or("-");
   std::string file = options.file;
   if (!file.empty() && options.value)
@@ -216,17 +204,16 @@ int run_kv_put(const KvOptions& options, Terminal& terminal) {
                          "an empty value is written with `hearsay kv put " + options.key + " \"\"`");
     }
   }
-  json::object change{{"key", http::clean_text(options.key)}};
-  agent::put_value(value, change);
+  api::KvChange change{options.key, api::kv_value_of(value)};
   if (options.ttl) {
     const auto ttl = agent::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::seconds(1)) {
       return wrong_usage(terminal, "kv put", "\"" + *options.ttl + "\" is not a valid time to live",
                          "write for example --ttl 1h, at least 1s");
     }
-    change["ttl_ms"] = *ttl / std::chrono::milliseconds(1);
+    change.ttl_ms = *ttl / std::chrono::milliseconds(1);
   }
-  return write("kv put", options, {std::move(change)}, "", terminal);
+  return write(client, "kv put", options, {std::move(change)}, "", terminal);
 }
 
 void declare_kv_delete(CLI::App& app, KvOptions& options) {
@@ -238,7 +225,7 @@ void declare_kv_delete(CLI::App& app, KvOptions& options) {
 }
 
 // Uses as few writes as possible.
-int delete_below(const KvOptions& options, Terminal& terminal) {
+int delete_below(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   if (options.below->empty()) {  // usually a shell variable that is not set
     return wrong_usage(terminal, "kv delete", "the prefix is empty, and all keys would be deleted",
                        "name those that shall go: --prefix app/");
@@ -247,29 +234,24 @@ int delete_below(const KvOptions& options, Terminal& terminal) {
     return wrong_usage(terminal, "kv delete", "--prefix cannot be combined with keys or versions",
                        "give one of the two");
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv delete", client.error());
   std::vector<std::string> keys;
-  const auto listed = each_entry(*client, *options.below, false,
-                                 [&](const json::value& entry) { keys.push_back(text_at(entry, "key")); });
+  const auto listed =
+      each_entry(client, *options.below, false, [&](const api::KvEntry& entry) { keys.push_back(entry.key); });
   if (!listed) return report(terminal, "kv delete", listed.error());
   if (options.dry_run || keys.empty()) {
-    if (options.json) {
-      terminal.out(http::pretty(json::object{{"keys", json::value_from(keys)}}) + "\n");
-      return kDone;
-    }
+    if (options.json) return print_json(terminal, json::object{{"keys", api::to_json(keys)}});
     for (const auto& key : keys) terminal.out(printable(key) + "\n");
-    terminal.out(counted(static_cast<std::int64_t>(keys.size()), "key", "keys") +
+    terminal.out(counted(keys.size(), "key", "keys") +
                  (keys.empty() ? " begin with " + printable(*options.below) : " would be deleted") + "\n");
     return kDone;
   }
-  json::value last;
+  Answer<api::KvWritten> last;
   for (std::size_t next = 0; next < keys.size();) {
-    json::array changes;
+    Changes changes;
     for (; next < keys.size() && changes.size() < kKvChangesMax; ++next)
-      changes.push_back(json::object{{"key", keys[next]}, {"delete", true}});
+      changes.push_back({.key = keys[next], .delete_ = true});
     const std::size_t before = next - changes.size();
-    auto answer = send(*client, options, std::move(changes));
+    auto answer = send(client, options, std::move(changes));
     if (!answer) {
       Error error = answer.error();
       error.cause += "; " + std::to_string(before) + " of " + std::to_string(keys.size()) + " keys are deleted";
@@ -277,20 +259,20 @@ int delete_below(const KvOptions& options, Terminal& terminal) {
     }
     last = *std::move(answer);
   }
-  const std::string done = counted(static_cast<std::int64_t>(keys.size()), "key is deleted", "keys are deleted");
+  const std::string done = counted(keys.size(), "key is deleted", "keys are deleted");
   return print_written("kv delete", options, last, done + ", ", terminal);
 }
 
-int run_kv_delete(const KvOptions& options, Terminal& terminal) {
-  if (options.below) return delete_below(options, terminal);
+int run_kv_delete(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
+  if (options.below) return delete_below(client, options, terminal);
   if (options.keys.empty())
     return wrong_usage(terminal, "kv delete", "no key is named", "`hearsay kv delete KEY`, or --prefix app/");
-  json::array changes;
+  Changes changes;
   for (const auto& key : options.keys) {
     if (options.dry_run) terminal.out(printable(key) + "\n");
-    changes.push_back(json::object{{"key", http::clean_text(key)}, {"delete", true}});
+    changes.push_back({.key = key, .delete_ = true});
   }
-  return options.dry_run ? kDone : write("kv delete", options, std::move(changes), "", terminal);
+  return options.dry_run ? kDone : write(client, "kv delete", options, std::move(changes), "", terminal);
 }
 
 // ---- list ----
@@ -301,24 +283,20 @@ void declare_kv_list(CLI::App& app, KvOptions& options) {
   app.add_flag("--keys", options.only_keys, "only the keys, each on a line");
 }
 
-int run_kv_list(const KvOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv list", client.error());
-  json::array all;
-  const auto listed = each_entry(*client, options.prefix, !options.only_keys,
-                                 [&](const json::value& entry) { all.push_back(entry); });
+int run_kv_list(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
+  std::vector<api::KvEntry> all;
+  const auto listed = each_entry(client, options.prefix, !options.only_keys,
+                                 [&](const api::KvEntry& entry) { all.push_back(entry); });
   if (!listed) return report(terminal, "kv list", listed.error());
-  if (options.json) {
-    terminal.out(http::pretty(json::object{{"entries", std::move(all)}}) + "\n");
-    return kDone;
-  }
+  if (options.json) return print_json(terminal, json::object{{"entries", api::to_json(all)}});
   Table table({"Key", "Value", "Written (UTC)", "Writer"});
   for (const auto& entry : all) {
-    const std::string key = printable(text_at(entry, "key"));
+    const std::string key = printable(entry.key);
     if (options.only_keys) {
       terminal.out(key + "\n");
     } else {
-      table.add({{key}, {short_value(entry)}, {second_of(entry)}, {printable(text_at(entry, "writer"))}});
+      table.add(
+          {{key}, {short_value(entry.content)}, {second_of(entry.stamp.written)}, {printable(entry.stamp.writer)}});
     }
   }
   if (!options.only_keys) terminal.out(table.render(terminal));
@@ -334,18 +312,18 @@ void declare_kv_watch(CLI::App& app, KvOptions& options) {
 
 int run_kv_watch(const KvOptions& options, Terminal& terminal) {
   KvCopy copy;
-  const auto show = [&](const json::value& change) {
-    if (options.json) return terminal.out(json::serialize(change) + "\n");
-    const std::string key = printable(text_at(change, "key"));
-    std::string line = at(change, "deleted").is_bool() ? key + terminal.paint(Style::dim, "  deleted")
-                                                       : key + " = " + short_value(change);
-    if (const auto skipped = number_at(change, "skipped"); skipped > 0)
+  const auto show = [&](const api::KvEntry& change) {
+    if (options.json) return terminal.out(api::serialize(change) + "\n");
+    const std::string key = printable(change.key);
+    std::string line =
+        change.deleted ? key + terminal.paint(Style::dim, "  deleted") : key + " = " + short_value(change.content);
+    if (const auto skipped = change.skipped; skipped > 0)
       line += terminal.paint(Style::dim, "  (" + std::to_string(skipped) + " changes before it went by unseen)");
     terminal.out(line + "\n");
   };
   const auto target = [&](bool) {
     copy.begin();
-    return watch_target(options.prefix);
+    return api::call_of(api::kListKv, {.prefix = options.prefix, .watch = true});
   };
   return follow(options,
                 {"kv watch", target,
@@ -367,66 +345,57 @@ void declare_kv_status(CLI::App& app, KvOptions& options) {
 }
 
 // Members that may not have it: "; missing: n4, n9".
-std::string missing_text(const json::value& holders) {
-  std::vector<std::string> names;
-  for (const auto& name : list_at(holders, "missing")) {
-    if (name.is_string()) names.push_back(printable(std::string_view(name.get_string())));
-  }
-  if (names.empty()) return "";
-  const auto& more = at(holders, "more");
-  return "; missing: " + listed(names) + (more.is_bool() && more.get_bool() ? " and others" : "");
+std::string missing_text(const api::WaitCounts& holders) {
+  if (holders.missing.empty()) return "";
+  return "; missing: " + printable(listed(holders.missing)) + (holders.more ? " and others" : "");
 }
 
-void print_store(Terminal& terminal, const json::value& answer) {
+void print_store(Terminal& terminal, const api::KvFigures& answer) {
   Table table({});
   const auto row = [&](const char* name, std::string text, Style style = Style::plain) {
     table.add({{std::string("  ") + name}, {std::move(text), style}});
   };
-  row("entries", std::to_string(number_at(answer, "entries")));
-  row("bytes", std::to_string(number_at(answer, "bytes")));
-  row("deleted keys", std::to_string(number_at(answer, "deleted")));
-  const std::string fault = text_at(answer, "fault");
-  const std::int64_t unsaved = number_at(answer, "unsaved");
+  row("entries", std::to_string(answer.entries));
+  row("bytes", std::to_string(answer.bytes));
+  row("deleted keys", std::to_string(answer.deleted));
+  const std::string& fault = answer.fault;
+  const auto unsaved = answer.unsaved;
   if (!fault.empty()) {
     row("disk", printable(fault), Style::bad);
   } else if (unsaved > 0) {
     row("disk", counted(unsaved, "entry is", "entries are") + " on the way");
   }
-  const auto clock = agent::to_number<std::int64_t>(text_at(answer, "clock_ms")).value_or(0);
+  const auto clock = agent::to_number<std::int64_t>(answer.clock_ms).value_or(0);
   if (clock != 0) {
     row("clock",
         agent::duration_text(std::chrono::milliseconds(std::abs(clock))) + (clock > 0 ? " ahead of" : " behind") +
             " most others': set it",
         Style::warn);
   }
-  if (const auto progress = number_at(answer, "progress"); progress > 0 && progress < 100)
+  if (const auto progress = answer.progress; progress > 0 && progress < 100)
     row("taking in", std::to_string(progress) + " % of another member's entries", Style::warn);
   terminal.out(table.render(terminal));
 }
 
-int run_kv_status(const KvOptions& options, Terminal& terminal) {
+int run_kv_status(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   const auto timeout = agent::parse_duration(options.timeout);
   if (!timeout || *timeout < std::chrono::milliseconds(1) || *timeout > std::chrono::minutes(10)) {
     return wrong_usage(terminal, "kv status", "\"" + options.timeout + "\" is not a valid timeout",
                        "write for example --timeout 5s, at most 10m");
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv status", client.error());
-  std::string target = "/v1/kv-status?timeout=" + agent::duration_text(*timeout);
-  if (!options.key.empty()) target += "&key=" + http::percent_encode(options.key);
-  const auto answer =
-      client->call("GET", target, {}, kPatience + std::chrono::duration_cast<std::chrono::milliseconds>(*timeout));
+  const api::KvStatusQuery query{if_given(options.key), timeout};
+  const auto answer = client.call(api::kGetKvStatus, query, kPatience + *timeout);
   if (!answer) return report(terminal, "kv status", answer.error());
-  const auto& holders = at(*answer, "holders");
-  const std::int64_t members = number_at(holders, "members");
-  const std::int64_t held = number_at(holders, "held");
-  const std::int64_t failed = number_at(*answer, "failed");
+  const auto holders = answer->holders.counts.value_or(api::WaitCounts{});
+  const auto members = holders.members;
+  const auto held = holders.held;
+  const auto failed = answer->failed;
   const bool all = held >= members && members > 0 && failed == 0;
   if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
+    print_json(terminal, answer->json);
   } else if (members == 0) {
-    const auto& error = at(holders, "error");
-    return report(terminal, "kv status", {Errc::unreachable, text_at(error, "cause"), text_at(error, "cure")});
+    const auto error = answer->holders.error.value_or(api::ErrorDetail{});
+    return report(terminal, "kv status", {Errc::unreachable, error.cause, error.cure});
   } else {
     const std::string of_all = std::to_string(held) + " of " + std::to_string(members) + " members";
     const std::string line = !options.key.empty() ? "this version is at " + of_all
@@ -441,19 +410,17 @@ int run_kv_status(const KvOptions& options, Terminal& terminal) {
                                           " not asked; `hearsay members` names " + (failed == 1 ? "it" : "them")) +
           "\n");
     }
-    if (const auto others = number_at(holders, "others"); others > 0)
+    if (const auto others = holders.others; others > 0)
       terminal.out(std::to_string(others) + " more cannot have it: they run no hearsay, or 0.1\n");
-    for (const json::value& refusal : list_at(*answer, "refused")) {
-      terminal.out(terminal.paint(Style::bad, printable(text_at(refusal, "member")) +
-                                                  " refuses the new version of " +
-                                                  printable(text_at(refusal, "why"))) +
+    for (const auto& refusal : answer->refused) {
+      terminal.out(terminal.paint(Style::bad, printable(refusal.member) + " refuses the new version of " +
+                                                  printable(refusal.why)) +
                    "\n");
     }
-    if (options.key.empty()) {
-      print_store(terminal, *answer);
-    } else {
-      terminal.out("written " + second_of(*answer) + " UTC by " + printable(text_at(*answer, "writer")) +
-                   ", version " + printable(text_at(*answer, "version")) + "\n");
+    if (answer->store) print_store(terminal, *answer->store);
+    if (const auto& entry = answer->entry) {
+      terminal.out("written " + second_of(entry->stamp.written) + " UTC by " + printable(entry->stamp.writer) +
+                   ", version " + printable(entry->stamp.version) + "\n");
     }
   }
   return all ? kDone : kUnmet;
@@ -464,24 +431,16 @@ void declare_kv_repair(CLI::App& app, KvOptions& options) {
   app.add_option("PEER", options.key, "the member to compare with; without it, any")->type_name("");
 }
 
-int run_kv_repair(const KvOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv repair", client.error());
-  const std::string body =
-      options.key.empty() ? "" : json::serialize(json::object{{"peer", http::clean_text(options.key)}});
-  const auto answer = client->call("POST", "/v1/kv-repair", body, kLong);
-  if (!answer) return report(terminal, "kv repair", answer.error());
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
-  const std::int64_t received = number_at(*answer, "received");
-  const std::int64_t sent = number_at(*answer, "sent");
-  const std::int64_t dropped = number_at(*answer, "dropped");
-  const std::int64_t not_signed = number_at(*answer, "not_signed");
-  const std::string peer = printable(text_at(*answer, "peer"));
+int run_kv_repair(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kRepairKv, {options.key}, kLong);
+  if (!answer || options.json) return error_or_json(terminal, "kv repair", answer);
+  const auto received = answer->received;
+  const auto sent = answer->sent;
+  const auto dropped = answer->dropped;
+  const auto not_signed = answer->not_signed;
+  const std::string peer = printable(answer->peer);
   std::string text = "nothing differs from " + peer + "\n";
-  const bool differs = at(*answer, "differs") == true;
+  const bool differs = answer->differs;
   if (differs || received + sent + dropped + not_signed > 0) {
     text = "compared with " + peer + ": " + counted(received, "entry", "entries") + " came, " +
            counted(sent, "entry", "entries") + " went there, " + std::to_string(dropped) + " had been deleted\n";
@@ -496,9 +455,9 @@ int run_kv_repair(const KvOptions& options, Terminal& terminal) {
             "; repeat the command, and if that stays while nobody writes, compare kv.signers, kv.bytes_max and the "
             "clocks of both\n";
   }
-  terminal.out(text + std::to_string(number_at(*answer, "bytes")) + " bytes, " +
-               counted(number_at(*answer, "round_trips"), "round trip", "round trips") + ", " +
-               std::to_string(number_at(*answer, "took_ms")) + " ms\n");
+  terminal.out(text + std::to_string(answer->bytes) + " bytes, " +
+               counted(answer->round_trips, "round trip", "round trips") + ", " + std::to_string(answer->took_ms) +
+               " ms\n");
   return kDone;
 }
 

@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
-#include <boost/json/value.hpp>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -39,19 +38,19 @@ class News {
     const auto target = [this, prefix = options.prefix](bool) {
       const std::lock_guard lock(mutex_);
       copy_.begin();
-      return watch_target(prefix);
+      return api::call_of(api::kListKv, {.prefix = prefix, .watch = true});
     };
     const auto take = [this, once = options.once, prefix = options.prefix](const http::Client::Event& event) {
       bool current = false;
       {
         const std::lock_guard lock(mutex_);
-        copy_.take(event, [&](const boost::json::value& change) {
-          auto& value = changes_[text_at(change, "key").substr(prefix.size())];
-          value = at(change, "deleted").is_bool() ? std::nullopt : std::optional(value_of(change));
+        copy_.take(event, [&](const api::KvEntry& change) {
+          auto& value = changes_[change.key.substr(prefix.size())];
+          value = change.deleted ? std::nullopt : std::optional(value_of(change.content));
         });
         current = copy_.is_current();
       }
-      if (current) tell();
+      if (current) wake();
       return !(current && once);
     };
     thread_ = std::thread([this, options, target, take, &terminal] {
@@ -60,7 +59,7 @@ class News {
         const std::lock_guard lock(mutex_);
         ended_ = status;
       }
-      tell();
+      wake();
     });
   }
   ~News() { thread_.join(); }
@@ -106,7 +105,7 @@ class News {
   }
 
  private:
-  void tell() const { ::eventfd_write(event_.get(), 1); }
+  void wake() const { ::eventfd_write(event_.get(), 1); }
 
   const console::Interrupts& interrupts_;
   net::Fd event_;
@@ -125,12 +124,12 @@ bool wait_until_complete(const SyncOptions& options, const console::Interrupts& 
   const auto end = std::chrono::steady_clock::now() + kCompleteMax;
   bool seeks = true;
   for (bool told = false; client && (seeks || std::chrono::steady_clock::now() < end);) {
-    const auto status = client->call("GET", "/v1/kv-status?timeout=1s");
+    const auto status = client->call(api::kGetKvStatus, {.timeout = std::chrono::seconds(1)});
     if (!status) return true;  // the stream will report the error
-    const auto& holders = at(*status, "holders");
-    const std::int64_t members = number_at(holders, "members");
-    seeks = members < 2 && !client->call("GET", "/v1/ready");
-    if (!seeks && number_at(holders, "held") >= std::min<std::int64_t>(2, members)) return true;
+    const auto holders = status->holders.counts.value_or(api::WaitCounts{});
+    const auto members = holders.members;
+    seeks = members < 2 && !client->call(api::kGetReadiness);
+    if (!seeks && holders.held >= std::min<std::uint64_t>(2, members)) return true;
     if (!std::exchange(told, true))
       terminal.err("hearsay kv sync: waiting until the agent has the whole configuration\n");
     if (interrupts.wait(kLookAgainMs)) return false;

@@ -11,7 +11,6 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/options.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -26,24 +25,26 @@ struct KvValuesOptions : ClientOptions {
   std::string since;
 };
 
-// The field with the time when this value was written, or when it expired.
-const char* time_field(const json::value& past) { return at(past, "ended").is_string() ? "ended" : "written"; }
+// When this value was written, or when it expired.
+const std::string& time_of(const api::KvPastValue& past) {
+  return past.ended.empty() ? past.stamp.written : past.ended;
+}
 
-Cell past_value(const json::value& past) {
-  if (at(past, "ended").is_string()) return {"(its time was over)", Style::dim};
-  if (at(past, "deleted").is_bool()) return {"(deleted)", Style::dim};
-  if (value_of(past).empty()) return {"(empty)", Style::dim};
-  return {short_value(past)};
+Cell past_value(const api::KvPastValue& past) {
+  if (!past.ended.empty()) return {"(its time was over)", Style::dim};
+  if (past.deleted) return {"(deleted)", Style::dim};
+  if (value_of(past.content).empty()) return {"(empty)", Style::dim};
+  return {short_value(past.content)};
 }
 
 // Prints only the value of this version, unchanged.
-int print_version(const std::string& command, const KvValuesOptions& options, const json::array& values,
-                  Terminal& terminal) {
+int print_version(const std::string& command, const KvValuesOptions& options,
+                  const std::vector<api::KvPastValue>& values, Terminal& terminal) {
   bool deleted = false;
   for (const auto& one : values) {
-    if (text_at(one, "version") != options.version || at(one, "ended").is_string()) continue;
-    if (!at(one, "deleted").is_bool()) {
-      print_value(terminal, value_of(one));
+    if (one.stamp.version != options.version || !one.ended.empty()) continue;
+    if (!one.deleted) {
+      print_value(terminal, value_of(one.content));
       return kDone;
     }
     deleted = true;
@@ -58,60 +59,49 @@ int print_version(const std::string& command, const KvValuesOptions& options, co
                  "`hearsay " + command + " " + options.key + "` lists them; other members may know more (--http)"});
 }
 
-int print_values(const std::string& command, const KvValuesOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, command, client.error());
-  const std::string path = command == "kv history" ? "/v1/kv-history/" : "/v1/kv-siblings/";
-  const auto answer = client->call("GET", path + http::percent_encode(options.key));
+template <class Route>
+int print_values(const ApiClient& client, const Route& route, const std::string& command,
+                 const KvValuesOptions& options, Terminal& terminal) {
+  const auto answer = client.call(route, {options.key});
   if (!answer) return report(terminal, command, answer.error());
-  const json::array& values = list_at(*answer, "values");
+  const auto values = api::from_json<api::KvHistory>(answer->json).values;  // siblings have these fields, too
   if (!options.version.empty()) return print_version(command, options, values, terminal);
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
+  if (options.json) return print_json(terminal, answer->json);
   Table table({"Written (UTC)", "Writer", "Value", "Version"});
   for (const auto& one : values)
-    table.add({{second_of(one, time_field(one))},
-               {printable(text_at(one, "writer"))},
+    table.add({{second_of(time_of(one))},
+               {printable(one.stamp.writer)},
                past_value(one),
-               {printable(text_at(one, "version"))}});
+               {printable(one.stamp.version)}});
   terminal.out(table.render(terminal));
   return kDone;
 }
 
 // Prints recent changes of all keys, the latest first.
-int print_changes(const KvValuesOptions& options, Terminal& terminal) {
+int print_changes(const ApiClient& client, const KvValuesOptions& options, Terminal& terminal) {
   const std::string ago = options.since.empty() ? "24h" : options.since;
   if (!agent::parse_duration(ago))
     return wrong_usage(terminal, "kv history", "\"" + ago + "\" is not a duration",
                        "write for example --since 12h");
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv history", client.error());
-  const std::string target = "/v1/kv-history?since=" + http::percent_encode(ago) +
-                             "&prefix=" + http::percent_encode(options.prefix) + "&after=";
   std::string since;
-  json::array keys;
+  std::vector<api::KvHistory> keys;
   for (std::optional<std::string> after = ""; after;) {
-    const auto answer = client->call("GET", target + http::percent_encode(*after));
+    const auto answer = client.call(api::kListKvHistory, {agent::parse_duration(ago), options.prefix, *after});
     if (!answer) return report(terminal, "kv history", answer.error());
-    if (since.empty()) since = text_at(*answer, "since");
-    for (const auto& key : list_at(*answer, "keys")) keys.push_back(key);
-    after = at(*answer, "after").is_string() ? std::optional(text_at(*answer, "after")) : std::nullopt;
+    if (since.empty()) since = answer->since;
+    for (const auto& key : answer->keys) keys.push_back(key);
+    after = answer->after;
   }
-  if (options.json) {
-    terminal.out(http::pretty(json::object{{"since", since}, {"keys", std::move(keys)}}) + "\n");
-    return kDone;
-  }
+  if (options.json) return print_json(terminal, api::to_json(api::KvHistories{since, keys}));
   std::multimap<std::string, std::vector<Cell>, std::greater<>> changes;
   for (const auto& key : keys) {
-    const json::array& values = list_at(key, "values");
+    const std::vector<api::KvPastValue>& values = key.values;
     for (std::size_t i = 0; i < values.size(); ++i) {
-      const std::string when = text_at(values[i], time_field(values[i]));
+      const std::string when = time_of(values[i]);
       if (when < since) continue;
-      changes.emplace(when, std::vector<Cell>{{second_of(values[i], time_field(values[i]))},
-                                              {printable(text_at(values[i], "writer"))},
-                                              {printable(text_at(key, "key"))},
+      changes.emplace(when, std::vector<Cell>{{second_of(time_of(values[i]))},
+                                              {printable(values[i].stamp.writer)},
+                                              {printable(key.key)},
                                               past_value(values[i]),
                                               i + 1 < values.size() ? past_value(values[i + 1]) : Cell{""}});
     }
@@ -138,32 +128,27 @@ void declare_kv_history(CLI::App& app, KvValuesOptions& options) {
       "To restore a value: hearsay kv history KEY --version VERSION | hearsay kv put KEY\n"
       "An agent remembers what it has seen; others may know more.");
 }
-int run_kv_history(const KvValuesOptions& options, Terminal& terminal) {
+int run_kv_history(const ApiClient& client, const KvValuesOptions& options, Terminal& terminal) {
   if (!options.key.empty() && !(options.since + options.prefix).empty()) {
     return wrong_usage(terminal, "kv history", "--since and --prefix are for all keys, and there is one",
                        "leave them out, or the key");
   }
   if (options.key.empty() && !options.version.empty())
     return wrong_usage(terminal, "kv history", "there is a version and no key", "name the key that had it");
-  return options.key.empty() ? print_changes(options, terminal) : print_values("kv history", options, terminal);
+  return options.key.empty() ? print_changes(client, options, terminal)
+                             : print_values(client, api::kGetKvHistory, "kv history", options, terminal);
 }
 
 // Prints all keys with several values.
-int list_siblings(const KvValuesOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "kv siblings", client.error());
-  json::array found;
-  const auto done = each_entry(*client, "", false, [&](const json::value& entry) {
-    if (number_at(entry, "siblings") > 0) found.push_back(entry);
+int list_siblings(const ApiClient& client, const KvValuesOptions& options, Terminal& terminal) {
+  std::vector<api::KvEntry> found;
+  const auto done = each_entry(client, "", false, [&](const api::KvEntry& entry) {
+    if (entry.siblings > 0) found.push_back(entry);
   });
   if (!done) return report(terminal, "kv siblings", done.error());
-  if (options.json) {
-    terminal.out(http::pretty(json::object{{"entries", std::move(found)}}) + "\n");
-    return kDone;
-  }
+  if (options.json) return print_json(terminal, json::object{{"entries", api::to_json(found)}});
   for (const auto& entry : found) {
-    terminal.out(printable(text_at(entry, "key")) + ": " + std::to_string(number_at(entry, "siblings") + 1) +
-                 " values\n");
+    terminal.out(printable(entry.key) + ": " + std::to_string(entry.siblings + 1) + " values\n");
   }
   if (found.empty()) terminal.out("no key has more than one value\n");
   return kDone;
@@ -175,8 +160,9 @@ void declare_kv_siblings(CLI::App& app, KvValuesOptions& options) {
       ->type_name("");
   app.add_option("--version", options.version, "print this value, and nothing else")->type_name("VERSION");
 }
-int run_kv_siblings(const KvValuesOptions& options, Terminal& terminal) {
-  return options.key.empty() ? list_siblings(options, terminal) : print_values("kv siblings", options, terminal);
+int run_kv_siblings(const ApiClient& client, const KvValuesOptions& options, Terminal& terminal) {
+  return options.key.empty() ? list_siblings(client, options, terminal)
+                             : print_values(client, api::kGetKvSiblings, "kv siblings", options, terminal);
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // `hearsay leader`: prints the leader and its address.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <thread>
 
@@ -58,49 +57,36 @@ void declare_leader(CLI::App& app, LeaderOptions& options) {
   app.footer("Exit status: 0 done, 1 failed, 2 wrong usage, 3 nobody leads now.");
 }
 
-std::string target_of(const LeaderOptions& options) { return "/v1/leader/" + http::percent_encode(options.name); }
-
-bool leads(const json::value& leader) {
-  const auto& flag = at(leader, "leads");
-  return flag.is_bool() && flag.get_bool();
-}
-
 // Says on standard error why voters do not vote: in the election of this name, or in all. Earlier versions of the
 // agent do not have the route.
-void tell_troubles(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
-  const auto answer = client.call("GET", "/v1/elections");
+void print_troubles(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kListElections);
   if (!answer) return;
-  for (const auto& election : list_at(*answer, "elections")) {
-    const std::string name = text_at(election, "name");
+  for (const auto& election : answer->elections) {
+    const std::string& name = election.name;
     if (!options.name.empty() && name != options.name) continue;
-    for (const auto& trouble : list_at(election, "troubles")) {
-      if (trouble.is_string()) terminal.err(printable(name + ": " + std::string(trouble.get_string())) + "\n");
-    }
+    for (const auto& trouble : election.troubles) terminal.err(printable(name + ": " + trouble) + "\n");
   }
 }
 
 int list(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
-  const auto answer = client.call("GET", "/v1/leader");
-  if (!answer) return report(terminal, "leader", answer.error());
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
+  const auto answer = client.call(api::kListLeaders);
+  if (!answer || options.json) return error_or_json(terminal, "leader", answer);
   Table table({"Name", "Leader", "Epoch", "State", "Says"});
-  for (const auto& leader : list_at(*answer, "leaders")) {
-    const Style style = leads(leader) ? Style::plain : Style::bad;
-    table.add({{printable(text_at(leader, "name"))},
-               {printable(text_at(leader, "address"))},
-               {std::to_string(number_at(leader, "epoch"))},
-               {text_at(leader, "state"), style},
-               {printable(text_at(leader, "member"))}});
+  for (const auto& leader : answer->leaders) {
+    const Style style = leader.leads ? Style::plain : Style::bad;
+    table.add({{printable(leader.latest.name)},
+               {printable(leader.latest.address)},
+               {std::to_string(leader.latest.epoch)},
+               {leader.latest.state, style},
+               {printable(leader.latest.member)}});
   }
   terminal.out(table.render(terminal));
-  tell_troubles(client, options, terminal);
+  print_troubles(client, options, terminal);
   return kDone;
 }
 
-int tell_history(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+int print_history(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   const auto notes = read_leader_history(client, options.name);
   if (!notes) return report(terminal, "leader", notes.error());
   json::array history;
@@ -115,72 +101,63 @@ int tell_history(const ApiClient& client, const LeaderOptions& options, Terminal
   return kDone;
 }
 
-int say(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
-  json::object body{{"epoch", options.epoch}, {"address", http::clean_text(options.take)}};
+int announce(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  api::LeaderClaim body{options.name, options.epoch, options.take};
   if (!options.lasts.empty()) {
     const auto lasts = agent::parse_duration(options.lasts);
-    if (!lasts || *lasts < std::chrono::milliseconds(1)) {
-      report(terminal, "leader",
-             {Errc::invalid_argument, "\"" + options.lasts + "\" is not a valid duration",
-              "write for example --lasts 10s"});
-      return kUsage;
-    }
-    body["lasts_ms"] = *lasts / std::chrono::milliseconds(1);
+    if (!lasts || *lasts < std::chrono::milliseconds(1))
+      return wrong_usage(terminal, "leader", "\"" + options.lasts + "\" is not a valid duration",
+                         "write for example --lasts 10s");
+    body.lasts_ms = *lasts / std::chrono::milliseconds(1);
   }
-  const auto answer = options.resign
-                          ? client.call("DELETE", target_of(options) + "?epoch=" + std::to_string(options.epoch))
-                          : client.call("PUT", target_of(options), json::serialize(body));
-  if (!answer) return report(terminal, "leader", answer.error());
-  if (options.json) terminal.out(http::pretty(*answer) + "\n");
-  return kDone;
+  const auto end = [&](const auto& answer) {
+    return !answer || options.json ? error_or_json(terminal, "leader", answer) : kDone;
+  };
+  return options.resign ? end(client.call(api::kResignLeader, {options.name, options.epoch}))
+                        : end(client.call(api::kAnnounceLeader, body));
 }
 
 // There is no leader now, or still the unwanted one.
-int none(Terminal& terminal, const LeaderOptions& options, const Result<json::value>& last) {
+int report_no_leader(Terminal& terminal, const LeaderOptions& options, const Result<Answer<api::Leader>>& last) {
   Error error = last ? Error{Errc::not_found, "nobody leads " + options.name + " now", "--wait waits for a leader"}
                      : last.error();
-  if (last && leads(*last)) {
-    error = {Errc::timed_out, "still " + text_at(*last, "address") + " leads " + options.name,
+  if (last && last->leads) {
+    error = {Errc::timed_out, "still " + last->latest.address + " leads " + options.name,
              "--timeout waits for longer"};
   } else if (last) {
-    error.cause += "; the last one was " + text_at(*last, "address") + ", epoch " +
-                   std::to_string(number_at(*last, "epoch")) + ": " + text_at(*last, "state");
+    error.cause += "; the last one was " + last->latest.address + ", epoch " + std::to_string(last->latest.epoch) +
+                   ": " + last->latest.state;
   }
   const bool known = last || last.error().code == Errc::not_found;
   const int status = report(terminal, "leader", error);
   return known ? kUnmet : status;
 }
 
-int run_leader(const LeaderOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "leader", client.error());
-  if (options.history) return tell_history(*client, options, terminal);
+int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
+  if (options.history) return print_history(client, options, terminal);
   if (options.name.empty()) {
-    if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(*client, options, terminal);
+    if (!options.wait && options.other_than.empty() && options.epoch == 0) return list(client, options, terminal);
     report(terminal, "leader", {Errc::invalid_argument, "no election is named", "write hearsay leader NAME ..."});
     return kUsage;
   }
-  if (!options.take.empty() || options.resign) return say(*client, options, terminal);
+  if (!options.take.empty() || options.resign) return announce(client, options, terminal);
   const auto timeout = agent::parse_duration(options.timeout);
-  if (!timeout || *timeout > std::chrono::hours(24 * 365)) {
-    report(terminal, "leader",
-           {Errc::invalid_argument, "\"" + options.timeout + "\" is not a valid timeout",
-            "write for example --timeout 30s"});
-    return kUsage;
-  }
+  if (!timeout || *timeout > std::chrono::hours(24 * 365))
+    return wrong_usage(terminal, "leader", "\"" + options.timeout + "\" is not a valid timeout",
+                       "write for example --timeout 30s");
   const auto end = steady_clock::now() + *timeout;
   for (;;) {
-    const auto answer = client->call("GET", target_of(options));
-    const bool found = answer && leads(*answer) && text_at(*answer, "address") != options.other_than;
+    const auto answer = client.call(api::kGetLeader, {options.name});
+    const bool found = answer && answer->leads && answer->latest.address != options.other_than;
     if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
-      if (answer && options.json) terminal.out(http::pretty(*answer) + "\n");
+      if (answer && options.json) print_json(terminal, answer->json);
       if (answer || answer.error().code == Errc::not_found) {
-        tell_troubles(*client, options, terminal);
-        if (const std::string status = found ? "" : read_leader_status(*client, options.name); !status.empty())
+        print_troubles(client, options, terminal);
+        if (const std::string status = found ? "" : read_leader_status(client, options.name); !status.empty())
           terminal.err(printable(options.name + ": " + status) + "\n");
       }
-      if (!found) return none(terminal, options, answer);
-      if (!options.json) terminal.out(printable(text_at(*answer, "address")) + "\n");
+      if (!found) return report_no_leader(terminal, options, answer);
+      if (!options.json) terminal.out(printable(answer->latest.address) + "\n");
       return kDone;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));

@@ -20,17 +20,16 @@ constexpr std::chrono::seconds kNotesPatience{3};
 
 Result<std::vector<LeaderNote>> read_leader_history(const ApiClient& client, const std::string& name) {
   const std::string prefix = std::string(kNotesFolder) + (name.empty() ? "" : name + std::string(kHistoryFolder));
-  const auto answer =
-      client.call("GET", "/v1/kv?most=10000&prefix=" + http::percent_encode(prefix), {}, kNotesPatience);
+  const auto answer = client.call(api::kListKv, {.prefix = prefix, .most = 10'000}, kNotesPatience);
   if (!answer) return Failure(answer.error());
   std::vector<LeaderNote> notes;
-  for (const auto& entry : list_at(*answer, "entries")) {
-    const std::string key = text_at(entry, "key");
+  for (const auto& entry : answer->entries) {
+    const std::string& key = entry.key;
     const std::size_t end = key.find('/', kNotesFolder.size());
     if (end == std::string::npos || key.compare(end, kHistoryFolder.size(), kHistoryFolder) != 0) continue;
     if (const auto epoch = agent::to_number<std::uint64_t>(key.substr(end + kHistoryFolder.size())))
       notes.push_back(
-          {key.substr(kNotesFolder.size(), end - kNotesFolder.size()), *epoch, text_at(entry, "value")});
+          {key.substr(kNotesFolder.size(), end - kNotesFolder.size()), *epoch, entry.content.value.value_or("")});
   }
   std::ranges::sort(notes, {}, [](const LeaderNote& note) { return std::tie(note.name, note.epoch); });
   return notes;
@@ -38,10 +37,10 @@ Result<std::vector<LeaderNote>> read_leader_history(const ApiClient& client, con
 
 std::string read_leader_status(const ApiClient& client, const std::string& name) {
   const std::string key = std::string(kNotesFolder) + name + "/status";
-  const auto answer = client.call("GET", "/v1/kv?most=1&prefix=" + http::percent_encode(key), {}, kNotesPatience);
+  const auto answer = client.call(api::kListKv, {.prefix = key, .most = 1}, kNotesPatience);
   if (!answer) return "";
-  const auto& entries = list_at(*answer, "entries");
-  return !entries.empty() && text_at(entries.front(), "key") == key ? text_at(entries.front(), "value") : "";
+  const auto& entries = answer->entries;
+  return !entries.empty() && entries.front().key == key ? entries.front().content.value.value_or("") : "";
 }
 
 bool mentions(const LeaderNote& note, const std::string& member) {

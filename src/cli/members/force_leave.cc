@@ -1,6 +1,5 @@
 // `hearsay force-leave`: declares failed members as left.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
@@ -14,51 +13,45 @@ namespace {
 namespace json = boost::json;
 
 struct ForceLeaveOptions : ClientOptions {
-  MemberFilter who;
+  std::string name;
+  std::string zone;
+  std::vector<std::string> tags;
   bool prune = false;
   bool dry_run = false;
 };
 
 void declare_force_leave(CLI::App& app, ForceLeaveOptions& options) {
   add_client_options(app, options);
-  app.add_option("NAME", options.who.name,
+  app.add_option("NAME", options.name,
                  "a member that failed and will not return; * and ? stand for any text, to select all failed "
                  "members that match")
       ->type_name("");
-  repeatable(
-      app.add_option("--tag", options.who.tags, "all failed ones with this tag; * and ? as above; repeatable"),
-      "KEY=PATTERN");
-  app.add_option("--zone", options.who.zone, "all failed ones of this zone; all of its members if it is cut off")
+  repeatable(app.add_option("--tag", options.tags, "all failed ones with this tag; * and ? as above; repeatable"),
+             "KEY=PATTERN");
+  app.add_option("--zone", options.zone, "all failed ones of this zone; all of its members if it is cut off")
       ->type_name("NAME");
   app.add_flag("--prune", options.prune, "forget them at once, everywhere");
   app.add_flag("--dry-run", options.dry_run, "only list the members that would be affected");
 }
 
-int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
-  if (options.who.name.empty() && options.who.tags.empty() && options.who.zone.empty()) {
-    report(terminal, "force-leave", {Errc::invalid_argument, "which member?", "write: hearsay force-leave NAME"});
-    return kUsage;
-  }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "force-leave", client.error());
-  std::vector<std::string> names{options.who.name};
+int run_force_leave(const ApiClient& client, const ForceLeaveOptions& options, Terminal& terminal) {
+  if (options.name.empty() && options.tags.empty() && options.zone.empty())
+    return wrong_usage(terminal, "force-leave", "which member?", "write: hearsay force-leave NAME");
+  std::vector<std::string> names{options.name};
   // A single name is passed on unchanged, so that the agent can say why it refuses.
-  if (options.dry_run || !options.who.tags.empty() || !options.who.zone.empty() ||
-      options.who.name.find_first_of("*?") != std::string::npos) {
-    MemberFilter failed = options.who;
-    failed.status = {"failed"};
-    if (!options.who.zone.empty()) failed.status.emplace_back("unreachable");
-    const auto answer = client->call("GET", members_target(failed));
+  if (options.dry_run || !options.tags.empty() || !options.zone.empty() ||
+      options.name.find_first_of("*?") != std::string::npos) {
+    api::MemberFilter failed{{"failed"}, if_given(options.name), if_given(options.zone), options.tags};
+    if (!options.zone.empty()) failed.status.emplace_back("unreachable");
+    const auto answer = client.call(api::kListMembers, failed);
     if (!answer) return report(terminal, "force-leave", answer.error());
     names.clear();
-    if (const auto& members = at(*answer, "members"); members.is_array()) {
-      for (const auto& member : members.get_array()) names.push_back(text_at(member, "name"));
-    }
-    if (names.empty() && !options.who.zone.empty()) {
-      return report(terminal, "force-leave",
-                    {Errc::not_found,
-                     "no member of zone " + options.who.zone + " has failed or is unreachable; nothing was done",
-                     "`hearsay zones` shows the zones, and which are cut off"});
+    for (const auto& member : answer->members) names.push_back(member.name);
+    if (names.empty() && !options.zone.empty()) {
+      return report(
+          terminal, "force-leave",
+          {Errc::not_found, "no member of zone " + options.zone + " has failed or is unreachable; nothing was done",
+           "`hearsay zones` shows the zones, and which are cut off"});
     }
     if (names.empty()) {
       return report(terminal, "force-leave",
@@ -70,8 +63,7 @@ int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
   json::array done;
   for (const std::string& name : names) {
     if (!options.dry_run) {
-      const json::object body{{"name", http::clean_text(name)}, {"prune", options.prune}};
-      const auto answer = client->call("POST", "/v1/force-leave", json::serialize(body));
+      const auto answer = client.call(api::kForceLeave, {name, options.prune});
       if (!answer) {
         status = report(terminal, "force-leave", answer.error());
         continue;
@@ -85,7 +77,7 @@ int run_force_leave(const ForceLeaveOptions& options, Terminal& terminal) {
     terminal.out(printable(name) + what + "\n");
   }
   if (options.json && !done.empty()) {
-    terminal.out(http::pretty(json::object{{"left", !options.dry_run}, {"members", std::move(done)}}) + "\n");
+    print_json(terminal, json::object{{"left", !options.dry_run}, {"members", std::move(done)}});
   }
   return status;
 }

@@ -1,10 +1,7 @@
 // `hearsay leave`: makes an agent leave its cluster and end.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <thread>
 
-#include "agent/api/views.h"
 #include "agent/checks/local_services.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
@@ -36,26 +33,19 @@ void wait_for(Duration patience, Terminal& terminal) {
   }
 }
 
-int run_leave(const LeaveOptions& options, Terminal& terminal) {
+int run_leave(const ApiClient& client, const LeaveOptions& options, Terminal& terminal) {
   const auto drain = agent::parse_duration(options.drain);
-  if (!drain || *drain < Duration{} || *drain > std::chrono::hours(24)) {
-    report(terminal, "leave",
-           {Errc::invalid_argument, "\"" + options.drain + "\" is not a valid drain time",
-            "write for example --drain 30s"});
-    return kUsage;
-  }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "leave", client.error());
+  if (!drain || *drain < Duration{} || *drain > std::chrono::hours(24))
+    return wrong_usage(terminal, "leave", "\"" + options.drain + "\" is not a valid drain time",
+                       "write for example --drain 30s");
   if (*drain > Duration{}) {
-    const auto drained = client->call(
-        "PATCH", "/v1/instances",
-        boost::json::serialize(boost::json::object{{"maintenance", agent::text_view(agent::kDrains)}}));
+    const auto drained = client.call(api::kSetMemberMaintenance, {std::string(agent::kDrains)});
     if (!drained) return report(terminal, "leave", drained.error());
     wait_for(*drain, terminal);
   }
-  const auto answer = client->call("POST", "/v1/leave", {}, kLong);
+  const auto answer = client.call(api::kLeave, {}, kLong);
   if (!answer) return report(terminal, "leave", answer.error());
-  terminal.out(options.json ? http::pretty(*answer) + "\n" : "left the cluster; the agent is exiting\n");
+  terminal.out(options.json ? http::pretty(answer->json) + "\n" : "left the cluster; the agent is exiting\n");
   return kDone;
 }
 

@@ -9,7 +9,6 @@
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/overview/text.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -18,7 +17,10 @@ namespace {
 namespace json = boost::json;
 
 struct MembersOptions : ClientOptions {
-  MemberFilter who;
+  std::vector<std::string> status;
+  std::string name;
+  std::string zone;
+  std::vector<std::string> tags;
   std::vector<std::string> columns;  // keys of the members' published values
   std::vector<std::string> where;    // KEY=PATTERN
   bool detailed = false;
@@ -27,18 +29,18 @@ struct MembersOptions : ClientOptions {
 
 void declare_members(CLI::App& app, MembersOptions& options) {
   add_client_options(app, options);
-  app.add_option("--status", options.who.status,
+  app.add_option("--status", options.status,
                  "only these: alive, suspect, leaving, left, failed, unreachable; for a balancer alive,suspect")
       ->type_name("STATUS")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--name", options.who.name,
+  app.add_option("--name", options.name,
                  "only names that match; * and ? stand for any text, and ^web[0-9]$ is a regular expression")
       ->type_name("PATTERN");
-  app.add_option("--zone", options.who.zone, "only members of this zone")->type_name("PATTERN");
+  app.add_option("--zone", options.zone, "only members of this zone")->type_name("PATTERN");
   repeatable(
       app.add_option(
-          "--tag", options.who.tags,
+          "--tag", options.tags,
           "only with this tag; * and ? stand for any text, and ^web[0-9]$ is a regular expression; repeatable"),
       "KEY=PATTERN");
   app.add_option("--state", options.columns, "show these keys of the members' own states as columns")
@@ -55,10 +57,8 @@ void declare_members(CLI::App& app, MembersOptions& options) {
       ->excludes("--status", "--name", "--zone", "--tag");
 }
 
-std::string versions_text(const json::value& member, std::string_view key) {
-  const auto& v = at(member, key);
-  return std::to_string(number_at(v, "version")) + " (" + std::to_string(number_at(v, "min")) + " to " +
-         std::to_string(number_at(v, "max")) + ")";
+std::string versions_text(const api::ProtocolVersions& v) {
+  return std::to_string(v.version) + " (" + std::to_string(v.min) + " to " + std::to_string(v.max) + ")";
 }
 
 // A published value may be a hundred kilobytes long, and would widen every line of the table.
@@ -70,8 +70,11 @@ std::string short_value(const std::string& value) {
   return printable(value.substr(0, end)) + "... (" + std::to_string(value.size()) + " bytes)";
 }
 
-// Adds the published values as "state", and removes members without the required ones.
-std::optional<Error> add_states(const ApiClient& client, const MembersOptions& options, json::array& members) {
+using Published = std::map<std::string, Tags>;  // by member
+
+// Fetches the published values that the options name, and removes members without the required ones.
+std::optional<Error> fetch_states(const ApiClient& client, const MembersOptions& options,
+                                  std::vector<api::Member>& members, Published& states) {
   std::vector<std::pair<std::string, std::string>> wanted;
   std::vector<std::string> keys = options.columns;
   for (const auto& pair : options.where) {
@@ -84,69 +87,50 @@ std::optional<Error> add_states(const ApiClient& client, const MembersOptions& o
     keys.push_back(wanted.back().first);
   }
   if (keys.empty()) return std::nullopt;
-  std::string target = "/v1/state";
-  for (const auto& key : keys) target += (&key == &keys[0] ? "?key=" : "&key=") + http::percent_encode(key);
-  const auto answer = client.call("GET", target);
+  const auto answer = client.call(api::kListStates, {keys});
   if (!answer) return answer.error();
-  std::map<std::string, json::object> states;
-  if (at(*answer, "states").is_array()) {
-    for (const auto& state : at(*answer, "states").get_array()) {
-      json::object& said = states[text_at(state, "member")];
-      if (!at(state, "keys").is_object()) continue;
-      for (const auto& entry : at(state, "keys").get_object()) said[entry.key()] = text_at(entry.value(), "value");
-    }
+  for (const api::State& state : answer->states) {
+    for (const auto& [key, item] : state.keys) states[state.member][key] = item.value;
   }
-  json::array kept;
-  for (auto& member : members) {
-    json::value said = states[text_at(member, "name")];
-    const bool suits = std::all_of(wanted.begin(), wanted.end(), [&](const auto& one) {
-      return at(said, one.first).is_string() && base::matches(one.second, text_at(said, one.first));
+  std::erase_if(members, [&](const api::Member& member) {
+    const Tags& said = states[member.name];
+    return !std::ranges::all_of(wanted, [&](const auto& one) {
+      return said.contains(one.first) && base::matches(one.second, said.at(one.first));
     });
-    if (!suits) continue;
-    member.as_object()["state"] = std::move(said);
-    kept.push_back(std::move(member));
-  }
-  members = std::move(kept);
+  });
   return std::nullopt;
 }
 
-std::string differences_text(const json::value& view) {
-  const auto standing = [](const json::value& difference, const char* side) {
-    return at(difference, side).is_null() ? "unknown" : printable(text_at(difference, side));
-  };
-  std::string out = at(view, "more") == true ? "\nit knows more members than fit its answer\n" : "\n";
-  for (const auto& one : list_at(view, "differences")) {
-    out += printable(text_at(one, "member")) + " is " + standing(one, "there") + " there, and " +
-           standing(one, "here") + " here\n";
+std::string differences_text(const api::View& view) {
+  std::string out = view.more ? "\nit knows more members than fit its answer\n" : "\n";
+  for (const auto& one : view.differences) {
+    out += printable(one.member) + " is " + printable(one.there.value_or("unknown")) + " there, and " +
+           printable(one.here.value_or("unknown")) + " here\n";
   }
-  return list_at(view, "differences").empty() ? out + "this agent sees the same\n" : out;
+  return view.differences.empty() ? out + "this agent sees the same\n" : out;
 }
 
-int run_members(const MembersOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "members", client.error());
-  auto answer = client->call("GET", options.seen_by.empty() ? members_target(options.who)
-                                                            : "/v1/views/" + http::percent_encode(options.seen_by));
-  if (!answer) return report(terminal, "members", answer.error());
-  json::array members = at(*answer, "members").is_array() ? at(*answer, "members").get_array() : json::array();
-  std::stable_sort(members.begin(), members.end(), [](const json::value& a, const json::value& b) {
-    return text_at(a, "name") < text_at(b, "name");
-  });
+// `out`: the other fields for --format json.
+int print_member_list(const ApiClient& client, const MembersOptions& options, std::vector<api::Member> members,
+                      json::object out, Terminal& terminal) {
+  std::ranges::stable_sort(members, {}, &api::Member::name);
+  Published states;
   const bool had_members = !members.empty();
-  if (const auto fault = add_states(*client, options, members)) {
+  if (const auto fault = fetch_states(client, options, members, states)) {
     report(terminal, "members", *fault);
     return fault->code == Errc::invalid_argument ? kUsage : kFailed;
   }
-  print_notes(terminal, *answer);
   if (members.empty() && had_members)
     terminal.err("no member has published such values; in --where, only * and ? stand for other text\n");
-  if (members.empty() && !options.who.zone.empty())
-    terminal.err("no such member in zone " + printable(options.who.zone) + "; `hearsay zones` lists the zones\n");
+  if (members.empty() && !options.zone.empty())
+    terminal.err("no such member in zone " + printable(options.zone) + "; `hearsay zones` lists the zones\n");
   if (options.json) {
-    json::object out = options.seen_by.empty() || !answer->is_object() ? json::object() : answer->get_object();
-    out["members"] = std::move(members);
-    terminal.out(http::pretty(out) + "\n");
-    return kDone;
+    json::array& rows = out["members"].emplace_array();
+    for (const api::Member& member : members) {
+      rows.push_back(api::to_json(member));
+      if (states.contains(member.name)) rows.back().get_object()["state"] = api::to_json(states[member.name]);
+    }
+    return print_json(terminal, out);
   }
   std::vector<std::string> head{"Name", "Address", "Status", "Since"};
   if (options.detailed) head.insert(head.end(), {"Incarnation", "Last contact", "memberlist", "Serf"});
@@ -154,25 +138,40 @@ int run_members(const MembersOptions& options, Terminal& terminal) {
   head.emplace_back("Tags");
   Table table(head);
   for (const auto& member : members) {
-    const bool self = at(member, "self").is_bool() && at(member, "self").get_bool();
-    std::vector<Cell> row{{printable(text_at(member, "name")), self ? Style::bold : Style::plain},
-                          {printable(text_at(member, "addr"))},
+    const bool self = member.self;
+    std::vector<Cell> row{{printable(member.name), self ? Style::bold : Style::plain},
+                          {printable(member.addr)},
                           status_cell(member),
-                          {age_text(at(member, "status_age_ms"))}};
-    if (const auto& age = at(member, "unreachable_age_ms"); !age.is_null()) row[3] = {age_text(age)};
+                          {age_text(member.status_age_ms)}};
+    if (const auto& age = member.unreachable_age_ms; age) row[3] = {age_text(age)};
     if (options.detailed) {
-      row.push_back({std::to_string(number_at(member, "incarnation"))});
-      row.push_back({self ? "self" : age_text(at(member, "last_contact_age_ms"))});
-      row.push_back({versions_text(member, "protocol")});
-      row.push_back({versions_text(member, "delegate")});
+      row.push_back({std::to_string(member.incarnation)});
+      row.push_back({self ? "self" : age_text(member.last_contact_age_ms)});
+      row.push_back({versions_text(member.protocol)});
+      row.push_back({versions_text(member.delegate)});
     }
-    for (const auto& key : options.columns) row.push_back({short_value(text_at(at(member, "state"), key))});
-    row.push_back({tags_text(at(member, "tags"))});
+    for (const auto& key : options.columns) row.push_back({short_value(states[member.name][key])});
+    row.push_back({tags_text(member.tags)});
     table.add(std::move(row));
   }
   terminal.out(table.render(terminal));
-  if (!options.seen_by.empty()) terminal.out(differences_text(*answer));
   return kDone;
+}
+
+int run_members(const ApiClient& client, const MembersOptions& options, Terminal& terminal) {
+  if (options.seen_by.empty()) {
+    const auto answer = client.call(api::kListMembers,
+                                    {options.status, if_given(options.name), if_given(options.zone), options.tags});
+    if (!answer) return report(terminal, "members", answer.error());
+    print_notes(terminal, answer->notes);
+    return print_member_list(client, options, answer->members, {}, terminal);
+  }
+  const auto view = client.call(api::kGetView, {options.seen_by});
+  if (!view) return report(terminal, "members", view.error());
+  const int status =
+      print_member_list(client, options, view->members, api::to_json<api::View>(*view).get_object(), terminal);
+  if (status == kDone && !options.json) terminal.out(differences_text(*view));
+  return status;
 }
 
 }  // namespace

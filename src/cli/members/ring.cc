@@ -1,13 +1,11 @@
 // `hearsay ring owners` and `hearsay ring status`: the owners of a key, and each member's share.
 #include <CLI/CLI.hpp>
-#include <boost/json/value.hpp>
 #include <cmath>
 #include <cstdio>
 
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -44,32 +42,20 @@ void declare_ring_owners(CLI::App& app, RingOptions& options) {
   declare_ring(app, options);
 }
 
-std::string ring_target(const std::string& path, const RingOptions& options) {
-  std::string target = "/v1/ring/" + path + "?replicas=" + std::to_string(options.replicas) +
-                       "&slots=" + std::to_string(options.slots) + "&tokens=" + std::to_string(options.tokens) +
-                       "&zone_tag=" + http::percent_encode(options.zone_tag) +
-                       "&rack_tag=" + http::percent_encode(options.rack_tag);
-  for (const std::string& tag : options.tags) target += "&tag=" + http::percent_encode(tag);
-  return target;
+api::RingQuery ring_query(const RingOptions& options, const std::optional<std::string>& key) {
+  return {key, options.replicas, options.slots, options.tokens, options.tags, options.zone_tag, options.rack_tag};
 }
 
-int run_ring_owners(const RingOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "ring owners", client.error());
-  const auto answer =
-      client->call("GET", ring_target("owners", options) + "&key=" + http::percent_encode(options.key));
-  if (!answer) return report(terminal, "ring owners", answer.error());
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
+int run_ring_owners(const ApiClient& client, const RingOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kGetOwners, ring_query(options, options.key));
+  if (!answer || options.json) return error_or_json(terminal, "ring owners", answer);
   Table table({"Name", "Address", "Status", "In place of"});
-  for (const auto& owner : list_at(*answer, "owners")) {
-    const std::string status = printable(text_at(owner, "status"));
-    table.add({{printable(text_at(owner, "name"))},
-               {printable(text_at(owner, "addr"))},
+  for (const auto& owner : answer->owners) {
+    const std::string status = printable(owner.status);
+    table.add({{printable(owner.name)},
+               {printable(owner.addr)},
                {status, style_of(status)},
-               {or_dash(text_at(owner, "in_place_of"))}});
+               {or_dash(owner.in_place_of)}});
   }
   terminal.out(table.render(terminal));
   return kDone;
@@ -82,33 +68,26 @@ std::string percent_text(double part, const char* format = "%.1f %%") {
   return text;
 }
 
-int run_ring_status(const RingOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "ring status", client.error());
-  const auto answer = client->call("GET", ring_target("status", options));
-  if (!answer) return report(terminal, "ring status", answer.error());
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
+int run_ring_status(const ApiClient& client, const RingOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kGetRingStatus, ring_query(options, std::nullopt));
+  if (!answer || options.json) return error_or_json(terminal, "ring status", answer);
   Table table({"Name", "Status", "Weight", "Due", "Owns", "Off by", "Answers for"});
   std::string notes;
-  for (const auto& member : list_at(*answer, "members")) {
-    const std::string name = printable(text_at(member, "name"));
-    const std::string status = printable(text_at(member, "status"));
-    const double due = real_at(member, "due");
-    const double owns = real_at(member, "owns");
+  for (const auto& member : answer->members) {
+    const std::string name = printable(member.name);
+    const std::string status = printable(member.status);
+    const double due = member.due;
+    const double owns = member.owns;
     char weight[32];
-    std::snprintf(weight, sizeof weight, "%g", real_at(member, "weight"));
+    std::snprintf(weight, sizeof weight, "%g", member.weight);
     table.add({{name},
                {status, style_of(status)},
                {weight},
                {percent_text(due)},
                {percent_text(owns)},
                {due > 0 ? percent_text(owns / due - 1, "%+.1f %%") : "-"},
-               {percent_text(real_at(member, "answers"))}});
-    if (const std::string note = text_at(member, "note"); !note.empty())
-      notes += name + ": " + printable(note) + "\n";
+               {percent_text(member.answers)}});
+    if (const std::string& note = member.note; !note.empty()) notes += name + ": " + printable(note) + "\n";
   }
   terminal.out(table.render(terminal));
   terminal.out(notes);

@@ -1,11 +1,9 @@
 // `hearsay rtt`: estimated round trips between members.
 #include <CLI/CLI.hpp>
-#include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -24,30 +22,19 @@ void declare_rtt(CLI::App& app, RttOptions& options) {
 }
 
 // "0.310 ms"
-std::string rtt_text(const boost::json::value& estimate) {
-  const std::int64_t us = number_at(estimate, "rtt_us");
+std::string rtt_text(std::int64_t us) {
   return std::to_string(us / 1000) + "." + std::to_string(1000 + us % 1000).substr(1) + " ms";
 }
 
-int run_rtt(const RttOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "rtt", client.error());
-  std::string target = "/v1/rtt";
-  if (!options.a.empty()) target += (options.b.empty() ? "?to=" : "?from=") + http::percent_encode(options.a);
-  if (!options.b.empty()) target += "&to=" + http::percent_encode(options.b);
-  const auto answer = client->call("GET", target);
-  if (!answer) return report(terminal, "rtt", answer.error());
-  const auto& members = at(*answer, "members");
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-  } else if (members.is_array()) {
-    Table table({"Name", "Round trip"});
-    for (const auto& member : members.get_array())
-      table.add({{printable(text_at(member, "name"))}, {rtt_text(member)}});
-    terminal.out(table.render(terminal));
-  } else {
-    terminal.out(rtt_text(*answer) + "\n");
-  }
+int run_rtt(const ApiClient& client, const RttOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kGetRoundTrips,
+                                  {options.b.empty() ? "" : options.a, options.b.empty() ? options.a : options.b});
+  if (!answer || options.json) return error_or_json(terminal, "rtt", answer);
+  if (answer->rtt_us) terminal.out(rtt_text(*answer->rtt_us) + "\n");
+  if (!answer->members) return kDone;
+  Table table({"Name", "Round trip"});
+  for (const auto& member : *answer->members) table.add({{printable(member.name)}, {rtt_text(member.rtt_us)}});
+  terminal.out(table.render(terminal));
   return kDone;
 }
 

@@ -1,7 +1,6 @@
 // `hearsay wait`: waits until an agent has joined its cluster, for start scripts.
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <thread>
 
@@ -34,47 +33,41 @@ constexpr std::chrono::milliseconds kPause{200};
 constexpr Duration kAnswerWithin = std::chrono::seconds(5);
 
 // The condition that is not yet met; empty: none. Sets `alive` to the number of living members.
-std::string look(const ApiClient& client, std::uint64_t wanted, Duration patience, std::uint64_t& alive) {
-  const auto ready = client.client().call(
-      {"GET", "/v1/ready", {}, std::chrono::duration_cast<std::chrono::milliseconds>(patience)});
+std::string unmet_condition(const ApiClient& client, std::uint64_t wanted, Duration patience,
+                            std::uint64_t& alive) {
+  http::Call call = api::call_of(api::kGetReadiness);
+  call.timeout = std::chrono::ceil<std::chrono::milliseconds>(patience);
+  const auto ready = client.client().call(call);
   if (!ready) return ready.error().cause;
-  const auto body = http::parse_json(ready->body);
-  if (ready->status == 503 && body) return text_at(*body, "why");
+  if (auto why = api::parse<api::Readiness>(ready->body).why; !why.empty()) return why;
   if (ready->status != 200) return http::error_of(*ready).cause;
-  const auto members = client.call("GET", "/v1/members?status=alive");
+  const auto members = client.call(api::kListMembers, {.status = {"alive"}});
   if (!members) return members.error().cause;
-  alive =
-      static_cast<std::uint64_t>(std::ranges::count_if(list_at(*members, "members"), [](const json::value& member) {
-        return at(member, "unreachable_since").is_null();
-      }));
+  alive = static_cast<std::uint64_t>(
+      std::ranges::count_if(members->members, [](const api::Member& member) { return !member.unreachable_since; }));
   if (alive >= wanted) return {};
   return std::to_string(alive) + " of " + std::to_string(wanted) + " members are alive";
 }
 
-int run_wait(const WaitOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "wait", client.error());
+int run_wait(const ApiClient& client, const WaitOptions& options, Terminal& terminal) {
   const std::string& patience = options.timeout;
   const auto timeout = agent::parse_duration(patience);
-  if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24)) {
-    report(
-        terminal, "wait",
-        {Errc::invalid_argument, "\"" + patience + "\" is not a valid timeout", "write for example --timeout 30s"});
-    return kUsage;
-  }
+  if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours(24))
+    return wrong_usage(terminal, "wait", "\"" + patience + "\" is not a valid timeout",
+                       "write for example --timeout 30s");
   const auto end = steady_clock::now() + *timeout;
   std::uint64_t alive = 0;
-  std::string told;
+  std::string printed;
   for (;;) {
     // Limits each request, so that an agent that hangs does not make us wait longer than requested.
     const Duration left =
         std::clamp<Duration>(end - steady_clock::now(), std::chrono::milliseconds(100), kAnswerWithin);
-    const std::string missing = look(*client, options.members, left, alive);
+    const std::string missing = unmet_condition(client, options.members, left, alive);
     const bool over = missing.empty() || steady_clock::now() >= end;
     if (over && options.json) {
       json::object out{{"ready", missing.empty()}, {"alive", alive}};
       if (!missing.empty()) out["missing"] = http::clean_text(missing);
-      terminal.out(http::pretty(out) + "\n");
+      print_json(terminal, out);
     }
     if (missing.empty()) {
       if (!options.json)
@@ -86,8 +79,8 @@ int run_wait(const WaitOptions& options, Terminal& terminal) {
                     {Errc::timed_out, "not ready after " + patience + ": " + missing,
                      "the agent's log says more, and so does `hearsay info`; --timeout waits for longer"});
     }
-    if (missing != told) terminal.err("waiting: " + printable(missing) + "\n");
-    told = missing;
+    if (missing != printed) terminal.err("waiting: " + printable(missing) + "\n");
+    printed = missing;
     std::this_thread::sleep_for(kPause);
   }
 }

@@ -4,28 +4,28 @@
 
 namespace hearsay::cli {
 
-std::vector<Cell> sentence_cells(const boost::json::value& summary) {
+std::vector<Cell> sentence_cells(const api::Summary& summary) {
   std::vector<Cell> cells;
-  for (const auto& part : list_at(summary, "parts")) {
+  for (const auto& part : summary.parts) {
     if (!cells.empty()) cells.back().text += ",";
-    const std::string level = text_at(part, "level");
+    const std::string& level = part.level;
     const Style style = level == "bad" ? Style::bad : level == "warn" ? Style::warn : Style::good;
-    cells.push_back({printable(text_at(part, "text")), style});
+    cells.push_back({printable(part.text), style});
   }
   return cells;
 }
 
-std::string sentence_text(const boost::json::value& summary, const Terminal& terminal) {
+std::string sentence_text(const api::Summary& summary, const Terminal& terminal) {
   std::string out;
   for (const Cell& cell : sentence_cells(summary))
     out += (out.empty() ? "" : " ") + terminal.paint(cell.style, cell.text);
   return out + "\n";
 }
 
-Cell status_cell(const boost::json::value& member) {
-  const std::string status = printable(text_at(member, "status"));
-  if (!at(member, "unreachable_age_ms").is_null()) return {status + " (unreachable)", Style::warn};
-  const std::string reason = text_at(at(member, "excuse"), "reason");
+Cell status_cell(const api::Member& member) {
+  const std::string status = printable(member.status);
+  if (member.unreachable_age_ms) return {status + " (unreachable)", Style::warn};
+  const std::string reason = member.excuse ? member.excuse->reason : "";
   const std::string note = reason == "restarts" ? " (restarts)" : reason.empty() ? "" : " (paused)";
   return {status + note, style_of(status)};
 }
@@ -37,14 +37,6 @@ Style style_of_kind(std::string_view kind) {
       kind == "leaving" || kind == "warning")
     return Style::warn;
   return kind == "command" || kind == "evidence" ? Style::dim : Style::plain;
-}
-
-std::string names_at(const boost::json::value& object, std::string_view key) {
-  std::vector<std::string> names;
-  for (const auto& name : list_at(object, key)) {
-    if (name.is_string()) names.push_back(printable(name.get_string()));
-  }
-  return listed(names);
 }
 
 }  // namespace hearsay::cli

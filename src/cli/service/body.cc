@@ -41,7 +41,7 @@ Result<json::object> service_body(const ServiceWords& words) {
   }
   if (words.ttl) checks.push_back(json::object{{"ttl", http::clean_text(*words.ttl)}});
   auto meta = pairs_of(words.meta, "--meta version=7");
-  if (!meta) return meta;
+  if (!meta) return Failure(meta.error());
   json::array tags;
   for (const std::string& tag : words.tags) tags.push_back(json::string(http::clean_text(tag)));
   json::object body{{"name", http::clean_text(words.name)},
@@ -49,7 +49,7 @@ Result<json::object> service_body(const ServiceWords& words) {
   if (!words.address.empty()) body["address"] = http::clean_text(words.address);
   if (words.port != 0) body["port"] = words.port;
   if (!tags.empty()) body["tags"] = std::move(tags);
-  if (!meta->empty()) body["meta"] = *std::move(meta);
+  if (!meta->empty()) body["meta"] = api::to_json(*meta);
   if (words.weight) body["weights"] = json::object{{"passing", *words.weight}};
   if (!checks.empty()) body["checks"] = std::move(checks);
   return body;

@@ -1,7 +1,6 @@
 // `hearsay service`: the services of one agent, their checks, and maintenance.
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <iostream>
 #include <iterator>
@@ -30,8 +29,6 @@ struct ServiceOptions : ClientOptions {
   std::string output;
   std::string member;
 };
-
-std::string instance_target(const std::string& id) { return "/v1/instances/" + http::percent_encode(id); }
 
 // ---- register, deregister ----
 
@@ -72,24 +69,22 @@ Result<Registrations> registrations_of(const ServiceOptions& options) {
   return read_service_path(options.file);
 }
 
-void print_registered(const json::value& instance, Terminal& terminal) {
-  const std::string health = printable(text_at(instance, "health"));
-  terminal.out(printable(text_at(instance, "id")) + " is registered, now " +
-               terminal.paint(health_style(health), health) + "\n");
-  for (const json::value& check : list_at(instance, "checks")) {
-    if (text_at(check, "kind") == "ttl")
-      terminal.out("report its health with: hearsay service report " + printable(text_at(check, "id")) +
-                   " passing\n");
-    const bool is_probe =
-        text_at(check, "kind") == "http" || text_at(check, "kind") == "tcp" || text_at(check, "kind") == "grpc";
-    if (is_probe && at(check, "checked").is_null())
-      terminal.out("the first result of the check " + printable(text_at(check, "id")) + " is still pending\n");
+void print_registered(const api::LocalInstance& instance, Terminal& terminal) {
+  const std::string health = printable(instance.health);
+  terminal.out(printable(instance.id) + " is registered, now " + terminal.paint(health_style(health), health) +
+               "\n");
+  for (const auto& check : instance.checks) {
+    if (check.kind == "ttl")
+      terminal.out("report its health with: hearsay service report " + printable(check.id) + " passing\n");
+    const bool is_probe = check.kind == "http" || check.kind == "tcp" || check.kind == "grpc";
+    if (is_probe && !check.checked)
+      terminal.out("the first result of the check " + printable(check.id) + " is still pending\n");
   }
-  if (const std::string warning = text_at(instance, "warning"); !warning.empty())
+  if (const std::string& warning = instance.warning; !warning.empty())
     terminal.err("warning: " + printable(warning) + "\n");
 }
 
-int run_service_register(const ServiceOptions& options, Terminal& terminal) {
+int run_service_register(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
   const char* command = "service register";
   if (options.words.name.empty() == options.file.empty()) {
     return wrong_usage(terminal, command, options.file.empty() ? "which service?" : "there is a name and a file",
@@ -100,17 +95,15 @@ int run_service_register(const ServiceOptions& options, Terminal& terminal) {
     report(terminal, command, found.error());
     return found.error().code == Errc::invalid_argument ? kUsage : kFailed;
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, command, client.error());
   if (!options.file.empty() && options.words != ServiceWords{})
     terminal.err(
         "warning: options such as --port and --tag have no effect with --file; write them into the file\n");
   for (const std::string& warning : found->warnings) terminal.err("warning: " + printable(warning) + "\n");
   for (const json::object& body : found->bodies) {
-    const auto answer = client->call("PUT", instance_target(text_at(body, "id")), json::serialize(body));
+    const auto answer = client.call(api::kRegisterInstance, {api::from_json<api::InstanceId>(body).id, {{body}}});
     if (!answer) return report(terminal, command, answer.error());
     if (options.json) {
-      terminal.out(http::pretty(*answer) + "\n");
+      print_json(terminal, answer->json);
     } else {
       print_registered(*answer, terminal);
     }
@@ -123,12 +116,10 @@ void declare_service_deregister(CLI::App& app, ServiceOptions& options) {
   app.add_option("ID", options.id, "as `hearsay service list` shows it")->required()->type_name("");
 }
 
-int run_service_deregister(const ServiceOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "service deregister", client.error());
-  const auto answer = client->call("DELETE", instance_target(options.id));
+int run_service_deregister(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kDeregisterInstance, {options.id});
   if (!answer) return report(terminal, "service deregister", answer.error());
-  terminal.out(options.json ? http::pretty(*answer) + "\n" : printable(options.id) + " is deregistered\n");
+  terminal.out(options.json ? http::pretty(answer->json) + "\n" : printable(options.id) + " is deregistered\n");
   return kDone;
 }
 
@@ -142,21 +133,18 @@ void declare_service_maintenance(CLI::App& app, ServiceOptions& options) {
   app.add_flag("--end", options.end, "end it");
 }
 
-int run_service_maintenance(const ServiceOptions& options, Terminal& terminal) {
+int run_service_maintenance(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
   if (options.end == options.reason.has_value()) {
     return wrong_usage(terminal, "service maintenance", "it needs either --reason or --end",
                        "write --reason \"new disk\" to begin it, and --end to end it");
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "service maintenance", client.error());
-  const json::value reason = options.end ? json::value() : json::value(http::clean_text(*options.reason));
-  const auto answer = client->call("PATCH", options.id.empty() ? "/v1/instances" : instance_target(options.id),
-                                   json::serialize(json::object{{"maintenance", reason}}));
-  if (!answer) return report(terminal, "service maintenance", answer.error());
-  const std::string what = options.id.empty() ? "this member" : printable(options.id);
-  terminal.out(options.json ? http::pretty(*answer) + "\n"
-                            : what + (options.end ? " is not" : " is") + " in maintenance\n");
-  return kDone;
+  const auto print = [&](const auto& answer, const std::string& what) {
+    if (!answer || options.json) return error_or_json(terminal, "service maintenance", answer);
+    terminal.out(what + (options.end ? " is not" : " is") + " in maintenance\n");
+    return kDone;
+  };
+  if (options.id.empty()) return print(client.call(api::kSetMemberMaintenance, {options.reason}), "this member");
+  return print(client.call(api::kSetInstanceMaintenance, {options.id, options.reason}), printable(options.id));
 }
 
 void declare_service_report(CLI::App& app, ServiceOptions& options) {
@@ -171,13 +159,10 @@ void declare_service_report(CLI::App& app, ServiceOptions& options) {
   app.add_option("OUTPUT", options.output, "why, for people")->type_name("");
 }
 
-int run_service_report(const ServiceOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "service report", client.error());
-  const json::object body{{"health", options.health}, {"output", http::clean_text(options.output)}};
-  const auto answer = client->call("PUT", "/v1/checks/" + http::percent_encode(options.id), json::serialize(body));
+int run_service_report(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kReportCheck, {options.id, options.health, options.output});
   if (!answer) return report(terminal, "service report", answer.error());
-  if (options.json) terminal.out(http::pretty(*answer) + "\n");
+  if (options.json) print_json(terminal, answer->json);
   return kDone;
 }
 
@@ -199,40 +184,30 @@ std::string short_output(const std::string& output) {
   return printable(output.substr(0, end)) + (end < output.size() ? "..." : "");
 }
 
-int run_service_list(const ServiceOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "service list", client.error());
-  const auto answer = client->call(
-      "GET", "/v1/instances" + (options.member.empty() ? "" : "?member=" + http::percent_encode(options.member)));
-  if (!answer) return report(terminal, "service list", answer.error());
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
+int run_service_list(const ApiClient& client, const ServiceOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kListInstances, {if_given(options.member)});
+  if (!answer || options.json) return error_or_json(terminal, "service list", answer);
   Table table({"Instance", "Service", "Port", "Check", "Health", "Output"});
   // The first check stands beside the instance, the others below.
-  const auto add = [&](const std::vector<Cell>& head, const std::string& health, const json::array& checks) {
+  const auto add = [&](const std::vector<Cell>& head, const std::string& health,
+                       const std::vector<api::LocalCheck>& checks) {
     if (checks.empty()) table.add({head[0], head[1], head[2], {"-"}, {health, health_style(health)}, {}});
     for (std::size_t i = 0; i < checks.size(); ++i) {
       std::vector<Cell> row = i == 0 ? head : std::vector<Cell>(3);
-      const std::string found = printable(text_at(checks[i], "health"));
-      row.push_back({printable(text_at(checks[i], "id"))});
+      const std::string found = printable(checks[i].health);
+      row.push_back({printable(checks[i].id)});
       row.push_back({found, health_style(found)});
-      const json::value* counts = checks[i].is_object() ? checks[i].get_object().if_contains("counts") : nullptr;
-      const bool is_only_shown = counts != nullptr && *counts == false && found != "passing";
-      row.push_back(
-          {short_output(text_at(checks[i], "output")) + (is_only_shown ? " (does not affect services)" : "")});
+      const bool is_only_shown = checks[i].counts == false && found != "passing";
+      row.push_back({short_output(checks[i].output) + (is_only_shown ? " (does not affect services)" : "")});
       table.add(std::move(row));
     }
   };
-  for (const json::value& instance : list_at(*answer, "instances")) {
-    const std::int64_t port = number_at(instance, "port");
-    add({{printable(text_at(instance, "id"))},
-         {printable(text_at(instance, "service"))},
-         {port == 0 ? "-" : std::to_string(port)}},
-        printable(text_at(instance, "health")), list_at(instance, "checks"));
+  for (const auto& instance : answer->instances) {
+    const auto port = instance.port;
+    add({{printable(instance.id)}, {printable(instance.service)}, {port == 0 ? "-" : std::to_string(port)}},
+        printable(instance.health), instance.checks);
   }
-  if (const json::array& checks = list_at(*answer, "checks"); !checks.empty())
+  if (const std::vector<api::LocalCheck>& checks = answer->checks; !checks.empty())
     add({{options.member.empty() ? "(this member)" : "(" + printable(options.member) + ")", Style::dim}, {}, {}},
         "", checks);
   terminal.out(table.render(terminal));

@@ -1,7 +1,5 @@
 // `hearsay services`: who offers what in the whole cluster, and which instances are healthy.
 #include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <set>
 
 #include "cli/client/api_client.h"
@@ -9,13 +7,10 @@
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/service/text.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 struct ServicesOptions : ClientOptions {
   std::string name;
@@ -37,46 +32,27 @@ void declare_services(CLI::App& app, ServicesOptions& options) {
   app.footer("Exit status: 0 there are such instances, 1 failed, 2 wrong usage, 3 there are none.");
 }
 
-std::string services_target(const ServicesOptions& options) {
-  std::string target = "/v1/services";
-  if (!options.name.empty()) target += "/" + http::percent_encode(options.name);
-  char separator = '?';
-  const auto add = [&](const std::string& parameter) {
-    target += separator + parameter;
-    separator = '&';
-  };
-  if (options.passing) add("passing=true");
-  if (options.watch) add("watch=true");
-  if (!options.near.empty()) add("near=" + http::percent_encode(options.near));
-  for (const std::string& tag : options.tags) add("tag=" + http::percent_encode(tag));
-  return target;
-}
-
-std::string texts_in(const json::array& texts) {
-  std::vector<std::string> out;
-  for (const json::value& text : texts) {
-    if (text.is_string()) out.push_back(printable(std::string_view(text.get_string())));
-  }
-  return listed(out);
+api::ServiceQuery service_query(const ServicesOptions& options) {
+  return {options.name, {options.passing, options.tags, options.watch}, options.near};
 }
 
 // What keeps an instance from passing: "service:web", "its member".
-std::string failing_text(const json::value& instance) {
+std::string failing_text(const api::InstanceDetails& instance) {
   std::vector<std::string> out;
-  if (text_at(instance, "member_health") != "passing") out.emplace_back("its member");
-  for (const json::value& check : list_at(instance, "checks")) {
-    if (text_at(check, "health") == "passing") continue;
-    out.push_back(text_at(check, "kind") == "maintenance" ? "maintenance" : printable(text_at(check, "id")));
+  if (instance.member_health != "passing") out.emplace_back("its member");
+  for (const auto& check : instance.checks) {
+    if (check.health == "passing") continue;
+    out.push_back(check.kind == "maintenance" ? "maintenance" : printable(check.id));
   }
   return listed(out);
 }
 
 // The output of checks stays on their member. Empty: no check fails.
-std::string where_output_is(const json::array& instances) {
+std::string where_output_is(const std::vector<api::Instance>& instances) {
   std::set<std::string> members;
-  for (const json::value& instance : instances) {
-    for (const json::value& check : list_at(instance, "checks")) {
-      if (text_at(check, "health") != "passing") members.insert(printable(text_at(instance, "member")));
+  for (const auto& instance : instances) {
+    for (const auto& check : instance.details.checks) {
+      if (check.health != "passing") members.insert(printable(instance.member));
     }
   }
   if (members.empty()) return "";
@@ -84,41 +60,40 @@ std::string where_output_is(const json::array& instances) {
 }
 
 // Empty: no instance is critical because of its member.
-std::string where_verdict_is(const json::array& instances) {
+std::string where_verdict_is(const std::vector<api::Instance>& instances) {
   std::set<std::string> members;
-  for (const json::value& instance : instances) {
-    if (text_at(instance, "member_health") != "passing") members.insert(printable(text_at(instance, "member")));
+  for (const auto& instance : instances) {
+    if (instance.details.member_health != "passing") members.insert(printable(instance.member));
   }
   if (members.empty()) return "";
   return "`hearsay why " + (members.size() == 1 ? *members.begin() : "NAME") +
          "` tells what is wrong with a member\n";
 }
 
-int list_services(const ServicesOptions& options, const json::value& answer, Terminal& terminal) {
-  if (options.json) {
-    terminal.out(http::pretty(answer) + "\n");
-    return kDone;
-  }
+int list_services(const ApiClient& client, const ServicesOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kListServices);
+  if (!answer || options.json) return error_or_json(terminal, "services", answer);
   Table table({"Service", "Passing", "Warning", "Critical", "Tags"});
-  for (const json::value& service : list_at(answer, "services")) {
-    const auto count = [&](const char* health) {
-      const std::int64_t number = number_at(service, health);
+  for (const auto& service : answer->services) {
+    const auto count = [&](const char* health, std::uint64_t number) {
       return Cell{std::to_string(number), number == 0 ? Style::plain : health_style(health)};
     };
-    table.add({{printable(text_at(service, "service"))},
-               count("passing"),
-               count("warning"),
-               count("critical"),
-               {texts_in(list_at(service, "tags"))}});
+    table.add({{printable(service.service)},
+               count("passing", service.passing),
+               count("warning", service.warning),
+               count("critical", service.critical),
+               {printable(listed(service.tags))}});
   }
   terminal.out(table.render(terminal));
   return kDone;
 }
 
-int list_found(const ServicesOptions& options, const json::value& answer, Terminal& terminal) {
-  const json::array& instances = list_at(answer, "instances");
+int list_found(const ApiClient& client, const ServicesOptions& options, Terminal& terminal) {
+  const auto answer = client.call(api::kGetService, service_query(options));
+  if (!answer) return report(terminal, "services", answer.error());
+  const std::vector<api::Instance>& instances = answer->instances;
   if (options.json) {
-    terminal.out(http::pretty(answer) + "\n");
+    print_json(terminal, answer->json);
   } else if (instances.empty()) {
     const bool filtered = options.passing || !options.tags.empty();
     report(
@@ -128,14 +103,14 @@ int list_found(const ServicesOptions& options, const json::value& answer, Termin
          filtered ? "`hearsay services " + options.name + "` shows all" : "`hearsay services` lists all services"});
   } else {
     Table table({"Address", "Health", "Member", "Instance", "Tags", "Failing"});
-    for (const json::value& instance : instances) {
-      const std::string health = printable(text_at(instance, "health"));
-      table.add({{place_text(text_at(instance, "address"), number_at(instance, "port"))},
+    for (const auto& instance : instances) {
+      const std::string health = printable(instance.details.health);
+      table.add({{place_text(instance.details.address, instance.details.port)},
                  {health, health_style(health)},
-                 {printable(text_at(instance, "member"))},
-                 {printable(text_at(instance, "id"))},
-                 {texts_in(list_at(instance, "tags"))},
-                 {failing_text(instance)}});
+                 {printable(instance.member)},
+                 {printable(instance.id)},
+                 {printable(listed(instance.details.tags))},
+                 {failing_text(instance.details)}});
     }
     terminal.out(table.render(terminal));
     if (const std::string hint = where_output_is(instances) + where_verdict_is(instances); !hint.empty())
@@ -146,34 +121,27 @@ int list_found(const ServicesOptions& options, const json::value& answer, Termin
 
 int watch_services(const ServicesOptions& options, Terminal& terminal) {
   const auto take = [&](const http::Client::Event& event) {
-    const auto change = http::parse_json(event.data);
-    if (event.name == "error" && change)
-      terminal.err("hearsay services: " + printable(text_at(*change, "cause")) + "\n");
-    if (event.name != "change" || !change) return true;
-    if (options.json) {
-      terminal.out(json::serialize(*change) + "\n");
-      return true;
-    }
-    const bool deleted = at(*change, "deleted").is_bool();
-    const std::string health = printable(text_at(*change, "health"));
-    std::string line = printable(text_at(*change, "service")) + "  " + printable(text_at(*change, "id")) + " on " +
-                       printable(text_at(*change, "member")) + "  ";
-    if (deleted) {
-      line += terminal.paint(Style::dim, "gone");
+    if (event.name != "change") return true;
+    const auto change = api::parse<api::InstanceChange>(event.data);
+    std::string line = printable(change.service + "  " + change.id + " on " + change.member + "  ");
+    if (const auto& it = change.details) {
+      line += place_text(it->address, it->port) + "  " +
+              terminal.paint(health_style(it->health), printable(it->health));
+      if (const std::string failing = failing_text(*it); !failing.empty()) line += "  " + failing;
     } else {
-      line += place_text(text_at(*change, "address"), number_at(*change, "port")) + "  " +
-              terminal.paint(health_style(health), health);
-      if (const std::string failing = failing_text(*change); !failing.empty()) line += "  " + failing;
+      line += terminal.paint(Style::dim, "gone");
     }
-    terminal.out(line + "\n");
+    terminal.out((options.json ? event.data : line) + "\n");
     return true;
   };
-  return follow(options,
-                {"services", [&](bool) { return services_target(options); }, take, "; everything is shown again"},
-                terminal);
+  const auto request = [query = service_query(options)](bool) {
+    return query.name.empty() ? api::call_of(api::kListServices, query.filter)
+                              : api::call_of(api::kGetService, query);
+  };
+  return follow(options, {"services", request, take, "; everything is shown again"}, terminal);
 }
 
-int run_services(const ServicesOptions& options, Terminal& terminal) {
+int run_services(const ApiClient& client, const ServicesOptions& options, Terminal& terminal) {
   if (options.watch && !options.near.empty()) {
     return wrong_usage(terminal, "services", "changes come in no order of distance", "leave out --near or --watch");
   }
@@ -182,11 +150,7 @@ int run_services(const ServicesOptions& options, Terminal& terminal) {
     return wrong_usage(terminal, "services", "--passing, --tag and --near choose instances, but of which service?",
                        "write for example: hearsay services web --near self");
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "services", client.error());
-  const auto answer = client->call("GET", services_target(options));
-  if (!answer) return report(terminal, "services", answer.error());
-  return options.name.empty() ? list_services(options, *answer, terminal) : list_found(options, *answer, terminal);
+  return options.name.empty() ? list_services(client, options, terminal) : list_found(client, options, terminal);
 }
 
 }  // namespace

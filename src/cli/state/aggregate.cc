@@ -1,18 +1,14 @@
 // `hearsay aggregate`: prints aggregates over many members.
 #include <CLI/CLI.hpp>
-#include <boost/json/value.hpp>
 
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "hearsay/aggregates.h"
-#include "http/json.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 struct AggregateOptions : ClientOptions {
   std::string key;
@@ -42,65 +38,58 @@ void declare_aggregate(CLI::App& app, AggregateOptions& options) {
 }
 
 // "0.71 ± 0.02". For minimum and maximum, which have their member beside them, only the value.
-std::string figure_text(const json::value& found, const std::string& figure) {
-  const auto& value = at(found, figure);
-  return describe(value.is_object() ? Figure{real_at(value, "value")}
-                                    : Figure{real_at(found, figure), real_at(at(found, "error"), figure)});
+std::string figure_text(const api::Aggregate& found, const std::string& figure) {
+  const std::map<std::string, Figure> all{{"count", {found.count, found.error.count}},
+                                          {"sum", {found.sum, found.error.sum}},
+                                          {"avg", {found.avg, found.error.avg}},
+                                          {"median", {found.median, found.error.median}},
+                                          {"quantile", {found.quantile, found.error.quantile}},
+                                          {"min", {found.min.value}},
+                                          {"max", {found.max.value}}};
+  return describe(all.at(figure));
 }
 
 // Selected members that do not count: "2 more members do not count: n4 publishes none, n5 publishes a text".
-std::string left_out_text(const json::value& found) {
-  const std::int64_t count = number_at(found, "left_out_count");
-  const auto& told = at(found, "left_out");
-  if (count == 0 || !told.is_array()) return {};
+std::string left_out_text(const api::Aggregate& found) {
+  const auto count = found.left_out_count;
+  if (count == 0) return {};
   constexpr std::size_t kNamedMax = 8;
   std::vector<std::string> names;
-  for (const auto& one : told.get_array()) {
+  for (const auto& one : found.left_out) {
     if (names.size() == kNamedMax) break;
-    const std::string why = text_at(one, "why");
-    names.push_back(printable(text_at(one, "member")) + (why == "text"     ? " publishes a text"
-                                                         : why == "silent" ? " was not heard"
-                                                                           : " publishes none"));
+    const std::string& why = one.why;
+    names.push_back(printable(one.member) + (why == "text"     ? " publishes a text"
+                                             : why == "silent" ? " was not heard"
+                                                               : " publishes none"));
   }
   return std::to_string(count) + (count == 1 ? " member does" : " members do") + " not count: " + listed(names) +
-         (static_cast<std::int64_t>(names.size()) < count ? ", ...\n" : "\n");
+         (names.size() < count ? ", ...\n" : "\n");
 }
 
-void print_all(const json::value& found, Terminal& terminal) {
-  Table table({printable(text_at(found, "of")), "Value", "Member"});
-  for (const char* figure : {"count", "sum", "avg", "min", "median", "quantile", "max"}) {
-    table.add({{std::string(figure) == "quantile" ? "p95" : figure},
+void print_all(const api::Aggregate& found, Terminal& terminal) {
+  Table table({printable(found.of), "Value", "Member"});
+  for (const std::string figure : {"count", "sum", "avg", "min", "median", "quantile", "max"}) {
+    table.add({{figure == "quantile" ? "p95" : figure},
                {figure_text(found, figure)},
-               {printable(text_at(at(found, figure), "member"))}});
+               {printable(figure == "min"   ? found.min.member
+                          : figure == "max" ? found.max.member
+                                            : "")}});
   }
   terminal.out(table.render(terminal));
-  if (number_at(found, "oldest_ms") > 0)
-    terminal.out("The oldest value has been known for " + age_text(at(found, "oldest_ms")) + ".\n");
+  if (found.oldest_ms > 0) terminal.out("The oldest value has been known for " + age_text(found.oldest_ms) + ".\n");
 }
 
-int run_aggregate(const AggregateOptions& options, Terminal& terminal) {
-  if (options.share.empty() != (options.figure != "quantile")) {
-    report(terminal, "aggregate",
-           {Errc::invalid_argument, options.share.empty() ? "which quantile?" : "only quantile has a share",
-            "write for example: hearsay aggregate load quantile 0.95"});
-    return kUsage;
-  }
-  if (const auto conditions = pairs_of(options.where, "--where dc=eu"); !conditions) {
-    report(terminal, "aggregate", conditions.error());
-    return kUsage;
-  }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "aggregate", client.error());
-  std::string target = "/v1/aggregates/" + http::percent_encode(options.key) +
-                       "?quantile=" + http::percent_encode(options.share.empty() ? "0.95" : options.share);
-  for (const auto& condition : options.where) target += "&where=" + http::percent_encode(condition);
-  if (options.gossip) target += "&gossip=true";
-  const auto found = client->call("GET", target, {}, options.gossip ? kLong : kPatience);
-  if (!found) return report(terminal, "aggregate", found.error());
-  if (options.json) {
-    terminal.out(http::pretty(*found) + "\n");
-    return kDone;
-  }
+int run_aggregate(const ApiClient& client, const AggregateOptions& options, Terminal& terminal) {
+  if (options.share.empty() != (options.figure != "quantile"))
+    return wrong_usage(terminal, "aggregate",
+                       options.share.empty() ? "which quantile?" : "only quantile has a share",
+                       "write for example: hearsay aggregate load quantile 0.95");
+  if (const auto conditions = pairs_of(options.where, "--where dc=eu"); !conditions)
+    return wrong_usage(terminal, "aggregate", conditions.error());
+  const api::AggregateQuery query{options.key, options.where, options.share.empty() ? "0.95" : options.share,
+                                  options.gossip};
+  const auto found = client.call(api::kGetAggregate, query, options.gossip ? kLong : kPatience);
+  if (!found || options.json) return error_or_json(terminal, "aggregate", found);
   if (options.figure.empty()) {
     print_all(*found, terminal);
   } else {

@@ -1,8 +1,6 @@
 // `hearsay state`: shows and changes published values.
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <iostream>
 #include <iterator>
 
@@ -19,8 +17,6 @@
 
 namespace hearsay::cli {
 namespace {
-
-namespace json = boost::json;
 
 struct StateOptions : ClientOptions {
   std::string action;
@@ -56,109 +52,82 @@ void declare_state(CLI::App& app, StateOptions& options) {
                       "set, delete, publish: until this many members are known to hold it: 95%, all, or 7");
 }
 
-std::string key_and_value(std::string_view key, const json::value& item) {
-  return printable(std::string(key) + "=" + text_at(item, "value"));
-}
-
 int get(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
   if (options.first.empty() || !options.more.empty())
     return wrong_usage(terminal, "state", "whose state?", "write: hearsay state get NODE [KEY]");
-  const auto answer = client.call("GET", "/v1/state/" + http::percent_encode(options.first[0]));
+  const auto answer = client.call(api::kGetState, {options.first[0]});
   if (!answer) return report(terminal, "state", answer.error());
-  const auto& keys = at(*answer, "keys");
+  const auto& keys = answer->keys;
   if (options.first.size() == 2) {
-    const auto& item = at(keys, options.first[1]);
-    if (!item.is_object()) {
+    const auto item = keys.find(options.first[1]);
+    if (item == keys.end()) {
       return report(terminal, "state",
                     {Errc::not_found, options.first[0] + " has no key \"" + options.first[1] + "\"",
                      "`hearsay state get " + options.first[0] + "` lists its keys"});
     }
-    terminal.out(options.json ? http::pretty(item) + "\n" : printable(text_at(item, "value")) + "\n");
+    terminal.out(options.json ? http::pretty(api::to_json(item->second)) + "\n"
+                              : printable(item->second.value) + "\n");
     return kDone;
   }
-  if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
-    return kDone;
-  }
-  if (!keys.is_object()) return kDone;
-  for (const auto& entry : keys.get_object()) {
-    terminal.out(key_and_value({entry.key().data(), entry.key().size()}, entry.value()) + "\n");
-  }
+  if (options.json) return print_json(terminal, answer->json);
+  for (const auto& [key, item] : keys) terminal.out(printable(key + "=" + item.value) + "\n");
   return kDone;
 }
 
-int write(const ApiClient& client, const StateOptions& options, Terminal& terminal, json::object body) {
+int write(const ApiClient& client, const StateOptions& options, Terminal& terminal, api::StateChange body) {
   if (options.ttl) {
     const auto ttl = agent::parse_duration(*options.ttl);
     if (!ttl || *ttl < std::chrono::milliseconds(1))
       return wrong_usage(terminal, "state", "\"" + *options.ttl + "\" is not a time to live",
                          "write for example --ttl 30s");
-    body["ttl_ms"] = std::chrono::duration_cast<std::chrono::milliseconds>(*ttl).count();
+    body.ttl_ms = std::chrono::duration_cast<std::chrono::milliseconds>(*ttl).count();
   }
   if (options.if_version) {
-    json::object versions;
-    if (body.contains("set")) {
-      for (const auto& entry : body["set"].get_object()) versions[entry.key()] = *options.if_version;
-    } else {
-      for (const auto& key : body["delete"].get_array()) versions[key.get_string()] = *options.if_version;
-    }
-    body["if_version"] = std::move(versions);
+    for (const auto& [key, value] : body.set) body.if_version[key] = *options.if_version;
+    for (const std::string& key : body.delete_) body.if_version[key] = *options.if_version;
   }
-  const auto patience = put_waiting(body, options.waiting);
-  if (!patience) return wrong_usage(terminal, "state", patience.error().cause, patience.error().cure);
-  const auto answer = client.call("PATCH", "/v1/state", json::serialize(body), *patience);
+  const auto patience = put_waiting(body.waiting, options.waiting);
+  if (!patience) return wrong_usage(terminal, "state", patience.error());
+  const auto answer = client.call(api::kChangeState, body, *patience);
   if (!answer) return report(terminal, "state", answer.error());
   if (options.json) {
-    terminal.out(http::pretty(*answer) + "\n");
+    print_json(terminal, answer->json);
   } else {
-    terminal.out("version " + std::to_string(number_at(*answer, "version")) + "\n");
-    print_waiting(terminal, *answer,
+    terminal.out("version " + std::to_string(answer->version) + "\n");
+    print_waiting(terminal, answer->wait,
                   {"held by ", "not known to hold it: ", " more cannot hold it: they run no hearsay"});
   }
-  return report_waiting(terminal, "state", *answer);
+  return report_waiting(terminal, "state", answer->wait);
 }
 
 // Prints a node's published values, one key per line.
-void print_state(const json::value& notice, const StateOptions& options, Terminal& terminal) {
-  const std::string member = text_at(notice, "member");
-  if (text_at(notice, "kind") != "state") return;
-  if (!options.first.empty() && options.first[0] != member) return;
-  if (options.json) return terminal.out(json::serialize(notice) + "\n");
-  const auto& values = at(notice, "values");
-  if (!values.is_object()) return;
-  for (const auto& entry : values.get_object()) {
-    const std::string key(entry.key().data(), entry.key().size());
-    const bool shown = entry.value().is_string();
-    terminal.out(printable(member) + "  " + printable(key + (shown ? "=" + text_at(values, key) : "")) +
-                 (shown ? "\n" : terminal.paint(Style::dim, "  deleted, or large") + "\n"));
-  }
-}
-
 int watch(const StateOptions& options, Terminal& terminal) {
   const auto show = [&](const std::string& text) {
-    if (const auto notice = http::parse_json(text)) print_state(*notice, options, terminal);
+    const auto notice = api::parse<api::StateNotice>(text);
+    if (notice.kind != "state" || (!options.first.empty() && options.first[0] != notice.member)) return;
+    if (options.json) return terminal.out(text + "\n");
+    for (const auto& [key, value] : notice.values) {
+      terminal.out(printable(notice.member + "  " + key) +
+                   (value ? "=" + printable(*value) : terminal.paint(Style::dim, "  deleted, or large")) + "\n");
+    }
   };
   return follow(options, 0, show, terminal);
 }
 
-int run_state(const StateOptions& options, Terminal& terminal) {
+int run_state(const ApiClient& client, const StateOptions& options, Terminal& terminal) {
   if (options.action == "watch") {
     if (options.first.size() > 1)
       return wrong_usage(terminal, "state", "one node at most", "write: hearsay state watch [NODE]");
     return watch(options, terminal);
   }
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "state", client.error());
   std::vector<std::string> all = options.first;
   all.insert(all.end(), options.more.begin(), options.more.end());
-  if (options.action == "get") return get(*client, options, terminal);
+  if (options.action == "get") return get(client, options, terminal);
   if (options.action == "delete") {
     if (all.empty()) return wrong_usage(terminal, "state", "which key?", "write: hearsay state delete KEY...");
-    json::array keys;
-    for (const auto& key : all) keys.emplace_back(http::clean_text(key));
-    return write(*client, options, terminal, {{"delete", std::move(keys)}});
+    return write(client, options, terminal, {.delete_ = all});
   }
-  json::object set;
+  Tags set;
   if (options.action == "set") {
     if (all.size() != 2)
       return wrong_usage(terminal, "state", "a key and a value are needed", "write: hearsay state set KEY VALUE");
@@ -180,11 +149,9 @@ int run_state(const StateOptions& options, Terminal& terminal) {
                          "write: hearsay state publish KEY=VALUE...");
   }
   for (const auto& [key, value] : set) {
-    const auto fault =
-        fault_of_value({key.data(), key.size()}, {value.get_string().data(), value.get_string().size()});
-    if (fault) return report(terminal, "state", *fault);
+    if (const auto fault = fault_of_value(key, value)) return report(terminal, "state", *fault);
   }
-  return write(*client, options, terminal, {{"set", std::move(set)}});
+  return write(client, options, terminal, {.set = set});
 }
 
 }  // namespace

@@ -4,19 +4,15 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 
 #include "agent/handlers/program.h"
 #include "agent/text.h"
 #include "cli/client/api_client.h"
 #include "hearsay/state.h"
-#include "http/json.h"
 
 namespace hearsay::cli {
 
 namespace asio = boost::asio;
-namespace json = boost::json;
 
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help) {
   add_client_options(app, options);
@@ -120,24 +116,24 @@ void DirSync::publish_refusal(const std::optional<std::string>& why) {
   if (!client) return;
   const std::string key(state_keys::kKvRefused);
   const std::string own = kind_.refused + ": ";
-  json::object change;
+  api::StateChange change;
   if (why) {
     is_refusal_known_ = true;
-    change["set"] = json::object{{key, http::clean_text(own + why->substr(0, 200))}};
+    change.set[key] = own + why->substr(0, 200);
   } else {
     // It may be that of another directory on this machine.
-    const auto published = client->call("GET", "/v1/state?key=" + key);
-    const auto self = client->call("GET", "/v1/info");
+    const auto published = client->call(api::kListStates, {{key}});
+    const auto self = client->call(api::kGetInfo);
     if (!published || !self) return;
-    const std::string name = text_at(at(*self, "self"), "name");
-    const auto is_own = [&](const json::value& state) {
-      return text_at(state, "member") == name && text_at(at(at(state, "keys"), key), "value").starts_with(own);
+    const std::string& name = self->self.name;
+    const auto is_own = [&](const api::State& state) {
+      return state.member == name && state.keys.contains(key) && state.keys.at(key).value.starts_with(own);
     };
-    if (std::ranges::none_of(list_at(*published, "states"), is_own)) return;
-    change["delete"] = json::array{json::string(key)};
+    if (std::ranges::none_of(published->states, is_own)) return;
+    change.delete_ = {key};
   }
   // Without the right to change something here, only the own output tells.
-  static_cast<void>(client->call("PATCH", "/v1/state", json::serialize(change)));
+  static_cast<void>(client->call(api::kChangeState, change));
 }
 
 bool DirSync::apply(FileChanges changes) {
@@ -177,8 +173,8 @@ bool DirSync::write() {
     return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
   }
   if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
-  terminal_.out(printable(dir_.path()) + " is up to date: " +
-                counted(static_cast<std::int64_t>(wanted_.files().size()), "file", "files") + "\n");
+  terminal_.out(printable(dir_.path()) + " is up to date: " + counted(wanted_.files().size(), "file", "files") +
+                "\n");
   publish_refusal(std::nullopt);
   again_.reset();  // a new version does not wait for the retry of the previous one
   return run_then();

@@ -93,9 +93,9 @@ void show_live(top::Watcher& watcher, const ScreenSignals& signals, top::Screen&
 
 std::string picture_text(top::Picture picture, bool json, const Terminal& terminal) {
   if (json) {
-    return http::pretty(boost::json::object{{"summary", picture.summary},
-                                            {"members", list_at(*picture.members, "members")},
-                                            {"notices", picture.notices}}) +
+    return http::pretty(boost::json::object{{"summary", api::to_json(picture.summary)},
+                                            {"members", api::to_json(picture.members->members)},
+                                            {"notices", api::to_json(picture.notices)}}) +
            "\n";
   }
   top::View view;
@@ -103,18 +103,16 @@ std::string picture_text(top::Picture picture, bool json, const Terminal& termin
   return view.text(terminal);
 }
 
-int run_top(const ClientOptions& options, Terminal& terminal) {
-  const auto client = ApiClient::create(options);
-  if (!client) return report(terminal, "top", client.error());
+int run_top(const ApiClient& client, const ClientOptions& options, Terminal& terminal) {
   const bool once = options.json || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0;
   top::Picture picture;
-  if (const auto done = top::refresh(*client, picture, once); !done) return report(terminal, "top", done.error());
+  if (const auto done = top::refresh(client, picture, once); !done) return report(terminal, "top", done.error());
   if (once) {
     terminal.out(picture_text(std::move(picture), options.json, terminal));
     return kDone;
   }
   const ScreenSignals signals;
-  top::Watcher watcher(*client, std::move(picture));
+  top::Watcher watcher(client, std::move(picture));
   // The screen ends first, because the watcher may have to wait for the agent.
   const auto screen = top::Screen::open(terminal.colour);
   if (!screen) return report(terminal, "top", screen.error());

@@ -52,11 +52,11 @@ char letter_of(const Key& key) {
   return '\0';
 }
 
-int urgency_of(const boost::json::value& member) {
-  const std::string status = text_at(member, "status");
+int urgency_of(const api::Member& member) {
+  const std::string& status = member.status;
   if (status == "suspect") return 0;
   if (status == "failed") return 1;
-  if (!at(member, "unreachable_age_ms").is_null()) return 2;
+  if (member.unreachable_age_ms) return 2;
   return status == "leaving" ? 3 : status == "alive" ? 4 : 5;
 }
 
@@ -90,20 +90,16 @@ std::vector<Cell> word_cells(const std::string& text, Style style) {
 }
 
 // "01:47:08" of "2026-11-21T01:47:08.123Z"
-std::string clock_of(const boost::json::value& object) {
-  const std::string time = text_at(object, "at");
-  return time.size() < 19 ? "" : printable(time.substr(11, 8));
-}
+std::string clock_of(const std::string& time) { return time.size() < 19 ? "" : printable(time.substr(11, 8)); }
 
 std::vector<Line> last_news(const Picture& picture, std::size_t count) {
   std::vector<Line> out;
   const auto& all = picture.notices;
   for (std::size_t i = all.size() - std::min(count, all.size()); i < all.size(); ++i) {
-    const std::string words = text_at(all[i], "words");
-    const std::string kind = text_at(all[i], "kind");
-    const std::string line =
-        words.empty() ? text_at(all[i], "line") : kind + " " + text_at(all[i], "member") + ": " + words;
-    out.push_back({{{clock_of(all[i]) + "  ", Style::dim}, {printable(line), style_of_kind(kind)}}});
+    const std::string words = all[i].words;
+    const std::string kind = all[i].kind;
+    const std::string line = words.empty() ? all[i].line : kind + " " + all[i].member.value_or("") + ": " + words;
+    out.push_back({{{clock_of(all[i].at) + "  ", Style::dim}, {printable(line), style_of_kind(kind)}}});
   }
   return out;
 }
@@ -121,14 +117,14 @@ std::string View::selected() const { return rows_.empty() ? "" : rows_[cursor_].
 void View::arrange() {
   const std::string before = selected();
   rows_.clear();
-  for (const auto& member : list_at(*picture_->members, "members")) {
-    const char* age = at(member, "unreachable_age_ms").is_null() ? "status_age_ms" : "unreachable_age_ms";
-    Row row{text_at(member, "name"), urgency_of(member), number_at(member, age), {}};
-    row.cells = {{printable(row.name), at(member, "self") == true ? Style::bold : Style::plain},
-                 {printable(text_at(member, "addr"))},
+  for (const auto& member : picture_->members->members) {
+    const auto age = member.unreachable_age_ms ? member.unreachable_age_ms : member.status_age_ms;
+    Row row{member.name, urgency_of(member), age.value_or(0), {}};
+    row.cells = {{printable(row.name), member.self ? Style::bold : Style::plain},
+                 {printable(member.addr)},
                  status_cell(member),
-                 {age_text(at(member, age))},
-                 {tags_text(at(member, "tags"))}};
+                 {age_text(age)},
+                 {tags_text(member.tags)}};
     if (has_text(row.cells, filter_)) rows_.push_back(std::move(row));
   }
   std::ranges::sort(rows_, [this](const Row& a, const Row& b) {
@@ -259,7 +255,7 @@ std::vector<Line> View::lines(std::size_t width, std::size_t height) {
   }
   add_wrapped(sentence, width, out);
   out.push_back({{{std::string(picture.trouble ? "as last seen by " : "as seen by ") +
-                       printable(text_at(picture.summary, "seen_by")) + " at " + clock_of(picture.summary) + " UTC",
+                       printable(picture.summary.seen_by) + " at " + clock_of(picture.summary.at) + " UTC",
                    Style::dim}}});
   out.emplace_back();
   const std::size_t body = std::max<std::size_t>(height, 1) - 1;

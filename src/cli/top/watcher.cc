@@ -20,23 +20,21 @@ constexpr unsigned kMembersReusedMax = 3;
 }  // namespace
 
 Result<void> refresh(const ApiClient& client, Picture& picture, bool wait) {
-  const auto get = [&](std::string target) {
-    return client.call("GET", std::move(target), {}, wait ? kPatience : kRefreshTimeout);
-  };
-  auto summary = get(wait ? "/v1/summary?wait=true" : "/v1/summary");
+  const Duration timeout = wait ? kPatience : kRefreshTimeout;
+  auto summary = client.call(api::kGetSummary, {wait}, timeout);
   if (!summary) return Failure(summary.error());
-  const auto timeline = get("/v1/timeline?after=" + http::percent_encode(picture.last_id));
+  const auto timeline = client.call(api::kGetTimeline, {picture.last_id}, timeout);
   if (!timeline) return Failure(timeline.error());
-  const auto& news = list_at(*timeline, "notices");
-  if (!picture.members || !news.empty() || at(*summary, "line") != at(picture.summary, "line") ||
+  const auto& news = timeline->notices;
+  if (!picture.members || !news.empty() || summary->line != picture.summary.line ||
       ++picture.members_reused > kMembersReusedMax) {
-    auto members = get("/v1/members");
+    auto members = client.call(api::kListMembers, {}, timeout);
     if (!members) return Failure(members.error());
-    picture.members = std::make_shared<const boost::json::value>(*std::move(members));
+    picture.members = std::make_shared<const api::MemberList>(*std::move(members));
     picture.members_reused = 0;
   }
   picture.summary = *std::move(summary);
-  picture.last_id = text_at(*timeline, "last_id");
+  picture.last_id = timeline->last_id;
   auto& notices = picture.notices;
   notices.insert(notices.end(), news.begin(), news.end());
   if (notices.size() > kNoticesKept) notices.erase(notices.begin(), notices.end() - kNoticesKept);
@@ -83,9 +81,9 @@ void Watcher::run(Picture picture) {
       const auto done = refresh(client_, picture, false);
       picture.trouble = done ? std::nullopt : std::optional(done.error());
     } else {
-      const auto why = client_.call("GET", "/v1/why/" + http::percent_encode(member));
+      const auto why = client_.call(api::kExplainMember, {member});
       picture.explained = member;
-      picture.cause = why ? text_at(*why, "cause") : why.error().cause;
+      picture.cause = why ? why->cause : why.error().cause;
     }
     lock.lock();
     latest_ = std::make_shared<const Picture>(picture);

@@ -2,8 +2,6 @@
 // the agent does not answer.
 #pragma once
 
-#include <boost/json/array.hpp>
-#include <boost/json/value.hpp>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -16,13 +14,13 @@
 namespace hearsay::cli::top {
 
 struct Picture {
-  boost::json::value summary;
-  std::shared_ptr<const boost::json::value> members;  // the answer of /v1/members
-  boost::json::array notices;                         // the latest, oldest first
-  std::string last_id;                                // of the timeline
-  unsigned members_reused = 0;                        // times since they were fetched
-  std::optional<Error> trouble;                       // why all this is old
-  std::string explained;                              // the member that `cause` is about
+  api::Summary summary;
+  std::shared_ptr<const api::MemberList> members;
+  std::vector<api::TimelineNotice> notices;  // the latest, oldest first
+  std::string last_id;                       // of the timeline
+  unsigned members_reused = 0;               // times since they were fetched
+  std::optional<Error> trouble;              // why all this is old
+  std::string explained;                     // the member that `cause` is about
   std::string cause;
 };
 

@@ -1,12 +1,14 @@
-#include "cli/help/config_schema.h"
+#include "agent/config/schema.h"
 
 #include <boost/json/value.hpp>
 
+#include "agent/checks/definition_keys.h"
 #include "agent/config/settings.h"
 #include "base/words.h"
 #include "runtime/disk/json.h"
+#include "settings/tables.h"
 
-namespace hearsay::cli {
+namespace hearsay::agent {
 namespace {
 
 namespace json = boost::json;
@@ -82,7 +84,7 @@ json::object row_schema(const settings::Description& row) {
 json::object table_schema(const settings::Descriptions& rows) {
   json::object properties;
   for (const settings::Description& row : rows) {
-    const std::string name = agent::split_key(row.key).second;
+    const std::string name = split_key(row.key).second;
     for (const std::string& key : base::split_at(name + " " + std::string(row.aliases), " "))
       properties[key] = row_schema(row);
   }
@@ -90,8 +92,8 @@ json::object table_schema(const settings::Descriptions& rows) {
 }
 
 json::object section_schema(std::string_view section, std::string_view help) {
-  settings::Descriptions rows = agent::all_settings();
-  std::erase_if(rows, [&](const auto& row) { return agent::split_key(row.key).first != section; });
+  settings::Descriptions rows = all_settings();
+  std::erase_if(rows, [&](const auto& row) { return split_key(row.key).first != section; });
   json::object schema = table_schema(rows);
   schema["description"] = help;
   return schema;
@@ -102,9 +104,37 @@ json::object section_schema(std::string_view section, std::string_view help) {
 std::string config_schema() {
   json::object schema = section_schema("", "The configuration of a hearsay agent.");
   schema["$schema"] = "http://json-schema.org/draft-07/schema#";
-  for (const agent::ConfigSection& section : agent::config_sections())
+  for (const ConfigSection& section : config_sections())
     schema["properties"].get_object()[section.key] = section_schema(section.key, section.help);
   return disk::pretty(schema) + "\n";
+}
+
+json::object definition_schemas() {
+  // Generated clients would send defaults, and offer every alias. So they get one plain form of each key.
+  const auto plain = [](settings::Descriptions rows, const char* help) {
+    for (settings::Description& row : rows) row.aliases = {};
+    json::object schema = table_schema(rows);
+    schema["description"] = help;
+    schema.erase("additionalProperties");
+    for (auto& property : schema["properties"].get_object()) {
+      json::object& one = property.value().get_object();
+      one.erase("default");
+      if (one.contains("items")) one["type"] = "array";
+    }
+    return schema;
+  };
+  json::object service = plain(settings::keys_of<ServiceForm>(),
+                               "The registration of an instance. Consul's spellings of the keys work, too.");
+  service["required"].emplace_array().emplace_back("name");
+  constexpr const char* kCheck = "#/components/schemas/CheckDefinition";
+  json::object& keys = service["properties"].get_object();
+  keys["check"] = json::object{{"$ref", kCheck}, {"description", "Its health check, if it has only one."}};
+  keys["checks"] = json::object{
+      {"type", "array"}, {"items", json::object{{"$ref", kCheck}}}, {"description", "Its health checks."}};
+  return {{"ServiceDefinition", service},
+          {"CheckDefinition", plain(settings::keys_of<CheckForm>(),
+                                    "A health check. It has one of `ttl`, `http`, `tcp`, `grpc` and "
+                                    "`alias_service`. `run` is allowed only in the configuration.")}};
 }
 
 std::string fixed_default(const settings::Description& row) {
@@ -112,4 +142,4 @@ std::string fixed_default(const settings::Description& row) {
   return is_unset_time || row.value == "\"\"" || row.value == "[]" || row.value == "{}" ? "" : row.value;
 }
 
-}  // namespace hearsay::cli
+}  // namespace hearsay::agent

@@ -1,0 +1,64 @@
+// Finds the route of a request, checks the caller's permission, reads the request struct and calls the handler.
+//
+// Handlers run on the loop's thread, and answer when the node has answered. Nothing here blocks.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "agent/api/access.h"
+#include "agent/api/reply.h"
+#include "api/routes.h"
+
+namespace hearsay::agent {
+
+class Router {
+ public:
+  // Until `has_catalogue` is true, reads of services wait. Null: they never do.
+  explicit Router(std::function<bool()> has_catalogue = nullptr) : has_catalogue_(std::move(has_catalogue)) {}
+
+  // The handler is `void handler(Context&, const Request&, const ReplyWith<Answer>&)`, or such a member function
+  // of Context. The context must outlive the server.
+  template <class Request, class Answer, class Handler, class Context>
+  void serve(const api::Route<Request, Answer>& route, Handler handler, Context& context) {
+    serve_unread(route, [&route, handler, &context](const http::Request& from, const Reply& exchange) {
+      const ReplyWith<Answer> reply(exchange);
+      Request request;
+      if (const auto error = api::read_request(route, from, &request)) return reply.fail(*error);
+      std::invoke(handler, context, request, reply);
+    });
+  }
+  // For a handler that needs the request as it was sent. `takes` selects targets in place of the route's method
+  // and path.
+  using Run = std::function<void(const http::Request&, const Reply&)>;
+  void serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target) = nullptr);
+
+  // Makes a context that lives as long as the router.
+  template <class Context, class... Arguments>
+  Context& own(Arguments&... arguments) {
+    return *static_cast<Context*>(contexts_.emplace_back(std::make_shared<Context>(arguments...)).get());
+  }
+
+  void handle(const http::Request& request, const Reply& reply);
+  // http::ServerOptions::larger_body
+  std::size_t larger_body(const http::Request& head, const Access::FindUser& find_user) const;
+
+  // After a change, http::Server::check_again ends the requests that are no longer allowed.
+  Access access;
+
+ private:
+  struct Served {
+    const api::AnyRoute* route;
+    Run run;
+    bool (*takes)(const std::string& target);
+  };
+  const Served* find(const http::Request& request, std::string_view path) const;
+  http::Response no_route(const http::Request& request) const;
+
+  std::function<bool()> has_catalogue_;
+  std::vector<std::shared_ptr<void>> contexts_;
+  std::vector<Served> served_;
+};
+
+}  // namespace hearsay::agent

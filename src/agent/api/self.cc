@@ -1,0 +1,165 @@
+#include "agent/api/self.h"
+
+#include <numeric>
+
+#include "agent/api/cause.h"
+#include "agent/api/info_views.h"
+#include "agent/api/views.h"
+#include "agent/config/schema.h"
+#include "agent/config/settings.h"
+#include "agent/version.h"
+#include "api/openapi.h"
+#include "hearsay/kv.h"
+
+namespace hearsay::agent {
+namespace {
+
+void with_figures(const AgentSelf& self, std::function<void(const Figures&)> use) {
+  self.cluster.info([&self, use = std::move(use)](NodeInfo info, const SocketCounters& sockets, Now now) {
+    if (self.add_figures) self.add_figures(info.services);
+    use({info, sockets, self.server->counters(), now});
+  });
+}
+
+void get_info(const AgentSelf& self, api::Nothing, const ReplyWith<api::Info>& reply) {
+  with_figures(self, [&self, reply](const Figures& figures) {
+    api::Info info = info_view(self.facts, figures);
+    info.agent.profile = name_of(self.live.config().profile);  // a reload may have changed it
+    reply.send(info);
+  });
+}
+
+void get_metrics(const AgentSelf& self, api::Nothing, const ReplyWith<api::PlainText>& reply) {
+  with_figures(self, [&self, reply](const Figures& figures) {
+    reply->respond({200, "text/plain; version=0.0.4", metrics_text(self.facts.version, self.started, figures), {}});
+  });
+}
+
+void get_health(const AgentSelf& self, api::Nothing, const ReplyWith<api::AgentHealth>& reply) {
+  self.cluster.info([reply](const NodeInfo& info, const SocketCounters&, Now now) {
+    const std::string status = info.defunct ? "defunct" : name_of(info.has_left ? Status::left : info.self.status);
+    reply.send({status, info.local_health, info.cut_off ? cut_off_text(*info.cut_off, now) : ""},
+               status == "alive" ? 200 : 503);
+  });
+}
+
+void get_readiness(const AgentSelf& self, api::Nothing, const ReplyWith<api::Readiness>& reply) {
+  find_readiness(self, [reply](std::string_view why_not) {
+    reply.send({why_not.empty(), std::string(why_not)}, why_not.empty() ? 200 : 503);
+  });
+}
+
+void get_version(const AgentSelf&, api::Nothing, const ReplyWith<api::Version>& reply) {
+  const auto view = [](const Protocol& one) { return api::ProtocolVersions{one.min, one.max, one.spoken}; };
+  reply.send({std::string(version()), view(kMemberlistProtocol), view(kSerfProtocol)});
+}
+
+void get_openapi(const AgentSelf&, api::Nothing, const ReplyWith<api::Object>& reply) {
+  static const auto kText = std::make_shared<const std::string>(
+      api::serialize(api::Object{api::openapi(version(), definition_schemas())}) + "\n");
+  reply->respond({200, "application/json", "", {}, {kText}});
+}
+
+void leave_cluster(const AgentSelf& self, api::Nothing, const ReplyWith<api::Left>& reply) {
+  self.cluster.leave([&self, reply](const Result<std::uint32_t>& left) {
+    // Unreachable: no other member was heard from, but this node has left.
+    if (!left && left.error().code != Errc::unreachable) return reply.fail(left.error());
+    const auto end = [&self, reply, left](const Result<void>&) {
+      left ? reply.send({true}) : reply.fail(left.error());
+      self.on_left();
+    };
+    if (!self.when_saved) return end({});
+    self.when_saved(end);  // saved before we answer, so that a restart never rejoins by itself
+  });
+}
+
+void get_tags(const AgentSelf& self, api::Nothing, const ReplyWith<api::TagSet>& reply) {
+  reply.send({self.live.published_tags()});
+}
+
+void apply_tags(const AgentSelf& self, const TagChange& change, const ReplyWith<api::TagsChanged>& reply) {
+  self.live.change_tags(change, [&self, reply](const Result<void>& done) {
+    if (!done) return reply.fail(done.error());
+    api::TagsChanged answer{.updated = true, .tags = self.live.published_tags()};
+    if (!self.when_saved) return reply.send(answer);
+    self.when_saved([reply, answer](const Result<void>& saved) mutable {
+      answer.kept = saved.has_value();
+      if (!saved) answer.error = error_view(saved.error());
+      reply.send(answer);
+    });
+  });
+}
+
+void set_tags(const AgentSelf& self, const api::TagSet& request, const ReplyWith<api::TagsChanged>& reply) {
+  apply_tags(self, {true, request.tags, {}}, reply);
+}
+
+void change_tags(const AgentSelf& self, const api::TagChange& request, const ReplyWith<api::TagsChanged>& reply) {
+  if (request.set.empty() && request.delete_.empty())
+    return reply.reject("the body changes no tag", R"(send {"set":{"role":"web"},"delete":["zone"]})");
+  apply_tags(self, {false, request.set, request.delete_}, reply);
+}
+
+void list_settings(const AgentSelf& self, const api::SettingsQuery& request,
+                   const ReplyWith<api::SettingList>& reply) {
+  api::SettingList out;
+  for (const SettingInForce& setting : self.live.all()) {
+    out.settings.push_back({setting.key, setting.value, setting.source, setting.where, setting.reload});
+    if (!request.meanings) continue;
+    out.settings.back().meaning = find_setting(setting.key)->help;
+    out.settings.back().default_ = default_of(*find_setting(setting.key));
+  }
+  reply.send(out);
+}
+
+void reload_settings(const AgentSelf& self, api::Nothing, const ReplyWith<api::Reloaded>& reply) {
+  if (!self.reload) return reply.fail({Errc::wrong_state, "nothing can be reloaded", {}});
+  reply->set_guard(nullptr);  // the caller gets the report, also if this reload replaces its token
+  self.reload([reply](const Result<Reloaded>& reloaded) {
+    if (!reloaded) return reply.fail(reloaded.error());
+    const std::size_t count = reloaded->faults.size();
+    if (count == 0) return reply.send({reloaded->changed, reloaded->needs_restart, reloaded->warnings});
+    std::string cause = "the configuration has " + (count == 1 ? "an error" : std::to_string(count) + " errors") +
+                        "; the old one stays in force";
+    for (const auto& fault : reloaded->faults) cause += "\n" + describe(fault);
+    reply.fail({Errc::invalid_config, cause, "correct the file and reload again"});
+  });
+}
+
+}  // namespace
+
+// A node with peers to join is ready when it knows another member. The first node of a cluster has no peers but
+// itself, and is ready at once.
+void find_readiness(const AgentSelf& self, std::function<void(std::string_view why_not)> done) {
+  self.cluster.info([&self, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
+    const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
+    const bool apart =
+        self.has_left_before && !knows_others && self.live.config().join.empty() && self.live.config().rejoin;
+    if (info.defunct) return done("it is defunct");
+    if (info.has_left) return done("it has left");
+    if (info.is_seeking) return done("none of the peers to join has answered yet");
+    if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
+    done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");
+  });
+}
+
+void add_self_routes(Router& router, const AgentSelf& self) {
+  router.serve(api::kGetInfo, &get_info, self);
+  router.serve(api::kGetMetrics, &get_metrics, self);
+  router.serve(api::kGetHealth, &get_health, self);
+  router.serve(api::kGetReadiness, &get_readiness, self);
+  router.serve(api::kGetVersion, &get_version, self);
+  router.serve(api::kGetOpenApi, &get_openapi, self);
+  router.serve(api::kLeave, &leave_cluster, self);
+  router.serve(api::kGetTags, &get_tags, self);
+  router.serve(api::kSetTags, &set_tags, self);
+  router.serve(api::kChangeTags, &change_tags, self);
+  router.serve(api::kListSettings, &list_settings, self);
+  router.serve(api::kReload, &reload_settings, self);
+  router.serve_unread(api::kGetAccess, [&router](const http::Request& request, const Reply& reply) {
+    const auto refusal = router.access.refuses(Permission::write, request, [&] { return reply->user(); });
+    reply->respond(response_of(api::Access{.change = !refusal}));
+  });
+}
+
+}  // namespace hearsay::agent
