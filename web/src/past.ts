@@ -1,22 +1,13 @@
 // The members at earlier times, worked out from the present ones and the notices since.
 import type { Member, Notice, Sample, Status } from "./agent/answers";
 
-const DAY_MS = 86_400_000;
-
-// The timeline has a zone's name and state only in the line of its notice: ZoneChanged::line in src/base/types/zones.cc.
-const ZONE_LINE = /^zone (.+) (?:has no members any more$|is (back; it was )?cut off since (\d\d:\d\d:\d\d))/;
-
 /** Since when each zone was cut off at that time; null: it was not. A zone without notices is missing. */
 function cutsAt(time: number, notices: Notice[]): Map<string, string | null> {
   const cuts = new Map<string, string | null>();
-  for (const notice of notices) {
-    const [, zone, isBack, clock] = (notice.kind === "zone" && ZONE_LINE.exec(notice.line)) || [];
-    if (zone === undefined) continue;
-    const at = Date.parse(notice.at);
-    const thatDay = clock ? Date.parse(`${notice.at.slice(0, 10)}T${clock}Z`) : null;
-    const since = thatDay === null ? null : new Date(thatDay > at ? thatDay - DAY_MS : thatDay).toISOString();
-    if (at <= time) cuts.set(zone, isBack ? null : since);
-    else if (!cuts.has(zone)) cuts.set(zone, isBack ? since : null);
+  for (const { kind, name: zone, at, cut_off: isCutOff, since = null } of notices) {
+    if (kind !== "zone" || zone === undefined) continue;
+    if (Date.parse(at) <= time) cuts.set(zone, isCutOff ? since : null);
+    else if (!cuts.has(zone)) cuts.set(zone, isCutOff ? null : since);
   }
   return cuts;
 }

@@ -12,7 +12,7 @@ interface Run {
   duration_ms: number;
   is_cut: boolean;
   members: { name: string; addr: string; zone: string; status: Status | null }[];
-  notices: (Omit<Notice, "id" | "at" | "group"> & { ms: number })[];
+  notices: (Omit<Notice, "id" | "at" | "group"> & { ms: number; since_ms?: number })[];
   traffic: { bytes_in: number; bytes_out: number }[]; // one for each second
 }
 
@@ -68,7 +68,10 @@ function membersAfter(run: Run, news: Notice[]): Member[] {
 }
 
 export function play(run: Run): void {
-  const allNotices = run.notices.map((notice, i) => ({ ...notice, id: String(i), at: timeOf(notice.ms), group: groupOf(notice.kind) }));
+  const allNotices = run.notices.map((notice, i) => ({
+    ...notice, id: String(i), at: timeOf(notice.ms), group: groupOf(notice.kind),
+    ...(notice.since_ms !== undefined && { since: timeOf(notice.since_ms) }),
+  }));
   const allSamples = samplesOf(run);
   connection.value = { state: "simulated" };
   agentName.value = run.seen_by;

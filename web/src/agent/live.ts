@@ -1,7 +1,7 @@
 // What the page knows of the cluster, kept current by one stream. The stream is closed while the tab is hidden, and
 // resumes after the last event that it has delivered.
 import { batch, computed, signal } from "@preact/signals";
-import type { Hello, Member, Notice, Sample, Summary, Timeline } from "./answers";
+import type { Hello, Member, MemberList, Notice, Sample, Summary, Timeline } from "./answers";
 import { follow, get, path, Refusal, throttled, whenRefused, type StreamEvent } from "./client";
 import { exactNow, now, setClock, tick } from "./clock";
 
@@ -70,7 +70,7 @@ function withSilent(all: Member[]): Member[] {
 const loadMembers = throttled(async () => {
   if (!isLive.value) return;
   try {
-    members.value = withSilent((await get<{ members: Member[] }>("/v1/members")).members);
+    members.value = withSilent((await get<MemberList>("/v1/members")).members);
     lacksMembers = false;
   } catch {
     lacksMembers = true;

@@ -30,8 +30,8 @@ function partsAt(time: number): SummaryPart[] {
   const number = (kind: Standing) => then.filter((standing) => standing === kind).length;
   const troubles = (["suspect", "failed", "leaving", "unreachable"] as const).filter(number);
   return [
-    { kind: "alive", level: "good", text: `${count(number("alive"))} of ${count(then.length)} alive`, members: [] },
-    ...troubles.map((kind): SummaryPart => ({ kind, level: kind === "failed" || kind === "unreachable" ? "bad" : "warn", text: `${count(number(kind))} ${kind}`, members: [] })),
+    { kind: "alive", level: "good", count: number("alive"), text: `${count(number("alive"))} of ${count(then.length)} alive`, members: [] },
+    ...troubles.map((kind): SummaryPart => ({ kind, level: kind === "failed" || kind === "unreachable" ? "bad" : "warn", count: number(kind), text: `${count(number(kind))} ${kind}`, members: [] })),
   ];
 }
 

@@ -1,6 +1,6 @@
 // The agent that serves the page: its health, its keys, and the settings in force with their meaning.
 import { adjust, chosen } from "../address";
-import type { Info, Setting } from "../agent/answers";
+import type { Info, Setting, SettingList } from "../agent/answers";
 import { agentName } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
 import { Age, Card, Empty, Facts, Loaded, Marked, Search } from "../parts/basics";
@@ -37,7 +37,7 @@ function Keys({ info: { agent, node } }: { info: Info }) {
 }
 
 function Settings() {
-  const answer = useAnswer<{ settings: Setting[] }>("/v1/settings?meanings=true", { everyMs: 30_000 });
+  const answer = useAnswer<SettingList>("/v1/settings?meanings=true", { everyMs: 30_000 });
   const search = chosen("search").toLowerCase();
   const all = chosen("all") !== "";
   const isShown = (one: Setting) => (search ? `${one.key} ${one.meaning ?? ""}`.toLowerCase().includes(search) : all || one.source !== "default");

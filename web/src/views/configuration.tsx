@@ -1,7 +1,7 @@
 // The shared configuration: whether all have the same, the tree of keys, and one key's values.
 import { useState } from "preact/hooks";
 import { chosen, href } from "../address";
-import type { Entry, Reach, Value } from "../agent/answers";
+import type { KvEntries, KvEntry, KvHistory, KvPastValue, KvSiblings, Reach } from "../agent/answers";
 import { path } from "../agent/client";
 import { changed } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
@@ -27,7 +27,7 @@ function Stores() {
   );
 }
 
-function KeyLink({ entry, text }: { entry: Entry; text: string }) {
+function KeyLink({ entry, text }: { entry: KvEntry; text: string }) {
   return (
     <a class="name" href={href({ key: entry.key })} aria-current={entry.key === chosen("key")} data-row>
       {text}{entry.siblings ? <> <Marked as="suspect">{entry.siblings + 1} values</Marked></> : null}
@@ -35,7 +35,7 @@ function KeyLink({ entry, text }: { entry: Entry; text: string }) {
   );
 }
 
-function Folder({ prefix, name, entries, opened }: { prefix: string; name: string; entries: Entry[]; opened: boolean }) {
+function Folder({ prefix, name, entries, opened }: { prefix: string; name: string; entries: KvEntry[]; opened: boolean }) {
   const [toggled, setToggled] = useState<boolean | null>(null);
   const open = toggled ?? (opened || chosen("key").startsWith(prefix));
   return (
@@ -46,8 +46,8 @@ function Folder({ prefix, name, entries, opened }: { prefix: string; name: strin
   );
 }
 
-function Tree({ prefix, entries, opened }: { prefix: string; entries: Entry[]; opened: boolean }) {
-  const folderOf = (entry: Entry) => entry.key.slice(prefix.length, entry.key.indexOf("/", prefix.length) + 1);
+function Tree({ prefix, entries, opened }: { prefix: string; entries: KvEntry[]; opened: boolean }) {
+  const folderOf = (entry: KvEntry) => entry.key.slice(prefix.length, entry.key.indexOf("/", prefix.length) + 1);
   return (
     <ul class="picks">
       {grouped(entries, folderOf).map(([name, some]) => name
@@ -58,7 +58,7 @@ function Tree({ prefix, entries, opened }: { prefix: string; entries: Entry[]; o
 }
 
 // The agent also sends text in base64, if that is shorter.
-function textOf({ value, base64 = "" }: Value): string {
+function textOf({ value, base64 = "" }: KvPastValue): string {
   if (value !== undefined) return value;
   const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
   try {
@@ -68,7 +68,7 @@ function textOf({ value, base64 = "" }: Value): string {
   }
 }
 
-function Version({ value }: { value: Value }) {
+function Version({ value }: { value: KvPastValue }) {
   const text = value.deleted || value.ended ? null : textOf(value);
   return (
     <div class="version">
@@ -83,8 +83,8 @@ function Version({ value }: { value: Value }) {
 }
 
 function Key({ name }: { name: string }) {
-  const history = useAnswer<{ values: Value[] }>(path`/v1/kv-history/${name}`, { on: [changed.kv], pauseMs: 1000 });
-  const siblings = useAnswer<{ values: Value[] }>(path`/v1/kv-siblings/${name}`, { on: [changed.kv], pauseMs: 1000 }).data?.values ?? [];
+  const history = useAnswer<KvHistory>(path`/v1/kv-history/${name}`, { on: [changed.kv], pauseMs: 1000 });
+  const siblings = useAnswer<KvSiblings>(path`/v1/kv-siblings/${name}`, { on: [changed.kv], pauseMs: 1000 }).data?.values ?? [];
   return (
     <Card title={name} command={["kv", "history", ...operand(name)]}>
       <p><a href={href({ view: "spread", of: "key", name })}>Who has the latest version?</a></p>
@@ -102,7 +102,7 @@ function Key({ name }: { name: string }) {
 
 export function ConfigurationView() {
   const [prefix, key] = [chosen("search"), chosen("key")];
-  const answer = useAnswer<{ entries: Entry[]; more: boolean }>(
+  const answer = useAnswer<KvEntries>(
     path`/v1/kv?values=false&most=${String(KEYS_MAX)}&prefix=${prefix}`, { on: [changed.kv], pauseMs: 1000 });
   const latest = [...(answer.data?.entries ?? [])].sort((a, b) => Date.parse(b.written) - Date.parse(a.written));
   return (

@@ -2,7 +2,7 @@
 import { useComputed } from "@preact/signals";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { href } from "../address";
-import type { Change, Check, OwnInstance, Probe, State, Why } from "../agent/answers";
+import type { Change, History, LocalCheck, LocalInstances, Probe, RoundTrips, State, Why } from "../agent/answers";
 import { path } from "../agent/client";
 import { agentName, changed, membersByName, notices } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
@@ -38,7 +38,7 @@ function Probes({ probes }: { probes: Probe[] }) {
     <ol class="probes" aria-label="The last probes">
       {probes.slice(-8).reverse().map((probe) => (
         <li>
-          <time class="when" title={probe.at}>{timeOfDay(probe.at)}</time>
+          {probe.at && <time class="when" title={probe.at}>{timeOfDay(probe.at)}</time>}
           {probe.answer === "direct"
             ? <><i class="length" style={{ width: `${(50 * probe.took_us) / longest}%` }} />{roundTrip(probe.took_us)}</>
             : <Marked as={probe.answer === "none" ? "failed" : "suspect"}>{PROBE_WORDS[probe.answer]}</Marked>}
@@ -48,14 +48,14 @@ function Probes({ probes }: { probes: Probe[] }) {
   );
 }
 
-function Checks({ checks }: { checks: Check[] }) {
+function Checks({ checks }: { checks: LocalCheck[] }) {
   return <>{checks.filter((check) => check.health !== "passing").map((check) => (
     <div class="check"><Marked as={check.health}>{check.name}: {check.health}</Marked>{check.output && <pre>{check.output}</pre>}</div>
   ))}</>;
 }
 
 function Services({ name }: { name: string }) {
-  const answer = useAnswer<{ instances: OwnInstance[]; checks: Check[] }>(
+  const answer = useAnswer<LocalInstances>(
     name === agentName.value ? "/v1/instances" : path`/v1/instances?member=${name}`, { on: [changed.service], everyMs: 15_000, pauseMs: 2000 });
   return (
     <Card title="Services" command={["service", "list", ...option("--member", name)]}>
@@ -94,8 +94,8 @@ function Answers({ name }: { name: string }) {
   const isOther = isUp && !member.self;
   const lastNews = useComputed(() => notices.value.filter((notice) => notice.member === name).at(-1)?.id);
   const why = useAnswer<Why>(path`/v1/why/${name}`, { on: [lastNews], everyMs: 10_000 });
-  const history = useAnswer<{ history: Change[] }>(path`/v1/history?member=${name}`, { on: [lastNews] }).data?.history;
-  const rtt = useAnswer<{ rtt_us: number }>(isOther ? path`/v1/rtt?to=${name}` : null, { everyMs: 10_000 }).data;
+  const history = useAnswer<History>(path`/v1/history?member=${name}`, { on: [lastNews] }).data?.history;
+  const rtt = useAnswer<RoundTrips>(isOther ? path`/v1/rtt?to=${name}` : null, { everyMs: 10_000 }).data;
   const probes = why.data?.probes ?? [];
   return (
     <>
@@ -113,7 +113,7 @@ function Answers({ name }: { name: string }) {
       {isUp && <Services name={name} />}
       {(rtt ?? probes.length > 0) && (
         <Card title="Round trips" command={["rtt", ...operand(name)]}>
-          {rtt && <p>About {roundTrip(rtt.rtt_us)}, by its network coordinate.</p>}
+          {rtt?.rtt_us !== undefined && <p>About {roundTrip(rtt.rtt_us)}, by its network coordinate.</p>}
           <Probes probes={probes} />
         </Card>
       )}

@@ -1,7 +1,7 @@
 // The first view: map and table of the members, now, earlier, or as another member sees them.
 import { useMemo } from "preact/hooks";
 import { adjust, chosen, chosenTime, href } from "../address";
-import type { Member, State, View } from "../agent/answers";
+import type { Member, State, StateList, View } from "../agent/answers";
 import { path } from "../agent/client";
 import { agentName, changed, knownSince, members, notices } from "../agent/live";
 import { useAnswer, type Answer } from "../agent/use_answer";
@@ -21,7 +21,7 @@ const DIFFERENCES_NAMED = 8;
 function useStates(size: number, inUse: string[]): { states: States; fields: string[] } {
   const keys = inUse.filter((field) => field.startsWith("state:")).map((field) => path`key=${field.slice(6)}`);
   const small = size <= ALL_STATES_MAX;
-  const all = useAnswer<{ states: State[] }>(small ? "/v1/state" : keys.length > 0 ? `/v1/state?${[...new Set(keys)].join("&")}` : null,
+  const all = useAnswer<StateList>(small ? "/v1/state" : keys.length > 0 ? `/v1/state?${[...new Set(keys)].join("&")}` : null,
     { on: [changed.state], pauseMs: Math.max(1000, size) }).data;
   const own = useAnswer<State>(small ? null : path`/v1/state/${agentName.value}`).data;
   return useMemo(() => {

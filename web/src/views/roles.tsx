@@ -1,5 +1,5 @@
 // Who leads what, how the zones are connected, and who owns how much of the ring.
-import type { Election, Leader, RingShare, Zone } from "../agent/answers";
+import type { ElectionList, LeaderList, RingStatus, ZoneList } from "../agent/answers";
 import { changed } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
 import { Bar, Card, Empty, Loaded, Marked, MemberLink, Table } from "../parts/basics";
@@ -8,8 +8,8 @@ import { percent, roundTrip } from "../words";
 const ZONE_TONES = new Map([["cut_off", "failed"], ["silent", "suspect"], ["relayed", "suspect"], ["empty", "left"]]);
 
 function Leaders() {
-  const answer = useAnswer<{ leaders: Leader[] }>("/v1/leader", { on: [changed.leader], everyMs: 10_000 });
-  const elections = useAnswer<{ elections: Election[] }>("/v1/elections", { on: [changed.leader], everyMs: 10_000 }).data?.elections;
+  const answer = useAnswer<LeaderList>("/v1/leader", { on: [changed.leader], everyMs: 10_000 });
+  const elections = useAnswer<ElectionList>("/v1/elections", { on: [changed.leader], everyMs: 10_000 }).data?.elections;
   return (
     <Card title="Leaders" command={["leader"]}>
       <Loaded answer={answer}>{({ leaders }) => leaders.length === 0 ? <Empty>Nobody has announced a leader.</Empty> : (
@@ -23,7 +23,7 @@ function Leaders() {
 }
 
 function Zones() {
-  const zones = useAnswer<{ zones: Zone[] }>("/v1/zones", { on: [changed.members], everyMs: 10_000 }).data?.zones ?? [];
+  const zones = useAnswer<ZoneList>("/v1/zones", { on: [changed.members], everyMs: 10_000 }).data?.zones ?? [];
   if (zones.length === 0) return null;
   return (
     <Card title="Zones" command={["zones"]}>
@@ -38,7 +38,7 @@ function Zones() {
 }
 
 function Ring() {
-  const answer = useAnswer<{ members: RingShare[] }>("/v1/ring/status", { on: [changed.members], pauseMs: 5000 });
+  const answer = useAnswer<RingStatus>("/v1/ring/status", { on: [changed.members], pauseMs: 5000 });
   return (
     <Card title="Shares of the ring" command={["ring", "status"]}>
       <Loaded answer={answer}>{({ members }) => {

@@ -1,6 +1,6 @@
 // Services with their health, and the instances of one. An instance's member shows the output of its checks.
 import { chosen, href } from "../address";
-import type { Instance, Service } from "../agent/answers";
+import type { Instance, InstanceList, ServiceList } from "../agent/answers";
 import { path } from "../agent/client";
 import { changed } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
@@ -15,7 +15,7 @@ function troubleOf(instance: Instance): string {
 }
 
 function Instances({ service }: { service: string }) {
-  const answer = useAnswer<{ instances: Instance[] }>(path`/v1/services/${service}`, { on: [changed.service, changed.members] });
+  const answer = useAnswer<InstanceList>(path`/v1/services/${service}`, { on: [changed.service, changed.members] });
   return (
     <Card title={service} command={["services", ...operand(service)]}>
       <Loaded answer={answer}>{({ instances }) => instances.length === 0 ? <Empty>It has no instances.</Empty> : (
@@ -33,7 +33,7 @@ function Instances({ service }: { service: string }) {
 }
 
 export function ServicesView() {
-  const answer = useAnswer<{ services: Service[] }>("/v1/services", { on: [changed.service, changed.members] });
+  const answer = useAnswer<ServiceList>("/v1/services", { on: [changed.service, changed.members] });
   const search = chosen("search").toLowerCase();
   const found = (answer.data?.services ?? [])
     .filter((one) => [one.service, ...one.tags].some((text) => text.toLowerCase().includes(search)))

@@ -1,7 +1,7 @@
 // How one event, key or state has spread: who has it, who lacks it, and a playback of its way.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { chosen, href } from "../address";
-import type { Entry, Holder, Member, Spread } from "../agent/answers";
+import type { EventList, Holder, KvEntries, Member, Spread } from "../agent/answers";
 import { path } from "../agent/client";
 import { changed, members } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
@@ -97,8 +97,8 @@ function Followed({ of, name }: { of: string; name: string }) {
 }
 
 export function SpreadView() {
-  const events = useAnswer<{ events: { name: string }[] }>("/v1/events", { on: [changed.event] }).data?.events ?? [];
-  const entries = useAnswer<{ entries: Entry[] }>("/v1/kv?values=false", { on: [changed.kv], pauseMs: 2000 }).data?.entries ?? [];
+  const events = useAnswer<EventList>("/v1/events", { on: [changed.event] }).data?.events ?? [];
+  const entries = useAnswer<KvEntries>("/v1/kv?values=false", { on: [changed.kv], pauseMs: 2000 }).data?.entries ?? [];
   const [of, name] = [chosen("of"), chosen("name")];
   return (
     <div class="pair picker">
