@@ -2,6 +2,7 @@
 printed."""
 import pytest
 
+from support.answers import checked_answers
 from support.cluster import Cluster
 from support.disks import small_disk_for
 from support.namespaces import NetworkCluster
@@ -24,6 +25,14 @@ def torn_down(cluster, request, lines=60):
     cluster.close()
     if getattr(request.node, "call_failed", True):
         cluster.dump_logs(lines)
+
+
+@pytest.fixture(autouse=True)
+def answers_fit_the_description(request, monkeypatch):
+    if request.path.parent.name == "e2e":
+        yield from checked_answers(monkeypatch)
+    else:
+        yield
 
 
 @pytest.fixture

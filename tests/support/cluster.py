@@ -128,12 +128,15 @@ class Agent:
 
 
 class HearsayAgent(Agent):
+    addresses = set()  # of the HTTP interfaces of all agents in this process
+
     def __init__(self, cluster, name, ip, *flags, tags=None, encrypt=None, profile="local", port=GOSSIP_PORT, http=None,
                  api_ip=None, prefix=(), program=HEARSAY):
         super().__init__(cluster, name, ip, flags, prefix)
         self.program = program
         self.port = port
         self.http = http or joined(api_ip or ip, 7980)
+        self.addresses.add(self.http)
         self.tags, self.encrypt, self.profile = dict(tags or {}), encrypt, profile
 
     def command(self):
