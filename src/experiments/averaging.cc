@@ -62,12 +62,12 @@ std::string bar_of(double error) {
 
 std::optional<AveragingFindings> find_averaging(const epidemic::Averaging& settings,
                                                 std::optional<std::uint32_t> trials,
-                                                const std::function<bool(double)>& go_on) {
+                                                const std::function<bool(double)>& on_progress) {
   AveragingFindings found;
   found.settings = settings;
   found.trials.resize(trials.value_or(std::clamp(1'000'000u / settings.nodes, 10u, 1000u)));
   const auto work = [&](std::size_t i) { found.trials[i] = run_averaging(settings, i); };
-  if (!run_workers(found.trials.size(), threads_here(), work, go_on)) return std::nullopt;
+  if (!run_workers(found.trials.size(), threads_here(), work, on_progress)) return std::nullopt;
   const std::vector<double> expected = expected_squares(settings);
   for (std::size_t round = 0; round < expected.size(); ++round) {
     std::vector<double> squares;

@@ -22,11 +22,11 @@ struct AveragingFindings {
   static constexpr double kApartMax = 4;
   std::string command{};  // repeats the run
 };
-// `trials`: none: as many as finish within seconds. `go_on` is called now and then with the share that is done. If
-// it returns false, the run ends without a result.
+// `trials`: none: as many as finish within seconds. `on_progress` is called now and then with the share that is
+// done. If it returns false, the run ends without a result.
 std::optional<AveragingFindings> find_averaging(const epidemic::Averaging& settings,
                                                 std::optional<std::uint32_t> trials,
-                                                const std::function<bool(double)>& go_on);
+                                                const std::function<bool(double)>& on_progress);
 
 void print_averaging(const AveragingFindings& found, console::Terminal& terminal);
 boost::json::object averaging_json(const AveragingFindings& found);

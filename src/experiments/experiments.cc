@@ -29,10 +29,10 @@ class Clusters : public Experiment {
   Clusters(std::vector<ClusterPoint> points, std::vector<std::string> figures)
       : points_(std::move(points)), figures_(std::move(figures)) {}
   std::optional<Row> run(std::size_t point, std::uint64_t seed,
-                         const std::function<bool(double)>& go_on) const override {
+                         const std::function<bool(double)>& on_progress) const override {
     sim::ClusterPlan plan = points_[point].plan;
     plan.seed = seed;
-    const auto report = run_cluster(plan, go_on);
+    const auto report = run_cluster(plan, on_progress);
     if (report.interrupted) return std::nullopt;
     auto all = run_figures(report);
     const auto& expectations = points_[point].expectations;
@@ -81,12 +81,13 @@ class Spreads : public Experiment {
   Spreads(std::vector<epidemic::Settings> points, std::vector<std::string> figures)
       : points_(std::move(points)), figures_(std::move(figures)) {}
   std::optional<Row> run(std::size_t point, std::uint64_t seed,
-                         const std::function<bool(double)>& go_on) const override {
+                         const std::function<bool(double)>& on_progress) const override {
     epidemic::Settings settings = points_[point];
     settings.seed = seed;
     epidemic::Arrivals arrivals;
     bool interrupted = false;
-    const auto trial = run_trial(settings, 0, arrivals, [&] { return interrupted = interrupted || !go_on(0); });
+    const auto trial =
+        run_trial(settings, 0, arrivals, [&] { return interrupted = interrupted || !on_progress(0); });
     if (interrupted) return std::nullopt;
     Row row;
     for (const auto& figure : figures_) row.push_back(spread_figure(settings, trial, figure));

@@ -194,7 +194,7 @@ epidemic::Comparison comparison_of(const epidemic::Settings& s, std::uint32_t de
 
 std::optional<PatternComparison> compare_patterns(const epidemic::Comparison& settings,
                                                   std::optional<std::uint32_t> trials,
-                                                  const std::function<bool(double)>& go_on) {
+                                                  const std::function<bool(double)>& on_progress) {
   PatternComparison found{settings, cells_of(settings.nodes, trials)};
   std::vector<std::pair<std::size_t, std::size_t>> places;  // (cell, trial)
   for (std::size_t cell = 0; cell < found.cells.size(); ++cell) {
@@ -204,7 +204,7 @@ std::optional<PatternComparison> compare_patterns(const epidemic::Comparison& se
     PatternCell& cell = found.cells[places[i].first];
     cell.trials[places[i].second] = run_pattern(settings, cell.job, cell.pattern, cell.trouble, places[i].second);
   };
-  if (!run_workers(places.size(), threads_here(), work, go_on)) return std::nullopt;
+  if (!run_workers(places.size(), threads_here(), work, on_progress)) return std::nullopt;
   return found;
 }
 

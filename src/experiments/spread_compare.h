@@ -26,11 +26,11 @@ struct PatternComparison {
 };
 // The same epidemic, compared with a tree of this degree, for an update of this size.
 epidemic::Comparison comparison_of(const epidemic::Settings& settings, std::uint32_t degree, std::uint32_t bytes);
-// `trials`: for each cell; none: as many as finish within seconds. `go_on` is called about ten times per second
-// with the share that is done. If it returns false, the run ends without a result.
+// `trials`: for each cell; none: as many as finish within seconds. `on_progress` is called about ten times per
+// second with the share that is done. If it returns false, the run ends without a result.
 std::optional<PatternComparison> compare_patterns(const epidemic::Comparison& settings,
                                                   std::optional<std::uint32_t> trials,
-                                                  const std::function<bool(double)>& go_on);
+                                                  const std::function<bool(double)>& on_progress);
 
 void print_comparison(const PatternComparison& found, console::Terminal& terminal);
 boost::json::object comparison_json(const PatternComparison& found);

@@ -107,9 +107,9 @@ void print_curve(const SpreadFindings& found, Terminal& terminal) {
 
 }  // namespace
 
-SpreadFindings find_spread(const Settings& settings, const std::function<bool(double)>& go_on) {
+SpreadFindings find_spread(const Settings& settings, const std::function<bool(double)>& on_progress) {
   SpreadFindings found{settings, {}, {}, {}, {}, {}};
-  found.run = run_trials(settings, threads_here(), go_on);
+  found.run = run_trials(settings, threads_here(), on_progress);
   found.summary = summarise(settings, found.run.trials, found.run.arrivals);
   if (epidemic::chain_applies(settings)) found.chain = run_chain(settings);
   found.theory = informed_formula(settings, found.curve().size());

@@ -29,8 +29,8 @@ struct SpreadFindings {
   const std::vector<double>& curve() const { return chain ? chain->informed : summary.informed; }
   double contacts_per_second() const { return static_cast<double>(summary.contacts) / std::max(run.seconds, 1e-9); }
 };
-// `go_on` as for run_trials.
-SpreadFindings find_spread(const epidemic::Settings& settings, const std::function<bool(double)>& go_on);
+// `on_progress` as for run_trials.
+SpreadFindings find_spread(const epidemic::Settings& settings, const std::function<bool(double)>& on_progress);
 
 void print_spread(const SpreadFindings& found, console::Terminal& terminal);
 boost::json::object spread_json(const SpreadFindings& found);

@@ -36,12 +36,12 @@ std::uint32_t claimed_rounds(std::uint32_t nodes) {
   return rounds;
 }
 
-std::optional<Line> find_line(const epidemic::Settings& settings, const std::function<bool(double)>& go_on) {
+std::optional<Line> find_line(const epidemic::Settings& settings, const std::function<bool(double)>& on_progress) {
   Line line;
   line.settings = settings;
   line.claimed = claimed_rounds(settings.nodes);
   if (epidemic::chain_applies(settings)) {
-    if (!go_on(0)) return std::nullopt;
+    if (!on_progress(0)) return std::nullopt;
     const auto chain = run_chain(settings);
     line.exact = true;
     line.mean = chain.mean;
@@ -49,7 +49,7 @@ std::optional<Line> find_line(const epidemic::Settings& settings, const std::fun
     line.messages = chain.messages_per_node;
     return line;
   }
-  const TrialRun run = run_trials(settings, threads_here(), go_on);
+  const TrialRun run = run_trials(settings, threads_here(), on_progress);
   if (run.interrupted) return std::nullopt;
   const auto summary = summarise(settings, run.trials, run.arrivals);
   line.mean = summary.rounds.mean;
@@ -75,10 +75,10 @@ std::string cell(const Line& line) {
 
 }  // namespace
 
-SpreadTable make_spread_table(const epidemic::Settings& common, const std::function<bool(double)>& go_on) {
+SpreadTable make_spread_table(const epidemic::Settings& common, const std::function<bool(double)>& on_progress) {
   SpreadTable table;
   const auto share_of_all = [&](double share) {
-    return go_on((static_cast<double>(table.lines.size()) + share) / static_cast<double>(kCells));
+    return on_progress((static_cast<double>(table.lines.size()) + share) / static_cast<double>(kCells));
   };
   for (std::uint32_t fanout = 1; fanout <= kFanoutMax; ++fanout) {
     for (const std::uint32_t nodes : kSizes) {

@@ -26,9 +26,9 @@ struct SpreadTable {
   std::vector<Line> lines;
   bool interrupted = false;  // some lines are missing
 };
-// `common`: everything except size, fanout and mode. `go_on` is called now and then with the share that is done.
-// If it returns false, the run ends.
-SpreadTable make_spread_table(const epidemic::Settings& common, const std::function<bool(double)>& go_on);
+// `common`: everything except size, fanout and mode. `on_progress` is called now and then with the share that is
+// done. If it returns false, the run ends.
+SpreadTable make_spread_table(const epidemic::Settings& common, const std::function<bool(double)>& on_progress);
 
 void print_table(const SpreadTable& table, console::Terminal& terminal);
 boost::json::object table_json(const SpreadTable& table);

@@ -67,9 +67,10 @@ struct Sweep {
 class Experiment {
  public:
   virtual ~Experiment() = default;
-  // `go_on` is called now and then with the share that is done. If it returns false, the run ends without a row.
+  // `on_progress` is called now and then with the share that is done. If it returns false, the run ends without a
+  // row.
   virtual std::optional<Row> run(std::size_t point, std::uint64_t seed,
-                                 const std::function<bool(double)>& go_on) const = 0;
+                                 const std::function<bool(double)>& on_progress) const = 0;
   // The approximate memory that the largest run needs.
   virtual double run_bytes() const = 0;
 };

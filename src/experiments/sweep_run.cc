@@ -126,7 +126,7 @@ class Coordinator {
               const std::function<Result<void>(std::size_t, const Row&)>& on_row)
       : sweep_(sweep), todo_(todo), ranks_(ranks), on_row_(on_row), pool_(std::make_unique<Pool>(sweep, jobs)) {}
 
-  SweepEnd run(const std::function<bool(double)>& go_on) {
+  SweepEnd run(const std::function<bool(double)>& on_progress) {
     using Clock = std::chrono::steady_clock;
     auto asked = Clock::time_point();
     const int others = ranks_ == nullptr ? 0 : ranks_->size() - 1;
@@ -143,7 +143,7 @@ class Coordinator {
       if (others > 0) hear();
       if (const auto now = Clock::now(); now - asked >= milliseconds(100)) {
         asked = now;
-        if (!go_on(static_cast<double>(done_) + pool_->begun())) end_.interrupted = true;
+        if (!on_progress(static_cast<double>(done_) + pool_->begun())) end_.interrupted = true;
       }
     }
     pool_.reset();
@@ -209,8 +209,8 @@ std::string host_name() {
 
 SweepEnd run_sweep(const Sweep& sweep, const std::vector<std::size_t>& todo, unsigned jobs, const Ranks* ranks,
                    const std::function<Result<void>(std::size_t, const Row&)>& on_row,
-                   const std::function<bool(double)>& go_on) {
-  return Coordinator(sweep, todo, jobs, ranks, on_row).run(go_on);
+                   const std::function<bool(double)>& on_progress) {
+  return Coordinator(sweep, todo, jobs, ranks, on_row).run(on_progress);
 }
 
 std::optional<Error> agree(const Ranks& ranks, const Sweep& sweep, bool fault) {

@@ -20,12 +20,12 @@ struct SweepEnd {
   std::optional<Error> error;
 };
 
-// `on_row` is called once for each run, in any order, on this thread. Its error ends the sweep. `go_on` is called
-// about ten times per second with the number of runs done, including fractions of running ones. If it returns
-// false, the sweep ends. `ranks` may be null.
+// `on_row` is called once for each run, in any order, on this thread. Its error ends the sweep. `on_progress` is
+// called about ten times per second with the number of runs done, including fractions of running ones. If it
+// returns false, the sweep ends. `ranks` may be null.
 SweepEnd run_sweep(const Sweep& sweep, const std::vector<std::size_t>& todo, unsigned jobs, const Ranks* ranks,
                    const std::function<Result<void>(std::size_t, const Row&)>& on_row,
-                   const std::function<bool(double)>& go_on);
+                   const std::function<bool(double)>& on_progress);
 
 // For rank 0, before run_sweep: checks that all ranks understood the same options, and returns an error if not.
 // `fault`: rank 0 itself cannot run the sweep.

@@ -24,7 +24,7 @@ void add_to(Arrivals& sum, const Arrivals& more) {
 }  // namespace
 
 TrialRun run_trials(const epidemic::Settings& settings, unsigned threads_max,
-                    const std::function<bool(double)>& go_on) {
+                    const std::function<bool(double)>& on_progress) {
   const auto began = std::chrono::steady_clock::now();
   const std::uint32_t count = trials_of(settings);
   const auto fitting = std::max<std::uint64_t>(1, kBytesMax / trial_bytes(settings));
@@ -46,7 +46,7 @@ TrialRun run_trials(const epidemic::Settings& settings, unsigned threads_max,
     add_to(run.arrivals, arrivals);
   };
   run_workers(count, run.threads, work, [&](double share) {
-    stop = !go_on(share);
+    stop = !on_progress(share);
     return !stop;
   });
   for (std::uint32_t i = 0; i < count; ++i) {

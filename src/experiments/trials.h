@@ -18,9 +18,9 @@ struct TrialRun {
   bool interrupted = false;
 };
 
-// `go_on` is called about ten times per second with the share that is done. If it returns false, the run ends
+// `on_progress` is called about ten times per second with the share that is done. If it returns false, the run ends
 // early.
 TrialRun run_trials(const epidemic::Settings& settings, unsigned threads_max,
-                    const std::function<bool(double)>& go_on);
+                    const std::function<bool(double)>& on_progress);
 
 }  // namespace hearsay::experiments

@@ -11,7 +11,7 @@
 namespace hearsay::experiments {
 
 bool run_workers(std::size_t count, unsigned threads, const std::function<void(std::size_t)>& work,
-                 const std::function<bool(double)>& go_on) {
+                 const std::function<bool(double)>& on_progress) {
   std::atomic<std::size_t> next{0};
   std::atomic<std::size_t> done{0};
   std::atomic<bool> stop{false};
@@ -33,7 +33,7 @@ bool run_workers(std::size_t count, unsigned threads, const std::function<void(s
   {
     std::unique_lock lock(mutex);
     while (!ended.wait_for(lock, std::chrono::milliseconds(100), [&] { return working == 0; })) {
-      if (!stop && !go_on(static_cast<double>(done.load()) / static_cast<double>(count))) stop = true;
+      if (!stop && !on_progress(static_cast<double>(done.load()) / static_cast<double>(count))) stop = true;
     }
   }
   for (auto& thread : pool) thread.join();

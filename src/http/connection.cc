@@ -142,7 +142,7 @@ void Connection::close() {
 
 void Connection::turn_away(const Response& refusal) {
   if (mode_ == Mode::reading && !clients_->uses_tls && (!was_answered_ || parser_.started()))
-    transport_.say_last(encode_head(refusal, refusal.body.size(), false) + refusal.body);
+    transport_.send_and_close(encode_head(refusal, refusal.body.size(), false) + refusal.body);
   close();
 }
 
@@ -178,7 +178,7 @@ void Connection::wind_down() {
   } else if (idle()) {
     close();
   } else {
-    manner_.keep_alive = false;
+    answer_options_.keep_alive = false;
     if (!waits()) return;
     const auto late = std::exchange(late_, nullptr);  // it answers with what there is
     late();
@@ -244,10 +244,10 @@ void Connection::take_request() {
   enter(Mode::handling);
   ++deadline_;  // the handler sets its own deadlines
   timer_.cancel();
-  manner_ = {.keep_alive = request.keep_alive && !server_->stopping,
-             .head_only = request.method == "HEAD",
-             .chunked = !request.http_1_0,
-             .is_read = request.method == "GET" || request.method == "HEAD"};
+  answer_options_ = {.keep_alive = request.keep_alive && !server_->stopping,
+                     .head_only = request.method == "HEAD",
+                     .chunked = !request.http_1_0,
+                     .is_read = request.method == "GET" || request.method == "HEAD"};
 
   std::optional<Response> refusal = refuse_foreign(request, server_->options.names, transport_.certificate());
   if (!refusal && !split_target(request.target, request.path, request.query)) {
@@ -256,11 +256,11 @@ void Connection::take_request() {
   }
   if (refusal) {
     ++server_->counters.requests_refused;
-    manner_.keep_alive = false;
+    answer_options_.keep_alive = false;
     return respond(std::move(*refusal));
   }
   auto exchange = std::make_shared<Exchange>(weak_from_this());
-  if (manner_.head_only) request.method = "GET";
+  if (answer_options_.head_only) request.method = "GET";
   auto handle = [this, request = std::move(request), exchange] {
     if (mode_ == Mode::handling) server_->handler(request, exchange);
   };
@@ -281,7 +281,7 @@ void Connection::ask_for_body() {
 
 void Connection::refuse(const ParseFault& fault) {
   ++server_->counters.requests_refused;
-  manner_.keep_alive = false;
+  answer_options_.keep_alive = false;
   enter(Mode::handling);
   respond(error_response(fault.status, fault.code, fault.cause, fault.cure));
 }
@@ -300,7 +300,7 @@ void Connection::watch_time(std::chrono::milliseconds after, std::function<void(
 }
 
 bool Connection::begin_waiting() {
-  if (is_waiting_ || !manner_.is_read) return true;
+  if (is_waiting_ || !answer_options_.is_read) return true;
   if (clients_->waiting >= clients_->waiting_max) {
     interrupt(error_response(503, "too_many_waiting",
                              std::to_string(clients_->waiting_max) + " reads already wait here, which is the limit",
@@ -347,7 +347,7 @@ void Connection::check_again() {
 
 void Connection::interrupt(Response refusal) {
   // The handler may still answer, and that must not pass for the answer to a later request.
-  manner_.keep_alive = false;
+  answer_options_.keep_alive = false;
   const auto gone = std::exchange(gone_, nullptr);
   respond(std::move(refusal));
   if (gone) gone();
@@ -363,7 +363,7 @@ void Connection::respond(Response response, bool has_room) {
   if (mode_ != Mode::handling) return;
   Unread& unread = *clients_->unread;
   // The kernel takes a small answer at once, so it needs no room.
-  if (unread.is_full() && !has_room && manner_.is_read && !manner_.head_only &&
+  if (unread.is_full() && !has_room && answer_options_.is_read && !answer_options_.head_only &&
       response.body.size() + unread.cost_of(response.parts) > kPieceBytes) {
     unread.last_shortage = Turns::Clock::now();
     response = no_room_response(server_->options.unread_bytes_max);
@@ -373,11 +373,11 @@ void Connection::respond(Response response, bool has_room) {
   const auto late = std::exchange(late_, nullptr);
   guard_ = nullptr;
   enter(Mode::writing);
-  manner_.keep_alive = manner_.keep_alive && !server_->stopping;
+  answer_options_.keep_alive = answer_options_.keep_alive && !server_->stopping;
   std::size_t length = response.body.size();
   for (const Part& part : response.parts) length += part->size();
-  std::string head = encode_head(response, length, manner_.keep_alive);
-  if (manner_.head_only) return write(std::move(head));
+  std::string head = encode_head(response, length, answer_options_.keep_alive);
+  if (answer_options_.head_only) return write(std::move(head));
   if (length > kSmallAnswerBytes || response.parts.size() > 1) transport_.expect_pieces();
   if (response.body.size() <= kSmallAnswerBytes) {
     head += response.body;
@@ -434,7 +434,7 @@ void Connection::count_unread() {
 }
 
 void Connection::on_answered() {
-  if (!manner_.keep_alive) return linger();
+  if (!answer_options_.keep_alive) return linger();
   was_answered_ = true;
   enter(Mode::reading);
   arm(server_->options.idle_timeout);
@@ -468,9 +468,9 @@ bool Connection::begin_stream() {
   }
   Response response;
   response.type = "text/event-stream";
-  if (manner_.chunked) response.fields.emplace_back("Transfer-Encoding", "chunked");
-  manner_.keep_alive = false;
-  if (manner_.head_only) {
+  if (answer_options_.chunked) response.fields.emplace_back("Transfer-Encoding", "chunked");
+  answer_options_.keep_alive = false;
+  if (answer_options_.head_only) {
     enter(Mode::writing);
     write(encode_head(response, std::nullopt, false));
     return false;
@@ -506,9 +506,9 @@ void Connection::send_event(std::string_view event, std::string_view data, std::
 }
 
 void Connection::append_event(std::string_view text) {
-  if (manner_.chunked) events_ += hex(text.size()) + "\r\n";
+  if (answer_options_.chunked) events_ += hex(text.size()) + "\r\n";
   events_ += text;
-  if (manner_.chunked) events_ += "\r\n";
+  if (answer_options_.chunked) events_ += "\r\n";
   count_unread();
 }
 
@@ -524,7 +524,7 @@ void Connection::pump_events() {
     count_unread();
     return write(std::move(bytes));
   }
-  if (mode_ == Mode::ending) return std::exchange(manner_.chunked, false) ? write("0\r\n\r\n") : linger();
+  if (mode_ == Mode::ending) return std::exchange(answer_options_.chunked, false) ? write("0\r\n\r\n") : linger();
   arm(server_->options.heartbeat);
   if (!taken_) return;
   in_turn(Turns::building, [this] {

@@ -178,13 +178,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::function<void()> taken_;           // called when the client has read the whole stream so far
   Guard guard_;                           // of the present request
   // How to answer the present request.
-  struct Manner {
+  struct AnswerOptions {
     bool keep_alive = true;
     bool head_only = false;
     bool chunked = true;
     bool is_read = false;  // it changes nothing, so its answer may be refused
   };
-  Manner manner_;
+  AnswerOptions answer_options_;
   bool on_behalf_ = false;   // one of its requests had kOnBehalfField
   bool reading_ = false;     // a read is in progress
   bool writing_ = false;     // there is output

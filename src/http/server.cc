@@ -181,7 +181,8 @@ void Server::State::admit(asio::generic::stream_protocol::socket socket, const L
       ++counters.connections_refused;
       clients.unread->last_shortage = Turns::Clock::now();
       if (clients.uses_tls) return;  // an answer would cost a handshake
-      return Transport(std::move(socket)).say_last(encode_head(refusal, refusal.body.size(), false) + refusal.body);
+      return Transport(std::move(socket))
+          .send_and_close(encode_head(refusal, refusal.body.size(), false) + refusal.body);
     }
   }
   ++counters.connections;

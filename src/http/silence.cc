@@ -16,15 +16,15 @@ constexpr std::chrono::seconds kAnswerMax{2};
 
 }  // namespace
 
-std::optional<Signs> signs_of(int socket) {
+std::optional<TcpActivity> signs_of(int socket) {
   tcp_info info{};
   socklen_t bytes = sizeof info;
   if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &bytes) != 0) return std::nullopt;
-  return Signs{std::chrono::milliseconds(info.tcpi_last_ack_recv),
-               std::chrono::milliseconds(info.tcpi_last_data_sent), info.tcpi_probes};
+  return TcpActivity{std::chrono::milliseconds(info.tcpi_last_ack_recv),
+                     std::chrono::milliseconds(info.tcpi_last_data_sent), info.tcpi_probes};
 }
 
-bool is_gone(const Signs& signs) {
+bool is_gone(const TcpActivity& signs) {
   if (signs.since_heard < kSilenceMax) return false;
   // A client that was heard after the last data has received it. One unanswered probe may still be on its way.
   return signs.probes > 1 || (signs.since_sent > kAnswerMax && signs.since_heard > signs.since_sent + kAnswerMax);

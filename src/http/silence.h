@@ -10,15 +10,15 @@
 namespace hearsay::http {
 
 // The kernel's data about a TCP connection.
-struct Signs {
+struct TcpActivity {
   std::chrono::milliseconds since_heard{};  // last acknowledgement
   std::chrono::milliseconds since_sent{};   // last data sent or repeated
   unsigned probes = 0;                      // keep-alive probes without an answer
 };
 
 // None: not a TCP connection.
-std::optional<Signs> signs_of(int socket);
-bool is_gone(const Signs& signs);
+std::optional<TcpActivity> signs_of(int socket);
+bool is_gone(const TcpActivity& signs);
 
 // Makes the kernel probe a silent client every few seconds, and end the connection if it does not answer.
 void ask_when_silent(int socket);

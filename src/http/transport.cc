@@ -60,7 +60,7 @@ int Transport::untaken_bytes() {
   return ::ioctl(descriptor(), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
-void Transport::say_last(std::string_view bytes) {
+void Transport::send_and_close(std::string_view bytes) {
   if (tls_) return;
   // With unread input, closing would reset the connection.
   char request[4096];

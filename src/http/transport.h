@@ -39,7 +39,7 @@ class Transport {
   // How many written bytes the client has not yet taken from the kernel; 0 if the system does not say.
   int untaken_bytes();
   // Writes a few last bytes if that needs neither waiting nor TLS.
-  void say_last(std::string_view bytes);
+  void send_and_close(std::string_view bytes);
   // Tells the client that nothing follows. It counts as a write.
   void end_sending(std::function<void()> done);
   void close();

@@ -50,11 +50,11 @@ void Connection::read() {
   }
   if (error) return close({});
   reader_.add(ByteView(chunk).first(bytes));
-  go_on();
+  resume();
 }
 
 // Through the loop, so that others have their turn between two requests.
-void Connection::go_on() {
+void Connection::resume() {
   asio::post(socket_.get_executor(), [self = shared_from_this()] {
     if (!self->closed_) self->take_request();
   });
@@ -73,7 +73,7 @@ void Connection::take_request() {
 
 void Connection::respond(std::string_view error, ByteView body) {
   send(encode_header(seq_, error), body);
-  if (!closed_) go_on();
+  if (!closed_) resume();
 }
 
 void Connection::push(std::uint64_t seq, ByteView body) {
@@ -102,7 +102,7 @@ void Connection::write() {
       if (!self->closed_) self->write();
     });
   } else if (std::exchange(held_, false)) {
-    go_on();
+    resume();
   }
 }
 

@@ -60,7 +60,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void take_request();
   void send(ByteView header, ByteView body);
   void write();
-  void go_on();
+  void resume();
 
   static constexpr std::size_t kUnsentBytesToRead = 64u << 10;
 

@@ -79,7 +79,7 @@ TEST_F(CatchUpTest, after_a_long_pause_everybody_is_heard_of_within_few_rounds) 
   cluster_.pause(0);
   cluster_.run_for(seconds(120));
   cluster_.network().heal();
-  cluster_.go_on(0);
+  cluster_.resume(0);
   EXPECT_LE(until_it_knows_all(), 1);
   expect_told(kNodes - 1);
 }

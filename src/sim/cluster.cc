@@ -74,10 +74,10 @@ class Run {
     };
   }
 
-  ClusterReport run(const std::function<bool(double)>& go_on) {
+  ClusterReport run(const std::function<bool(double)>& on_progress) {
     injector_.start();
-    settle(go_on);
-    measure(go_on);
+    settle(on_progress);
+    measure(on_progress);
     wait_for_agreement();
     finish();
     return std::move(report_);
@@ -92,12 +92,12 @@ class Run {
     return true;
   }
 
-  void settle(const std::function<bool(double)>& go_on) {
+  void settle(const std::function<bool(double)>& on_progress) {
     constexpr Duration kLook = std::chrono::milliseconds(100);
     Place look_at = 0;
     while (cluster_.elapsed() < plan_.settle_max) {
       cluster_.run_for(kLook);
-      if (!go_on(0)) {
+      if (!on_progress(0)) {
         report_.interrupted = true;
         return;
       }
@@ -115,8 +115,8 @@ class Run {
     }
   }
 
-  void measure(const std::function<bool(double)>& go_on) {
-    if (!report_.interrupted && !go_on(0)) report_.interrupted = true;
+  void measure(const std::function<bool(double)>& on_progress) {
+    if (!report_.interrupted && !on_progress(0)) report_.interrupted = true;
     injector_.begin();
     joining_ = false;
     measurements_.begin(cluster_.elapsed());
@@ -140,7 +140,7 @@ class Run {
       }
       if (done / kSecond % 10 == 0) look();
       const double share = static_cast<double>(done.count()) / static_cast<double>(plan_.duration.count());
-      if (!go_on(share) && done < plan_.duration) report_.interrupted = true;
+      if (!on_progress(share) && done < plan_.duration) report_.interrupted = true;
     }
     zones_.count_until(cluster_.network());
     report_.measured = done;
@@ -358,9 +358,9 @@ class Run {
 
 }  // namespace
 
-ClusterReport run_cluster(const ClusterPlan& plan, const std::function<bool(double done)>& go_on,
+ClusterReport run_cluster(const ClusterPlan& plan, const std::function<bool(double done)>& on_progress,
                           const Watch& watch) {
-  return Run(plan, watch).run(go_on);
+  return Run(plan, watch).run(on_progress);
 }
 
 }  // namespace hearsay::sim

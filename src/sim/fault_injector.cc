@@ -96,7 +96,7 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
 
     // ---- something is wrong for a while ----
     case Fault::What::pause:
-      return plan_while(fault, [this, place](bool on) { on ? pause(place) : go_on(place); });
+      return plan_while(fault, [this, place](bool on) { on ? pause(place) : resume(place); });
     case Fault::What::cut:
       return plan_while(fault, [this, fault](bool on) { cut(fault, on); });
     case Fault::What::one_way:
@@ -460,12 +460,12 @@ void FaultInjector::pause(Place place) {
   cluster_.pause(place);
 }
 
-void FaultInjector::go_on(Place place) {
+void FaultInjector::resume(Place place) {
   if (!cluster_.is_up(place) || !actors_[place].paused) return;
   say(place, "goes on");
   actors_[place].paused = false;
   measurements_.on_go_on(place, cluster_.elapsed());
-  cluster_.go_on(place);
+  cluster_.resume(place);
 }
 
 void FaultInjector::cut_link(Place left, Place right, bool blocked) {

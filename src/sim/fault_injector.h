@@ -107,7 +107,7 @@ class FaultInjector {
   void fire_event(Place place, base::Rng rng);
   void ask_query(Place place, base::Rng rng);
   void pause(Place place);
-  void go_on(Place place);
+  void resume(Place place);
   void plan_swizzle(const Fault& fault, base::Rng rng);
   void plan_mass_restart(const Fault& fault, base::Rng rng);
   void plan_power_cut(const Fault& fault, base::Rng rng);

@@ -160,7 +160,7 @@ class Runner {
         {"power-off", &Runner::power_off},
         {"restart", &Runner::restart},
         {"pause", &Runner::pause},
-        {"continue", &Runner::go_on},
+        {"continue", &Runner::resume},
         {"block", &Runner::block},
         {"reject", &Runner::reject},
         {"heal", &Runner::heal},
@@ -323,11 +323,11 @@ class Runner {
     cluster_->pause(*place);
     return true;
   }
-  bool go_on(const std::vector<std::string>& words) {
+  bool resume(const std::vector<std::string>& words) {
     const auto place = words.size() == 2 ? place_of(words[1]) : std::nullopt;
     if (!place) return false;
     trace(words[1] + " continues");
-    cluster_->go_on(*place);
+    cluster_->resume(*place);
     return true;
   }
   bool block(const std::vector<std::string>& words) {

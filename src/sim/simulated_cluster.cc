@@ -107,7 +107,7 @@ Place SimulatedCluster::add(Config config, std::span<const Member> known) {
 void SimulatedCluster::start(Place place, std::span<const Member> known) {
   Actor& actor = actors_[place];
   CHECK(actor.node == nullptr && !performing_);
-  if (actor.gone_at != kNever) bury(place);
+  if (actor.gone_at != kNever) close_streams(place);
   actor.off = false;
   ++actor.life;
   actor.paused = false;
@@ -136,7 +136,7 @@ void SimulatedCluster::start(Place place, std::span<const Member> known) {
 
 void SimulatedCluster::crash(Place place, Duration takes) {
   stop(place);
-  if (takes <= Duration{}) return bury(place);
+  if (takes <= Duration{}) return close_streams(place);
   actors_[place].gone_at = now_ + takes;
   set_alarm(place);
 }
@@ -144,7 +144,7 @@ void SimulatedCluster::crash(Place place, Duration takes) {
 void SimulatedCluster::power_off(Place place) {
   stop(place);
   actors_[place].off = true;
-  bury(place);
+  close_streams(place);
 }
 
 void SimulatedCluster::stop(Place place) {
@@ -154,7 +154,7 @@ void SimulatedCluster::stop(Place place) {
   actor.held.clear();
 }
 
-void SimulatedCluster::bury(Place place) {
+void SimulatedCluster::close_streams(Place place) {
   actors_[place].gone_at = kNever;
   actors_[place].waiting.clear();
   for (;;) {
@@ -179,7 +179,7 @@ void SimulatedCluster::pause(Place place) {
   set_alarm(place);
 }
 
-void SimulatedCluster::go_on(Place place) {
+void SimulatedCluster::resume(Place place) {
   Actor& actor = actors_[place];
   actor.paused = false;
   while (!actor.held.empty() && actor.node && actor.takes == Duration{}) {
@@ -257,7 +257,7 @@ void SimulatedCluster::hold(Actor& actor, std::uint32_t number) {
 // The node has time: first for what has arrived, then for its deadlines.
 void SimulatedCluster::tell_time(Place place) {
   Actor& actor = actors_[place];
-  if (actor.node == nullptr) return bury(place);
+  if (actor.node == nullptr) return close_streams(place);
   if (!actor.held.empty() && actor.drained < kDrainMax) {
     const std::uint32_t number = actor.held.front();
     actor.held.pop_front();

@@ -80,7 +80,7 @@ class SimulatedCluster {
   }
   // SIGSTOP and SIGCONT. While it is paused, its kernel accepts streams.
   void pause(Place place);
-  void go_on(Place place);
+  void resume(Place place);
   // Each input of this node takes this long, and the next ones wait; zero: it is fast again.
   void set_slow(Place place, Duration takes);
   // From now on, both of its clocks run fast by this many millionths (slow: < 0).
@@ -210,8 +210,7 @@ class SimulatedCluster {
   }
   void hold(Actor& actor, std::uint32_t number);
   void stop(Place place);
-  // Closes its streams.
-  void bury(Place place);
+  void close_streams(Place place);
   bool listens(const Actor& actor) const { return actor.node != nullptr || actor.gone_at != kNever; }
   // A kernel or a firewall tells the sender that nobody listens there, but not too often.
   void refuse_datagram(Place to, Place sender);

@@ -58,7 +58,7 @@ TEST_F(SimulatedClusterTest, a_process_that_stands_still_accepts_and_is_silent) 
   EXPECT_THAT(heard<StreamClosed>(), IsEmpty());
   EXPECT_THAT(heard<Recorder::Undelivered>(), IsEmpty());
   EXPECT_EQ(cluster_.node(0).members().size(), 1u) << "nobody has answered";
-  cluster_.go_on(1);
+  cluster_.resume(1);
   run_for(seconds(1));
   EXPECT_EQ(cluster_.node(0).members().size(), 2u);
 }
@@ -128,7 +128,7 @@ TEST_F(SimulatedClusterTest, a_stream_of_a_former_life_is_reset_when_something_i
     cluster_.power_off(1);
     run_for(milliseconds(10));
     if (runs_again) cluster_.restart(1);
-    cluster_.go_on(0);
+    cluster_.resume(0);
     run_for(milliseconds(10));
     ASSERT_THAT(heard<StreamClosed>(), SizeIs(runs_again ? 1 : 0));
     if (!runs_again) cluster_.restart(1);
@@ -170,7 +170,7 @@ TEST_F(SimulatedClusterTest, a_firewall_that_rejects_resets_an_open_stream_when_
   cluster_.network().reject(1, 0);
   run_for(seconds(1));
   EXPECT_THAT(heard<StreamClosed>(), IsEmpty());
-  cluster_.go_on(0);
+  cluster_.resume(0);
   run_for(milliseconds(10));
   ASSERT_THAT(heard<StreamClosed>(), SizeIs(1));
   EXPECT_EQ(heard<StreamClosed>()[0].why, "reset by the peer");

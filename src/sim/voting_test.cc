@@ -313,7 +313,7 @@ TEST(VotedSwarm, only_one_leads_through_random_faults) {
       if (fault == 3) voting.full = place;
       voting.run_for(rng.within(seconds(10)));
       if (fault == 1) {
-        cluster.go_on(place);
+        cluster.resume(place);
         voting.run_for(milliseconds(10));
       }
       if (fault == 4 && voting.disks[0] && voting.disks[1] && voting.disks[2]) voting.disks[place].reset();

@@ -46,7 +46,7 @@ std::string reason(What what, const Evidence& evidence, const Address& there) {
   }
 }
 
-struct Story {
+struct MemberHistory {
   std::vector<const Notice*> changes;  // of this member, oldest first
 
   const Notice* last(What what) const {
@@ -58,12 +58,12 @@ struct Story {
 };
 
 // Follows "it is alive".
-std::string recent_trouble(const Story& story) {
+std::string recent_trouble(const MemberHistory& story) {
   std::string before;
   std::string text;
   unsigned restarts = 0;
   for (const Notice* notice : story.changes) {
-    const What what = Story::change_in(*notice).what;
+    const What what = MemberHistory::change_in(*notice).what;
     const std::string at = time_text(notice->at.wall);
     if (what == What::refuted) text = ": it was suspected, and objected at " + at;
     if (what == What::joined)
@@ -88,7 +88,7 @@ std::string cut_off_text(const CutOff& cut_off, Now now) {
 std::string cause_of(const Member* row, const std::vector<Notice>& history, const Explanation& told, Now now) {
   const std::string& name = told.member;
   if (row == nullptr) return name + " is forgotten: it was down for long, or somebody had it forgotten";
-  Story story;
+  MemberHistory story;
   for (const Notice& notice : history) {
     const auto* change = std::get_if<MemberChange>(&notice.body);
     if (change != nullptr && change->member.name == name) story.changes.push_back(&notice);
@@ -98,7 +98,7 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
     for (const What kind : kinds) notice = notice == nullptr ? story.last(kind) : notice;
     std::string text = name + state;
     if (notice == nullptr) return text;
-    const MemberChange& change = Story::change_in(*notice);
+    const MemberChange& change = MemberHistory::change_in(*notice);
     // If we only heard of the change, the first accuser's own evidence says more than the message did.
     const bool asked = is_hearsay(change.evidence.source) && told.testimony && told.testimony->missing.empty();
     const Evidence& evidence = asked ? told.testimony->evidence : change.evidence;

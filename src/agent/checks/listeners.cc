@@ -110,13 +110,13 @@ std::optional<std::vector<Address>> listening_sockets() {
 struct Listeners::Impl : std::enable_shared_from_this<Listeners::Impl> {
   Impl(boost::asio::io_context& loop, Changed to) : timer(loop), changed(std::move(to)) {}
 
-  void look_after(std::chrono::milliseconds pause) {
+  void scan_after(std::chrono::milliseconds pause) {
     timer.expires_after(pause);
     timer.async_wait([weak = weak_from_this()](const boost::system::error_code& cancelled) {
       const auto self = weak.lock();
       if (!self || cancelled || self->watched.empty()) return;
-      self->look();
-      if (!self->watched.empty()) self->look_after(kListenersPause);
+      self->scan();
+      if (!self->watched.empty()) self->scan_after(kListenersPause);
     });
   }
 
@@ -134,7 +134,7 @@ struct Listeners::Impl : std::enable_shared_from_this<Listeners::Impl> {
     return found;
   }
 
-  void look() {
+  void scan() {
     auto found = present();
     if (!found) return;
     const bool lost = std::ranges::any_of(
@@ -187,7 +187,7 @@ void Listeners::watch(Places places) {
     state.places = std::move(at);
   }
   if (known.empty()) impl_->timer.cancel();
-  if (idle && !known.empty()) impl_->look_after(std::chrono::milliseconds(0));
+  if (idle && !known.empty()) impl_->scan_after(std::chrono::milliseconds(0));
 }
 
 std::optional<bool> Listeners::listens(const std::string& service) const {

@@ -53,10 +53,10 @@ struct Machine::Impl : std::enable_shared_from_this<Machine::Impl> {
     const Duration late = std::chrono::steady_clock::now() - timer.expiry();
     wait(kBeat);
     set("machine:agent", "Agent", delays.on_beat(late));
-    if (beats++ % kBeatsPerLook == 0) look();
+    if (beats++ % kBeatsPerLook == 0) measure();
   }
 
-  void look() {
+  void measure() {
     set("machine:clock", "Clock", jumps.look(clock.now()));
     if (!disk.empty()) look_at_disk();
     if (system_reader.busy()) return;

@@ -50,7 +50,7 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
       : timer(loop), resolver(loop, true, true, counters), changed(std::move(to)) {}
 
   // Reads what may have changed, and continues while there is something to watch.
-  void look() {
+  void check_port() {
     const Clock::time_point begin = Clock::now();
     look_at_sockets();
     if (begin >= next_interfaces) look_at_interfaces();
@@ -66,8 +66,8 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
       const auto self = weak.lock();
       if (!self || cancelled) return;
       self->is_looking = false;
-      if (!self->watched.empty()) self->look();
-      self->tell();
+      if (!self->watched.empty()) self->check_port();
+      self->report_state();
     });
   }
 
@@ -120,7 +120,7 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
           stale.insert(ids->second.begin(), ids->second.end());
         }
         resolve();
-        tell();
+        report_state();
       });
     }
   }
@@ -133,7 +133,7 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
     return has_sockets ? judge_listening(one.address, one.port, network) : std::nullopt;
   }
 
-  void tell() {
+  void report_state() {
     for (const std::string& id : std::exchange(stale, {})) {
       const auto one = watched.find(id);
       if (one == watched.end()) continue;
@@ -176,7 +176,7 @@ std::optional<Listening> PortWatch::watch(const std::string& id, const std::stri
     forget(id);
   }
   if (port == 0) return std::nullopt;
-  if (!impl_->is_looking) impl_->look();
+  if (!impl_->is_looking) impl_->check_port();
   impl_->by_port[port].insert(id);
   if (needs_lookup(address)) {
     std::set<std::string>& ids = impl_->by_name[address];

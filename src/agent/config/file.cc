@@ -148,7 +148,7 @@ class TomlReader {
     if (out_.faults.size() > faults) return;
     if (!is_service)
       return out_.given.push_back({path, where(table.source()), std::vector<settings::Table>{entries}, before});
-    // A service goes on as JSON, because it has the same reader as one that comes over HTTP.
+    // A service is passed on as JSON, because it has the same reader as one that comes over HTTP.
     std::ostringstream json;
     json << toml::json_formatter(table, toml::json_formatter::default_flags & ~toml::format_flags::indentation);
     out_.given.push_back({path, where(table.source()), settings::Texts{json.str()}});

@@ -87,8 +87,8 @@ bool LiveSettings::begin() {
   return changing_ = true;
 }
 
-void LiveSettings::take(AgentConfig next, std::optional<disk::SavedTags> changed_tags,
-                        std::function<void(Result<void>)> done) {
+void LiveSettings::put_in_force(AgentConfig next, std::optional<disk::SavedTags> changed_tags,
+                                std::function<void(Result<void>)> done) {
   Config node = next.node;
   node.contact.seeds = seeds_of(next);
   cluster_->reconfigure(std::move(node), [this, next = std::move(next), changed_tags = std::move(changed_tags),
@@ -117,7 +117,7 @@ void LiveSettings::change_tags(const TagChange& change, std::function<void(Resul
   }
   if (!begin()) return done(fail(Errc::wrong_state, "another change of the settings is under way", "try again"));
   disk::SavedTags changed{next.node.tags, changed_tags_ ? changed_tags_->configured : config_.node.tags};
-  take(std::move(next), std::move(changed), std::move(done));
+  put_in_force(std::move(next), std::move(changed), std::move(done));
 }
 
 void LiveSettings::reload(ReloadDone done) {
@@ -132,7 +132,7 @@ void LiveSettings::reload(ReloadDone done) {
   }
   reloading_ = true;
   load_([this, done = std::move(done)](Result<Loaded> loaded) {
-    take_over(std::move(loaded), [this, done](const Result<Reloaded>& result) {
+    apply_loaded(std::move(loaded), [this, done](const Result<Reloaded>& result) {
       reloading_ = false;
       done(result);
       if (asked_again_.empty()) return;
@@ -143,7 +143,7 @@ void LiveSettings::reload(ReloadDone done) {
   });
 }
 
-void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
+void LiveSettings::apply_loaded(Result<Loaded> read, ReloadDone done) {
   if (!read) return done(Failure(read.error()));
   Loaded loaded = *std::move(read);
   const auto had_settings = [&](const EmptyFile& file) {
@@ -188,17 +188,18 @@ void LiveSettings::take_over(Result<Loaded> read, ReloadDone done) {
   }
   const bool same_file = !config_.keyring_file.empty() && config_.keyring_file == loaded.config.keyring_file;
   TakeKeys keys{same_file ? loaded.config.node.crypto.keys : std::vector<Bytes>()};
-  take(std::move(next), std::move(changed_tags),
-       [this, keys = std::move(keys), result = std::move(result),
-        done = std::move(done)](const Result<void>& taken) mutable {
-         if (!taken) return done(Failure(taken.error()));
-         if (keys.keys.empty()) return done(result);
-         cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
-           if (!keyring) result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
-           if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
-           done(result);
-         });
-       });
+  put_in_force(std::move(next), std::move(changed_tags),
+               [this, keys = std::move(keys), result = std::move(result),
+                done = std::move(done)](const Result<void>& taken) mutable {
+                 if (!taken) return done(Failure(taken.error()));
+                 if (keys.keys.empty()) return done(result);
+                 cluster_->ask(std::move(keys), [result, done](const Result<TakeKeys::Answer>& keyring) mutable {
+                   if (!keyring)
+                     result.warnings.push_back("the keyring file is not applied: " + describe(keyring.error()));
+                   if (keyring && keyring->changed) result.changed.emplace_back("the keys in keyring_file");
+                   done(result);
+                 });
+               });
 }
 
 }  // namespace hearsay::agent

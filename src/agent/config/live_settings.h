@@ -78,9 +78,10 @@ class LiveSettings {
   void reload(ReloadDone done);
 
  private:
-  void take_over(Result<Loaded> read, ReloadDone done);
+  void apply_loaded(Result<Loaded> read, ReloadDone done);
   bool begin();
-  void take(AgentConfig next, std::optional<disk::SavedTags> changed_tags, std::function<void(Result<void>)> done);
+  void put_in_force(AgentConfig next, std::optional<disk::SavedTags> changed_tags,
+                    std::function<void(Result<void>)> done);
 
   AgentConfig config_;  // with the present tags
   Load load_;

@@ -113,11 +113,11 @@ void VotedElections::look_later() {
   look_timer_.expires_after(kElectionLook);
   look_timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& cancelled) {
     const auto self = weak.lock();
-    if (self && !cancelled) self->look();
+    if (self && !cancelled) self->check_elections();
   });
 }
 
-void VotedElections::look() {
+void VotedElections::check_elections() {
   watch_listeners();  // this node's address may have changed
   for (auto& [name, entry] : entries_) {
     if (entry.address != address_now(entry.election)) join(entry);

@@ -51,7 +51,7 @@ class VotedElections : public std::enable_shared_from_this<VotedElections> {
   std::string address_now(const Election& election) const;
   void watch_listeners();
   void look_later();
-  void look();
+  void check_elections();
   void log_troubles(Entry& entry, const std::vector<std::string>& troubles);
 
   Cluster& cluster_;

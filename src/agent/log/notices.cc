@@ -21,7 +21,7 @@ void NoticeLog::write(const Notice& notice) {
   const LogLevel level = level_of(notice);
   std::string line = describe(notice);
   if (std::string deed = deed_of(notice); !deed.empty()) {
-    Deeds& deeds = deeds_[{std::move(deed), level}];
+    RecentChanges& deeds = deeds_[{std::move(deed), level}];
     if (++deeds.count > kToldMax) {
       deeds.last = std::move(line);
       return;

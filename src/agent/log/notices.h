@@ -32,13 +32,13 @@ class NoticeLog {
   void sum_up();
 
  private:
-  struct Deeds {
+  struct RecentChanges {
     std::size_t count = 0;
     std::string last;
   };
   std::function<void(LogLevel, std::string_view)> write_;
   // By name and level, so that many harmless changes do not hide a failure.
-  std::map<std::pair<std::string, LogLevel>, Deeds> deeds_;
+  std::map<std::pair<std::string, LogLevel>, RecentChanges> deeds_;
 };
 
 }  // namespace hearsay::agent

@@ -42,7 +42,7 @@ auto Overview::while_alive(Function function) {
 }
 
 Overview::Overview(boost::asio::io_context& loop, Cluster& cluster, std::string name)
-    : cluster_(cluster), name_(std::move(name)), sample_timer_(loop), timeline_(wall_now()), look_timer_(loop) {}
+    : cluster_(cluster), name_(std::move(name)), sample_timer_(loop), timeline_(wall_now()), update_timer_(loop) {}
 
 void Overview::start(Router& router) {
   router.serve(api::kGetSummary, &Overview::summary, *this);
@@ -66,7 +66,7 @@ void Overview::on_notice(const Notice& notice) {
   const auto entry = timeline_.add(notice, change == nullptr ? std::nullopt : troubles_.apply(*change));
   if (!entry) return;
   send_to_all(*entry);
-  look_within(kLookAfterNews);
+  update_within(kLookAfterNews);
 }
 
 void Overview::sample_later() {
@@ -136,7 +136,7 @@ void Overview::on_survey(const Result<Round>& round) {
     survey_due_ = Clock::now() + kLookInterval;
   }
   for (const auto& then : std::exchange(awaiting_survey_, {})) then();
-  look_within(Duration::zero());
+  update_within(Duration::zero());
 }
 
 void Overview::after_survey(const Reply& reply, std::function<void()> then) {
@@ -234,33 +234,33 @@ void Overview::open_stream(const std::string& after, const Reply& reply) {
     for (const Timeline::Entry& entry : rest.entries) stream->send(entry.event, entry.json, entry.id);
   }
   readers_.push_back({std::move(stream)});
-  look_within(Duration::zero());
+  update_within(Duration::zero());
 }
 
 void Overview::send_to_all(const Timeline::Entry& entry) {
   for (const Reader& reader : readers_) reader.stream->send(entry.event, entry.json, entry.id);
 }
 
-void Overview::look_within(Duration time) {
-  if (readers_.empty() || (looks_ && look_timer_.expiry() <= Clock::now() + time)) return;
-  looks_ = true;
-  look_timer_.expires_after(time);
-  look_timer_.async_wait(while_alive([this](const boost::system::error_code& cancelled) {
-    if (!cancelled) look();
+void Overview::update_within(Duration time) {
+  if (readers_.empty() || (is_update_due_ && update_timer_.expiry() <= Clock::now() + time)) return;
+  is_update_due_ = true;
+  update_timer_.expires_after(time);
+  update_timer_.async_wait(while_alive([this](const boost::system::error_code& cancelled) {
+    if (!cancelled) update_readers();
   }));
 }
 
-void Overview::look() {
-  looks_ = false;
+void Overview::update_readers() {
+  is_update_due_ = false;
   std::erase_if(readers_, [](const Reader& reader) { return !reader.stream->open(); });
   if (readers_.empty()) return published_.clear();
-  look_within(kLookInterval);
-  if (!published_.empty() && Clock::now() >= published_told_ + kLookInterval) {
+  update_within(kLookInterval);
+  if (!published_.empty() && Clock::now() >= published_sent_ + kLookInterval) {
     std::vector<std::string> names(published_.begin(), published_.end());
     names.resize(std::min(names.size(), kPublishersNamed));
     send_to_all({"state", "", api::serialize(api::Publishers{names, published_.size() > names.size()})});
     published_.clear();
-    published_told_ = Clock::now();
+    published_sent_ = Clock::now();
   }
   make_summary([this](api::Summary out, Now now) {
     const std::string text = api::serialize(out);

@@ -55,8 +55,8 @@ class Overview : public std::enable_shared_from_this<Overview> {
   void open_stream(const std::string& after, const Reply& reply);
   void send_to_all(const Timeline::Entry& entry);
   // While a stream is open, these keep the survey going and send the summary when it changes.
-  void look_within(Duration time);
-  void look();
+  void update_within(Duration time);
+  void update_readers();
 
   Cluster& cluster_;
   std::string name_;
@@ -78,11 +78,11 @@ class Overview : public std::enable_shared_from_this<Overview> {
     bool has_summary = false;
   };
   std::vector<Reader> readers_;
-  boost::asio::steady_timer look_timer_;
-  bool looks_ = false;  // the timer runs
+  boost::asio::steady_timer update_timer_;
+  bool is_update_due_ = false;  // the timer runs
   std::string sent_summary_;
   std::set<std::string> published_;  // members with a new state that readers have not been told of
-  Clock::time_point published_told_{};
+  Clock::time_point published_sent_{};
 };
 
 }  // namespace hearsay::agent::overview

@@ -89,13 +89,13 @@ int run_sim_cluster(const ClusterOptions& options, Terminal& terminal) {
   {
     const console::Interrupts interrupts;
     console::Progress progress(terminal);
-    const auto go_on = [&](double done) {
+    const auto on_progress = [&](double done) {
       if (done == 0) run.cost.settle_wall_s = wall();
       run.cost.measured_wall_s = wall() - run.cost.settle_wall_s;
       progress.show(done == 0 ? "joining" : "simulated", done);
       return !interrupts.wait(0);
     };
-    run.report = run_cluster(plan, go_on, playback ? playback->watch() : sim::Watch{});
+    run.report = run_cluster(plan, on_progress, playback ? playback->watch() : sim::Watch{});
   }
   run.cost.wall_s = wall();
   if (!run.report.interrupted) run.verdicts = experiments::judge(loaded.expectations, run.report);

@@ -135,8 +135,8 @@ auto watched(const char* what, Terminal& terminal, Work work) {
 
 int find_out(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   const Settings& settings = options.settings;
-  auto found =
-      watched("trials", terminal, [&](const auto& go_on) { return experiments::find_spread(settings, go_on); });
+  auto found = watched("trials", terminal,
+                       [&](const auto& on_progress) { return experiments::find_spread(settings, on_progress); });
   found.command = terminal.typed;
   kept.csv = experiments::curve_csv(found);
   if (!options.report_file.empty()) kept.page = experiments::spread_html(found);
@@ -152,8 +152,9 @@ int find_out(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
 
 int tabulate(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   const Settings& settings = options.settings;
-  const auto table = watched("table", terminal,
-                             [&](const auto& go_on) { return experiments::make_spread_table(settings, go_on); });
+  const auto table = watched("table", terminal, [&](const auto& on_progress) {
+    return experiments::make_spread_table(settings, on_progress);
+  });
   kept.csv = experiments::table_csv(table);
   if (options.csv) {
     terminal.out(kept.csv);
@@ -174,8 +175,8 @@ int compare(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   }
   for (const auto& fault : faults) complain(fault, terminal, kUsage);
   if (!faults.empty()) return kUsage;
-  const auto found = watched("patterns", terminal, [&](const auto& go_on) {
-    return experiments::compare_patterns(comparison, trials, go_on);
+  const auto found = watched("patterns", terminal, [&](const auto& on_progress) {
+    return experiments::compare_patterns(comparison, trials, on_progress);
   });
   if (!found) {
     return complain(
@@ -202,8 +203,8 @@ int average(const SpreadOptions& options, Terminal& terminal, Kept& kept) {
   }
   const epidemic::Averaging averaging{settings.nodes, settings.fanout, settings.loss, options.average == "peak",
                                       settings.seed};
-  auto found = watched("trials", terminal, [&](const auto& go_on) {
-    return experiments::find_averaging(averaging, settings.trials, go_on);
+  auto found = watched("trials", terminal, [&](const auto& on_progress) {
+    return experiments::find_averaging(averaging, settings.trials, on_progress);
   });
   if (!found) {
     return complain({Errc::timed_out, "interrupted; there is nothing yet", "give fewer --trials"}, terminal,

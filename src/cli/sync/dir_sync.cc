@@ -50,10 +50,10 @@ Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const 
 }
 
 // Reports each fault once, until it changes.
-bool DirSync::tell_faults(FileFaults faults) {
+bool DirSync::report_faults(FileFaults faults) {
   for (const auto& [path, fault] : faults) {
     const auto told = told_.find(path);
-    if (told == told_.end() || told->second != fault) say(options_.prefix + path + " is left out: " + fault);
+    if (told == told_.end() || told->second != fault) complain(options_.prefix + path + " is left out: " + fault);
   }
   told_ = std::move(faults);
   return told_.empty();
@@ -92,7 +92,7 @@ bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pa
   const bool is_known = !is_last && failure == failed_;
   if (is_known) text += " once more";
   if (!is_last) look_again(pause_max);
-  say(text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
+  complain(text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
   for (std::string_view rest = is_known ? std::string_view() : failure.output; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     terminal_.err("  " + printable(rest.substr(0, end)) + "\n");
@@ -188,7 +188,7 @@ bool DirSync::update(bool is_due) {
     dir_ = *std::move(made);
   }
   bool is_blocked = false;
-  const bool is_whole = tell_faults(wanted_.admit([&](const std::string& name) {
+  const bool is_whole = report_faults(wanted_.admit([&](const std::string& name) {
     std::string obstacle = dir_.obstacle(name);
     is_blocked = is_blocked || !obstacle.empty();
     return obstacle;
@@ -202,8 +202,8 @@ bool DirSync::update(bool is_due) {
   // that.
   if (files.empty()) {
     done_well();
-    return say("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
-               " stays as it is; if it shall be empty, end this and delete it");
+    return complain("there is no " + kind_.entry + " below \"" + options_.prefix + "\", so " + dir_.path() +
+                    " stays as it is; if it shall be empty, end this and delete it");
   }
   if (!dir_.holds(wanted_, kind_.contents)) {
     if (!is_due) again_.reset();

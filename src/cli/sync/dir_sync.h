@@ -73,14 +73,14 @@ class DirSync {
     std::string output;
     bool operator==(const Failed&) const = default;
   };
-  bool say(const std::string& text) {
+  bool complain(const std::string& text) {
     terminal_.err("hearsay " + kind_.command + ": " + printable(text) + "\n");
     return false;
   }
   bool update(bool is_due);
   bool write();
   bool run_then();
-  bool tell_faults(FileFaults faults);
+  bool report_faults(FileFaults faults);
   // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
   // it does not any more.
   void publish_refusal(const std::optional<std::string>& why);

@@ -74,7 +74,7 @@ bool take_screen_signals(const ScreenSignals& signals, top::Screen& screen) {
 }
 
 void show_live(top::Watcher& watcher, const ScreenSignals& signals, top::Screen& screen) {
-  using Wish = top::View::Wish;
+  using Action = top::View::Action;
   top::View view;
   while (take_screen_signals(signals, screen)) {
     view.show(watcher.picture());
@@ -83,10 +83,10 @@ void show_live(top::Watcher& watcher, const ScreenSignals& signals, top::Screen&
     ::poll(sources, 3, -1);
     if ((sources[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0) return;
     while (const auto key = screen.next_key()) {
-      const Wish wish = view.on_key(*key);
-      if (wish == Wish::quit) return;
-      if (wish == Wish::repaint) screen.renew();
-      if (wish == Wish::explain) watcher.explain(view.selected());
+      const Action action = view.on_key(*key);
+      if (action == Action::quit) return;
+      if (action == Action::repaint) screen.renew();
+      if (action == Action::explain) watcher.explain(view.selected());
     }
   }
 }

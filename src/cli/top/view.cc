@@ -161,20 +161,20 @@ void View::edit_filter(const Key& key) {
   arrange();
 }
 
-View::Wish View::on_key(const Key& key) {
-  if (key.kind == Key::Kind::other || std::exchange(help_, false)) return Wish::none;
+View::Action View::on_key(const Key& key) {
+  if (key.kind == Key::Kind::other || std::exchange(help_, false)) return Action::none;
   if (typing_) {
     edit_filter(key);
-    return Wish::none;
+    return Action::none;
   }
   const char letter = letter_of(key);
   const auto is = [letter](std::initializer_list<char> letters) { return std::ranges::count(letters, letter) > 0; };
   const auto page = static_cast<std::ptrdiff_t>(page_);
-  if (is({'q', 'Q'})) return Wish::quit;
-  if (is({control('l')})) return Wish::repaint;
+  if (is({'q', 'Q'})) return Action::quit;
+  if (is({control('l')})) return Action::repaint;
   if (is({'\n'}) && !rows_.empty()) {
     explaining_ = selected();
-    return Wish::explain;
+    return Action::explain;
   }
   if (is({'j', control('n')})) move_by(1);
   if (is({'k', control('p')})) move_by(-1);
@@ -191,7 +191,7 @@ View::Wish View::on_key(const Key& key) {
   if (is({'I'})) reversed_ = !reversed_;
   if (is({'\33'})) (explaining_.empty() ? filter_ : explaining_).clear();
   if (is({'>', '<', 'I', '\33'})) arrange();
-  return Wish::none;
+  return Action::none;
 }
 
 // ---- the screen ----

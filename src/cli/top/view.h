@@ -13,10 +13,10 @@ namespace hearsay::cli::top {
 
 class View {
  public:
-  enum class Wish { none, quit, repaint, explain };
+  enum class Action { none, quit, repaint, explain };
 
   void show(std::shared_ptr<const Picture> picture);
-  Wish on_key(const Key& key);
+  Action on_key(const Key& key);
   // The member under the cursor; empty: there is none.
   std::string selected() const;
   // For a screen of this size.

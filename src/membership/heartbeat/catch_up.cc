@@ -62,7 +62,7 @@ void CatchUp::on_time(Context& context) {
     if (running_) end(context, hearsay::CatchUp::Stage::given_up);
     return;
   }
-  if (running_) return go_on(context);
+  if (running_) return resume(context);
   const Duration age = age_of_news(context.config.heartbeat, context.members.up(), context.config.packet_bytes);
   // After a pause of our own, all silences were corrected, so they do not tell what is old.
   const Duration lived = context.now.steady - Time{};
@@ -94,7 +94,7 @@ void CatchUp::ask(Context& context) {
   stream_ = look_->introduce(context, peer_, {});
 }
 
-void CatchUp::go_on(Context& context) {
+void CatchUp::resume(Context& context) {
   const Backlog behind = backlog(context, began_);
   const std::uint32_t heard = total_ - std::min(total_, behind.stale);
   quiet_ = heard > heard_ ? 0 : quiet_ + 1;

@@ -55,7 +55,7 @@ class CatchUp {
  private:
   Backlog backlog(const component::Context& context, Time fresh_from) const;
   void begin(component::Context& context, const Backlog& backlog);
-  void go_on(component::Context& context);
+  void resume(component::Context& context);
   void ask(component::Context& context);
   void end(component::Context& context, hearsay::CatchUp::Stage stage);
 

@@ -495,7 +495,7 @@ void Core::pass_on(const Notice& notice) {
   // Only the caller gets the end of a command and its parts. Listeners do not.
   const auto* done = std::get_if<CommandDone>(&notice.body);
   if (const auto* part = std::get_if<PartOfAnswer>(&notice.body)) return hear_part(*part);
-  if (done == nullptr) tell(notice);
+  if (done == nullptr) deliver_notice(notice);
   if (const auto* told = std::get_if<Explanation>(&notice.body)) {
     if (const auto asked = explained_.find(told->id.value); asked != explained_.end()) *asked->second = *told;
   }
@@ -531,7 +531,7 @@ void Core::save_kv(const SaveKv& save) {
              });
 }
 
-void Core::tell(const Notice& notice) {
+void Core::deliver_notice(const Notice& notice) {
   if (listeners_.empty()) return;
   const auto each = [self = weak_from_this(),
                      listeners = listeners_](const std::function<void(const Listener&)>& speak_to) {

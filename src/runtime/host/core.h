@@ -119,7 +119,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // Passes on the notices that have waited for the disk.
   void release_notices();
   void pass_on(const Notice& notice);
-  void tell(const Notice& notice);
+  void deliver_notice(const Notice& notice);
   // Gives the node the saved shared configuration.
   void restore_kv();
   void save_kv(const SaveKv& save);

@@ -32,7 +32,7 @@ Result<std::shared_ptr<Engine>> Engine::start(Host& host, FilesOptions options) 
   engine->set_limits(limits);
   if (!host::OnLoop::attach(host, engine))
     return fail(Errc::wrong_state, "this host has its Files already", "use that one");
-  asio::post(engine->loop_, [self = engine.get()] { self->look_soon(); });
+  asio::post(engine->loop_, [self = engine.get()] { self->reconcile_soon(); });
   try {
     engine->thread_ = net::start_thread("hearsay files", [self = engine.get()] {
       const auto running = asio::make_work_guard(self->loop_);
@@ -104,7 +104,7 @@ void Engine::on_put(const files::Contents& contents) {
 void Engine::look_at_store() {
   asio::post(loop_, [this] {
     copies_->look_at_disk();
-    look_soon();
+    reconcile_soon();
   });
 }
 
@@ -135,7 +135,7 @@ void Engine::on_notice(const Notice& notice) {
   } else if (notice.as<ZoneChanged>() != nullptr) {
     concerns_us = has_files_;
   }
-  if (concerns_us) asio::post(loop_, [this] { look_soon(); });
+  if (concerns_us) asio::post(loop_, [this] { reconcile_soon(); });
 }
 
 bool Engine::on_connection(int fd, ByteView first) {
@@ -151,16 +151,16 @@ bool Engine::on_connection(int fd, ByteView first) {
 
 // ---- on the thread of the loop ----
 
-void Engine::look_soon() {
+void Engine::reconcile_soon() {
   is_stale_ = true;
   if (std::exchange(looks_, true)) return;
   look_timer_.expires_after(std::max(next_view_ - context_.now(), Duration{}));
   look_timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled) look();
+    if (!cancelled) reconcile();
   });
 }
 
-void Engine::look() {
+void Engine::reconcile() {
   is_stale_ = false;
   host_.post([weak = weak_from_this()](Node& node, Now now) {
     const auto self = weak.lock();
@@ -180,7 +180,7 @@ void Engine::on_view(files::View view, engine::Secrets secrets) {
   const Time now = context_.now();
   looks_ = false;
   next_view_ = now + kViewPause + kViewPausePerMember * std::ssize(view.members);
-  if (is_stale_) look_soon();
+  if (is_stale_) reconcile_soon();
   if (std::ranges::none_of(view.members, [](const auto& one) { return one.member.is_self; })) return;
   const auto is_removed = [&](const Bytes& key) { return std::ranges::count(secrets.keys, key) == 0; };
   const bool has_lost_a_key = std::ranges::any_of(context_.secrets.keys, is_removed);

@@ -63,8 +63,8 @@ class Engine final : public host::Companion, public std::enable_shared_from_this
 
   // ---- on the thread of the loop ----
 
-  void look_soon();
-  void look();
+  void reconcile_soon();
+  void reconcile();
   void on_view(files::View view, engine::Secrets secrets);
   void tick_soon();
   void tick();

@@ -133,7 +133,7 @@ void Exchange::set_trouble(std::string trouble) {
 
 std::string Exchange::trouble() const { return context_.now() - trouble_at_ < kTroubleShown ? trouble_ : ""; }
 
-void Exchange::tell(std::function<void(const Handlers&)> call) {
+void Exchange::notify(std::function<void(const Handlers&)> call) {
   ++untold_;
   asio::post(context_.loop, [weak = weak_from_this(), call = std::move(call)] {
     const auto self = weak.lock();
@@ -176,12 +176,12 @@ void Exchange::on_data(files::LinkId id, Link& link, const wire::FileData& data)
   const auto kept = good ? write_piece(data.piece, link.piece) : Result<void>();
   link.piece.clear();
   if (!kept) {
-    tell([error = kept.error()](const Handlers& handlers) { handlers.write_failed(error); });
+    notify([error = kept.error()](const Handlers& handlers) { handlers.write_failed(error); });
     return lose(id, "");
   }
   const bool was_whole = swarm_.have().is_full();
   swarm_.on_piece(context_.now(), id, good);
-  if (!was_whole && swarm_.have().is_full()) tell([](const Handlers& handlers) { handlers.whole(); });
+  if (!was_whole && swarm_.have().is_full()) notify([](const Handlers& handlers) { handlers.whole(); });
 }
 
 bool Exchange::verify_piece(std::uint32_t piece, ByteView bytes) const {
@@ -208,7 +208,7 @@ void Exchange::recheck(std::uint32_t piece) {
   Bytes bytes(contents_.bytes_of(piece));
   if (read_at(file_->fd.get(), std::uint64_t{piece} * files::kPieceBytes, bytes) != 0 ||
       !verify_piece(piece, bytes))
-    tell([](const Handlers& handlers) { handlers.damaged(); });
+    notify([](const Handlers& handlers) { handlers.damaged(); });
 }
 
 void Exchange::queue_turn(files::LinkId id) {
@@ -230,7 +230,7 @@ std::uint32_t Exchange::send_part(files::LinkId id, std::uint32_t most) {
     std::ranges::copy(ByteView(*file_->hashes).subspan(link.offset, count), context_.part.begin());
   } else if (read_at(file_->fd.get(), std::uint64_t{piece} * files::kPieceBytes + link.offset, context_.part) !=
              0) {
-    tell([](const Handlers& handlers) { handlers.damaged(); });
+    notify([](const Handlers& handlers) { handlers.damaged(); });
     return 0;
   }
   link.connection->send(wire::FileData{piece, link.offset, context_.part});

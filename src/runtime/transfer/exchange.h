@@ -64,7 +64,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void recheck(std::uint32_t piece);
   void queue_turn(files::LinkId id);
   std::uint32_t send_part(files::LinkId id, std::uint32_t most);
-  void tell(std::function<void(const Handlers&)> call);
+  void notify(std::function<void(const Handlers&)> call);
   void set_trouble(std::string trouble);
 
   Context& context_;

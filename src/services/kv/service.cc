@@ -231,7 +231,7 @@ void Kv::on_time(Context& context) {
     ends_ = replica_.next_end(context);
     if (!ended.empty()) on_changed(context, ended);
   }
-  spreading_.go_on(context);
+  spreading_.continue_repair(context);
   replica_.newcomer.on_time(context);
   if (now >= writing_.next_deadline() && writing_.on_clock()) write_waiting(context);  // nobody has sent its clock
   save(context);

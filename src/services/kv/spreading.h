@@ -62,7 +62,7 @@ class Spreading {
   // Call after everything else at the end of a comparison: other nodes may need what it has found.
   void after_repair(component::Context& context);
   // Sends the next question, if it is time.
-  void go_on(component::Context& context) { repair_.on_time(context, replica_->store); }
+  void continue_repair(component::Context& context) { repair_.on_time(context, replica_->store); }
   const Repair& repair() const { return repair_; }
   std::uint64_t repairs() const { return repairs_; }
 

@@ -60,16 +60,16 @@ Layout::Layout(MemberList list, const RingOptions& given, const Layout* before)
   std::vector<std::pair<std::string, std::string>> places;
   for (const std::uint32_t i : order) {
     const Member& member = members[i];
-    Wish wish;
-    wish.weight = read_weight(member, wish.note);
-    const bool owns = wish.weight > 0;
+    Weighting weighting;
+    weighting.weight = read_weight(member, weighting.note);
+    const bool owns = weighting.weight > 0;
     Claim claim{member.name, 0, {}};
     if (owns) {
-      claim.count = std::max(1u, static_cast<std::uint32_t>(options.tokens * wish.weight + 0.5));
-      claim.own = read_own_tokens(member, wish.note);
+      claim.count = std::max(1u, static_cast<std::uint32_t>(options.tokens * weighting.weight + 0.5));
+      claim.own = read_own_tokens(member, weighting.note);
     }
     participants.push_back({i, 0, {owns, owns && member.status != Status::failed}});
-    wishes.push_back(std::move(wish));
+    weightings.push_back(std::move(weighting));
     places.emplace_back(tag_of(member, options.zone_tag), tag_of(member, options.rack_tag));
     claims.push_back(std::move(claim));
   }

@@ -26,7 +26,7 @@ struct Participant {
 };
 
 // The weight that a member asks for, and what is wrong with its tags.
-struct Wish {
+struct Weighting {
   double weight = 1;
   std::string note;
 };
@@ -67,7 +67,7 @@ struct Layout {
   MemberList members;
   RingOptions options;
   std::vector<Participant> participants;  // sorted by name
-  std::vector<Wish> wishes;               // by participant
+  std::vector<Weighting> weightings;      // by participant
   std::vector<Rack> racks;
   std::array<std::uint32_t, 2> zones{};  // zones in which somebody counts, by Who
   std::array<std::uint32_t, 2> size{};   // participants that count, by Who

@@ -118,7 +118,7 @@ std::vector<RingShare> RingMap::shares() const {
   if (layout_ == nullptr) return shares;
   double weights = 0;
   for (std::uint32_t participant = 0; participant < layout_->participants.size(); ++participant) {
-    const auto& [weight, note] = layout_->wishes[participant];
+    const auto& [weight, note] = layout_->weightings[participant];
     const double counted = layout_->participants[participant].counts[ring::index(who_of(home_))] ? weight : 0;
     weights += counted;
     shares.push_back({held(layout_, participant), weight, counted, 0, note});

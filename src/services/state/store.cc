@@ -80,7 +80,7 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urg
       expiries_.cancel(write.key);
       if (!write.value) {
         own.state.erase(write.key);
-        graves_.push_back({own.state.version(), now});
+        tombstones_.push_back({own.state.version(), now});
         continue;
       }
       const bool lives_on = write.ttl == Duration::zero();
@@ -100,28 +100,29 @@ bool Store::expire(Time now) {
   while (const auto key = expiries_.take_due(now)) {
     any = true;
     update(owners_.find(self_), [&](Owner& own) { own.state.erase(*key); });
-    graves_.push_back({own().version(), now});
+    tombstones_.push_back({own().version(), now});
   }
   return any;
 }
 
 bool Store::collect(Time now, Duration age) {
-  const bool due = !graves_.empty() && now - graves_.front().since >= age;
-  if (!due && graves_.size() <= kTombstonesMax) return false;
+  const bool due = !tombstones_.empty() && now - tombstones_.front().since >= age;
+  if (!due && tombstones_.size() <= kTombstonesMax) return false;
   // Also forgets some younger ones, because every node must be told when the floor rises.
   const Duration young = age / 2;
   std::uint64_t floor = 0;
-  while (!graves_.empty() && (now - graves_.front().since >= young || graves_.size() > kTombstonesMax / 2)) {
-    floor = graves_.front().version;
-    graves_.pop_front();
+  while (!tombstones_.empty() &&
+         (now - tombstones_.front().since >= young || tombstones_.size() > kTombstonesMax / 2)) {
+    floor = tombstones_.front().version;
+    tombstones_.pop_front();
   }
   update(owners_.find(self_), [&](Owner& own) { own.state.raise_floor(floor); });
   return true;
 }
 
 Time Store::next_deadline(Duration age) const {
-  const Time graves = graves_.empty() ? kNever : later(graves_.front().since, age);
-  return first_of(graves, expiries_.next_deadline());
+  const Time tombstones = tombstones_.empty() ? kNever : later(tombstones_.front().since, age);
+  return first_of(tombstones, expiries_.next_deadline());
 }
 
 Store::Former Store::outbid(Time now, const wire::StateDigest& known) {
@@ -141,7 +142,7 @@ Store::Former Store::outbid(Time now, const wire::StateDigest& known) {
   const bool jumps =
       known.epoch.generation > generation && known.epoch.generation - generation >= kGenerationJumpMax;
   if (jumps || known.epoch.generation == UINT32_MAX) return Former::absurd;
-  graves_.clear();
+  tombstones_.clear();
   const Epoch next{std::max(known.epoch.generation, generation) + 1, mine.epoch().life};
   update(owners_.find(self_), [&](Owner& own) { own.state.begin_again(next, now); });
   return Former::outbid;

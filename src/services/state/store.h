@@ -107,11 +107,11 @@ class Store {
   std::size_t counted_ = 0;
   std::size_t bytes_ = 0;
   base::Timers<std::string> expiries_;  // of our own keys
-  struct Grave {
+  struct Tombstone {
     std::uint64_t version;
     Time since;
   };
-  std::deque<Grave> graves_;  // our own tombstones, and keys that were written again since
+  std::deque<Tombstone> tombstones_;  // our own tombstones, and keys that were written again since
 };
 // Limit for tombstones. A node that writes and deletes all the time raises its floor early.
 inline constexpr std::size_t kTombstonesMax = 1024;

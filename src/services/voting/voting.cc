@@ -51,8 +51,8 @@ std::optional<Error> Voting::fault_of(const JoinElection& join) const {
     return Error{Errc::invalid_argument, "the kept vote is damaged",
                  "give none: the voter then learns the epoch from the others"};
   }
-  if (seats_.size() < kVotedElectionsMax || seats_.contains(join.name)) return std::nullopt;
-  return Error{Errc::wrong_state, "this member takes part in " + std::to_string(seats_.size()) + " elections",
+  if (elections_.size() < kVotedElectionsMax || elections_.contains(join.name)) return std::nullopt;
+  return Error{Errc::wrong_state, "this member takes part in " + std::to_string(elections_.size()) + " elections",
                "leave one of them"};
 }
 
@@ -68,76 +68,78 @@ std::uint64_t Voting::new_run(const Context& context) {
 void Voting::on_command(Context& context, CommandId id, const JoinElection& join) {
   if (auto fault = fault_of(join)) return refuse(context, id, *std::move(fault));
   const Time now = context.now.steady;
-  const bool has_waited = seats_.contains(join.name);
-  Seat& seat = seats_[join.name];
-  if (join.address.empty()) withdraw(context, seat);
-  seat.terms = {self_, join.name, voting::sorted(join.voters),
-                std::chrono::duration_cast<std::chrono::milliseconds>(join.lease)};
-  if (seat.address != join.address) seat.declared_until = {};
-  seat.address = join.address;
-  find_strangers(context, seat);
+  const bool has_waited = elections_.contains(join.name);
+  OwnElection& election = elections_[join.name];
+  if (join.address.empty()) withdraw(context, election);
+  election.terms = {self_, join.name, voting::sorted(join.voters),
+                    std::chrono::duration_cast<std::chrono::milliseconds>(join.lease)};
+  if (election.address != join.address) election.declared_until = {};
+  election.address = join.address;
+  find_strangers(context, election);
   if (!join.keeps_votes) {
-    seat.voter.reset();
-    seat.writing = 0;
-  } else if (seat.voter) {
-    seat.voter->configure(now, seat.terms);
+    election.voter.reset();
+    election.writing = 0;
+  } else if (election.voter) {
+    election.voter->configure(now, election.terms);
   } else {
-    seat.voter.emplace(now, seat.terms, join.kept, new_run(context));
+    election.voter.emplace(now, election.terms, join.kept, new_run(context));
   }
   Post post;
-  if (seat.voter && seat.voter->disk_hangs(now)) {  // the caller may have missed a KeepVote, so it comes again
-    seat.writing = 0;
-    seat.voter->on_kept(now, "its disk does not answer", post);
+  if (election.voter &&
+      election.voter->disk_hangs(now)) {  // the caller may have missed a KeepVote, so it comes again
+    election.writing = 0;
+    election.voter->on_kept(now, "its disk does not answer", post);
   }
-  if (seat.candidate) {
-    seat.candidate->configure(now, seat.terms, post);
+  if (election.candidate) {
+    election.candidate->configure(now, election.terms, post);
   } else if (!join.address.empty()) {
     const std::uint64_t run = new_run(context);
-    seat.candidate.emplace(now, seat.terms, run, base::Rng(run));
+    election.candidate.emplace(now, election.terms, run, base::Rng(run));
     // Members that start together spread their polls. One that stands later has a reason of its own.
-    if (has_waited) seat.candidate->hurry(now);
+    if (has_waited) election.candidate->hurry(now);
   }
-  if (seat.candidate) seat.candidate->exceed(join.first_epoch);
-  settle(context, seat, std::move(post));
+  if (election.candidate) election.candidate->exceed(join.first_epoch);
+  settle(context, election, std::move(post));
   done<JoinElection>(context, id, {});
 }
 
 void Voting::on_command(Context& context, CommandId id, const LeaveElection& leave) {
-  const auto seat = seats_.find(leave.name);
-  if (seat == seats_.end())
+  const auto election = elections_.find(leave.name);
+  if (election == elections_.end())
     return refuse(context, id, {Errc::not_found, "this member takes no part in that election", "check the name"});
-  withdraw(context, seat->second);
-  seats_.erase(seat);
+  withdraw(context, election->second);
+  elections_.erase(election);
   done<LeaveElection>(context, id, {});
 }
 
 void Voting::on_command(Context& context, CommandId id, const VoteKept& kept) {
-  const auto found = seats_.find(kept.name);
-  if (found != seats_.end() && found->second.voter && kept.number != 0 && found->second.writing == kept.number) {
-    Seat& seat = found->second;
-    seat.writing = 0;
+  const auto found = elections_.find(kept.name);
+  if (found != elections_.end() && found->second.voter && kept.number != 0 &&
+      found->second.writing == kept.number) {
+    OwnElection& election = found->second;
+    election.writing = 0;
     if (!kept.error.empty()) ++unkept_;
     Post post;
-    seat.voter->on_kept(context.now.steady, kept.error, post);
-    settle(context, seat, std::move(post));
+    election.voter->on_kept(context.now.steady, kept.error, post);
+    settle(context, election, std::move(post));
   }
   done<VoteKept>(context, id, {});
 }
 
 // ---- messages and time ----
 
-void Voting::hear(Time now, Seat* seat, const VoteRequest& request, Post& post) const {
-  if (seat != nullptr && seat->voter) return seat->voter->on_request(now, request, post);
+void Voting::hear(Time now, OwnElection* election, const VoteRequest& request, Post& post) const {
+  if (election != nullptr && election->voter) return election->voter->on_request(now, request, post);
   if (request.kind == voting::Kind::release) return;
-  const auto reply = seat == nullptr ? voting::Reply::no_voter : voting::Reply::no_disk;
+  const auto reply = election == nullptr ? voting::Reply::no_voter : voting::Reply::no_disk;
   post.answers.emplace_back(request.sender, voting::answer_to(request, self_, reply));
 }
 
-void Voting::hear(Time now, Seat& seat, const VoteAnswer& answer, Post& post) {
+void Voting::hear(Time now, OwnElection& election, const VoteAnswer& answer, Post& post) {
   if (answer.kind == voting::Kind::inquire) {
-    if (seat.voter) seat.voter->on_answer(now, answer, post);
-  } else if (seat.candidate) {
-    seat.candidate->on_answer(now, answer, post);
+    if (election.voter) election.voter->on_answer(now, answer, post);
+  } else if (election.candidate) {
+    election.candidate->on_answer(now, answer, post);
   }
 }
 
@@ -146,10 +148,10 @@ bool Voting::on_message(Context& context, const Origin& origin, wire::HearsayTyp
   if (type == wire::HearsayType::vote_request) {
     const auto request = wire::decode_vote_request(body);
     if (readable(context, request) == nullptr || !sender_of(context, origin, request->sender).valid()) return false;
-    const auto seat = seats_.find(request->name);
-    hear(context.now.steady, seat == seats_.end() ? nullptr : &seat->second, *request, post);
-    if (seat != seats_.end()) {
-      settle(context, seat->second, std::move(post));
+    const auto election = elections_.find(request->name);
+    hear(context.now.steady, election == elections_.end() ? nullptr : &election->second, *request, post);
+    if (election != elections_.end()) {
+      settle(context, election->second, std::move(post));
     } else {
       for (const auto& [member, answer] : post.answers) send_to_named(context, member, answer);
     }
@@ -157,64 +159,64 @@ bool Voting::on_message(Context& context, const Origin& origin, wire::HearsayTyp
   }
   const auto answer = wire::decode_vote_answer(body);
   if (readable(context, answer) == nullptr || !sender_of(context, origin, answer->sender).valid()) return false;
-  if (const auto seat = seats_.find(answer->name); seat != seats_.end()) {
-    hear(context.now.steady, seat->second, *answer, post);
-    settle(context, seat->second, std::move(post));
+  if (const auto election = elections_.find(answer->name); election != elections_.end()) {
+    hear(context.now.steady, election->second, *answer, post);
+    settle(context, election->second, std::move(post));
   }
   return false;
 }
 
 void Voting::on_time(Context& context) {
-  for (auto& [name, seat] : seats_) {
+  for (auto& [name, election] : elections_) {
     Post post;
-    if (seat.voter) seat.voter->on_time(context.now.steady, post);
-    if (seat.candidate) seat.candidate->on_time(context.now.steady, post);
-    settle(context, seat, std::move(post));
+    if (election.voter) election.voter->on_time(context.now.steady, post);
+    if (election.candidate) election.candidate->on_time(context.now.steady, post);
+    settle(context, election, std::move(post));
   }
 }
 
 Time Voting::next_deadline() const {
   Time next = kNever;
-  for (const auto& [name, seat] : seats_) {
-    if (seat.voter) next = std::min(next, seat.voter->next_deadline());
-    if (seat.candidate) next = std::min(next, seat.candidate->next_deadline());
+  for (const auto& [name, election] : elections_) {
+    if (election.voter) next = std::min(next, election.voter->next_deadline());
+    if (election.candidate) next = std::min(next, election.candidate->next_deadline());
   }
   return next;
 }
 
 void Voting::on_outcome(Context& context, const component::Outcome& /*outcome*/) {
-  for (auto& [name, seat] : seats_) {
-    find_strangers(context, seat);
-    if (seat.candidate && is_leaving(context)) withdraw(context, seat);
+  for (auto& [name, election] : elections_) {
+    find_strangers(context, election);
+    if (election.candidate && is_leaving(context)) withdraw(context, election);
   }
 }
 
-void Voting::find_strangers(const Context& context, Seat& seat) {
-  seat.strangers.clear();
-  for (const std::string& voter : seat.terms.voters.names) {
-    if (!context.members.find(voter).valid()) seat.strangers.push_back(voter);
+void Voting::find_strangers(const Context& context, OwnElection& election) {
+  election.strangers.clear();
+  for (const std::string& voter : election.terms.voters.names) {
+    if (!context.members.find(voter).valid()) election.strangers.push_back(voter);
   }
 }
 
-void Voting::settle(Context& context, Seat& seat, Post post) {
-  const Time now = seat.touched = context.now.steady;
-  for (declare(context, seat, post); post.keep || !post.requests.empty() || !post.answers.empty();
-       declare(context, seat, post)) {
+void Voting::settle(Context& context, OwnElection& election, Post post) {
+  const Time now = election.touched = context.now.steady;
+  for (declare(context, election, post); post.keep || !post.requests.empty() || !post.answers.empty();
+       declare(context, election, post)) {
     const Post due = std::exchange(post, {});
     if (due.keep) {
-      seat.writing = ++writes_;
-      context.out.notify({context.now, KeepVote{seat.terms.name, seat.writing, *due.keep}});
+      election.writing = ++writes_;
+      context.out.notify({context.now, KeepVote{election.terms.name, election.writing, *due.keep}});
     }
     for (const auto& [member, request] : due.requests) {
       if (member == self_) {
-        hear(now, &seat, request, post);
+        hear(now, &election, request, post);
       } else {
         send_to_named(context, member, request);
       }
     }
     for (const auto& [member, answer] : due.answers) {
       if (member == self_) {
-        hear(now, seat, answer, post);
+        hear(now, election, answer, post);
       } else {
         send_to_named(context, member, answer);
       }
@@ -224,69 +226,70 @@ void Voting::settle(Context& context, Seat& seat, Post post) {
 
 // ---- the leadership ----
 
-void Voting::declare(Context& context, Seat& seat, Post& post) {
-  if (!seat.candidate) return;
+void Voting::declare(Context& context, OwnElection& election, Post& post) {
+  if (!election.candidate) return;
   const Time now = context.now.steady;
-  voting::Candidate& candidate = *seat.candidate;
-  const std::string& name = seat.terms.name;
+  voting::Candidate& candidate = *election.candidate;
+  const std::string& name = election.terms.name;
   if (!candidate.leads(now)) {
     // The application may have prolonged this epoch by a TakeLead of its own.
     const auto told = answer_in<ReadLeader>(registry_->read(ReadLeader{name}, now));
-    if (seat.declared != 0 && told && told->epoch == seat.declared && told->leads())
-      registry_->on_command(context, Ask({}, StepDown{name, seat.declared}));
-    seat.declared = 0;
-  } else if (seat.declared != candidate.epoch() || seat.declared_until != candidate.until()) {
-    if (seat.declared != candidate.epoch()) ++won_;
-    seat.declared = candidate.epoch();
-    seat.declared_until = candidate.until();
-    registry_->on_command(context,
-                          Ask({}, TakeLead{name, seat.declared, seat.address, seat.declared_until - now, now}));
+    if (election.declared != 0 && told && told->epoch == election.declared && told->leads())
+      registry_->on_command(context, Ask({}, StepDown{name, election.declared}));
+    election.declared = 0;
+  } else if (election.declared != candidate.epoch() || election.declared_until != candidate.until()) {
+    if (election.declared != candidate.epoch()) ++won_;
+    election.declared = candidate.epoch();
+    election.declared_until = candidate.until();
+    registry_->on_command(
+        context, Ask({}, TakeLead{name, election.declared, election.address, election.declared_until - now, now}));
   }
   const auto known = answer_in<ReadLeader>(registry_->read(ReadLeader{name}, now));
   if (known) candidate.exceed(known->epoch);
-  if (seat.declared == 0 || (known && known->epoch == seat.declared && known->member == self_ && known->leads()))
+  if (election.declared == 0 ||
+      (known && known->epoch == election.declared && known->member == self_ && known->leads()))
     return;
   // Somebody has ended this epoch by StepDown, or has declared another leader. The others may try first.
-  resign(context, seat, seat.terms.lease, post);
+  resign(context, election, election.terms.lease, post);
 }
 
 // This member's own programs hear of it before the voters do.
-void Voting::resign(Context& context, Seat& seat, Duration pause, Post& post) {
-  if (seat.declared != 0)
-    registry_->on_command(context, Ask({}, StepDown{seat.terms.name, std::exchange(seat.declared, 0)}));
-  if (seat.candidate) seat.candidate->resign(context.now.steady, pause, post);
+void Voting::resign(Context& context, OwnElection& election, Duration pause, Post& post) {
+  if (election.declared != 0)
+    registry_->on_command(context, Ask({}, StepDown{election.terms.name, std::exchange(election.declared, 0)}));
+  if (election.candidate) election.candidate->resign(context.now.steady, pause, post);
 }
 
-void Voting::withdraw(Context& context, Seat& seat) {
+void Voting::withdraw(Context& context, OwnElection& election) {
   Post post;
-  resign(context, seat, {}, post);
-  seat.candidate.reset();
-  settle(context, seat, std::move(post));
+  resign(context, election, {}, post);
+  election.candidate.reset();
+  settle(context, election, std::move(post));
 }
 
 // ---- reading ----
 
-std::vector<std::string> Voting::troubles_of(const Seat& seat, Time now) {
-  return voting::troubles_of(now, seat.terms, seat.voter ? &*seat.voter : nullptr,
-                             seat.candidate ? &*seat.candidate : nullptr, seat.strangers);
+std::vector<std::string> Voting::troubles_of(const OwnElection& election, Time now) {
+  return voting::troubles_of(now, election.terms, election.voter ? &*election.voter : nullptr,
+                             election.candidate ? &*election.candidate : nullptr, election.strangers);
 }
 
 std::vector<ElectionStatus> Voting::read(const ReadElections& /*all*/, Time now) const {
   std::vector<ElectionStatus> all;
-  for (const auto& [name, seat] : seats_) {
+  for (const auto& [name, election] : elections_) {
     ElectionStatus& status = all.emplace_back();
     status.name = name;
-    status.voters = seat.terms.voters;
-    status.lease = seat.terms.lease;
-    status.troubles = troubles_of(seat, now);
-    if (const auto kept = seat.voter ? seat.voter->kept() : std::nullopt) {
+    status.voters = election.terms.voters;
+    status.lease = election.terms.lease;
+    status.troubles = troubles_of(election, now);
+    if (const auto kept = election.voter ? election.voter->kept() : std::nullopt) {
       status.epoch = kept->epoch;
       status.voted_for = kept->candidate;
     }
-    if (!seat.candidate) continue;
+    if (!election.candidate) continue;
     status.stands = true;
-    status.leads = seat.candidate->leads(now);
-    for (const auto& [voter, heard] : seat.candidate->heard()) {
+    status.leads = election.candidate->leads(now);
+    for (const auto& [voter, heard] : election.candidate->heard()) {
       if (now < heard.until) status.support.push_back(voter);
     }
   }
@@ -294,15 +297,16 @@ std::vector<ElectionStatus> Voting::read(const ReadElections& /*all*/, Time now)
 }
 
 void Voting::fill(NodeInfo& info) const {
-  if (seats_.empty()) return;
-  const auto troubled = std::ranges::count_if(
-      seats_, [](const auto& seat) { return !troubles_of(seat.second, seat.second.touched).empty(); });
-  info.services.emplace_back(ElectionFigures{static_cast<std::uint32_t>(seats_.size()),
+  if (elections_.empty()) return;
+  const auto troubled = std::ranges::count_if(elections_, [](const auto& election) {
+    return !troubles_of(election.second, election.second.touched).empty();
+  });
+  info.services.emplace_back(ElectionFigures{static_cast<std::uint32_t>(elections_.size()),
                                              static_cast<std::uint32_t>(troubled), won_, unkept_});
 }
 
 void Voting::hash(component::HashArchive& archive) {
-  if (!seats_.empty()) archive(rng_, seats_, writes_, won_, unkept_);
+  if (!elections_.empty()) archive(rng_, elections_, writes_, won_, unkept_);
 }
 
 }  // namespace hearsay::services

@@ -35,7 +35,7 @@ class Voting final : public Service {
   void hash(component::HashArchive& archive) override;
 
  private:
-  struct Seat {
+  struct OwnElection {
     voting::Terms terms;
     std::string address;
     std::optional<voting::Voter> voter;
@@ -54,21 +54,21 @@ class Voting final : public Service {
 
   std::optional<Error> fault_of(const JoinElection& join) const;
   std::uint64_t new_run(const Context& context);
-  void hear(Time now, Seat* seat, const wire::VoteRequest& request, voting::Post& post) const;
-  static void hear(Time now, Seat& seat, const wire::VoteAnswer& answer, voting::Post& post);
+  void hear(Time now, OwnElection* election, const wire::VoteRequest& request, voting::Post& post) const;
+  static void hear(Time now, OwnElection& election, const wire::VoteAnswer& answer, voting::Post& post);
   // Does what the post says, and what follows from it.
-  void settle(Context& context, Seat& seat, voting::Post post);
+  void settle(Context& context, OwnElection& election, voting::Post post);
   // Tells services/leader how long the candidate leads.
-  void declare(Context& context, Seat& seat, voting::Post& post);
-  void resign(Context& context, Seat& seat, Duration pause, voting::Post& post);
-  void withdraw(Context& context, Seat& seat);
-  static void find_strangers(const Context& context, Seat& seat);
-  static std::vector<std::string> troubles_of(const Seat& seat, Time now);
+  void declare(Context& context, OwnElection& election, voting::Post& post);
+  void resign(Context& context, OwnElection& election, Duration pause, voting::Post& post);
+  void withdraw(Context& context, OwnElection& election);
+  static void find_strangers(const Context& context, OwnElection& election);
+  static std::vector<std::string> troubles_of(const OwnElection& election, Time now);
 
   std::string self_;
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
-  std::map<std::string, Seat, std::less<>> seats_;
+  std::map<std::string, OwnElection, std::less<>> elections_;
   std::uint64_t writes_ = 0;
   std::uint64_t won_ = 0;
   std::uint64_t unkept_ = 0;

@@ -354,7 +354,7 @@ TEST_P(ServicesOfARestartingMember, are_out_for_a_member_that_joins_while_it_is_
   cluster.run_for(10s);
   add();
   EXPECT_TRUE(stays("", 15s));
-  cluster.go_on(kOwner);
+  cluster.resume(kOwner);
   cluster.run_for(5s);
   EXPECT_TRUE(stays("batch db web", 10s));
 }
@@ -364,7 +364,7 @@ TEST_P(ServicesOfARestartingMember, do_not_return_before_a_pause_is_over) {
     cluster.pause(kOwner);
     for (int i = 0; i < 100 && !handed_out().empty(); ++i) cluster.run_for(100ms);
     EXPECT_TRUE(stays("", longer));
-    cluster.go_on(kOwner);
+    cluster.resume(kOwner);
     cluster.run_for(5s);
     EXPECT_TRUE(stays("batch db web", 40s));
   }
@@ -423,7 +423,7 @@ TEST_P(ServicesOfARestartingMember, are_out_while_it_is_paused) {
   cluster.pause(kOwner);
   cluster.run_for(10s);
   EXPECT_TRUE(stays("", 10s));
-  cluster.go_on(kOwner);
+  cluster.resume(kOwner);
   cluster.run_for(5s);
   EXPECT_TRUE(stays("batch db web", 10s));
 }

@@ -125,7 +125,7 @@ class SerfTranslator {
     out_.written.given.push_back({std::string(key), from.where, std::move(value)});
   }
 
-  void tell(const Given& from, std::string_view what) {
+  void note_not_applied(const Given& from, std::string_view what) {
     out_.not_taken_over.push_back(from.where + ": " + from.key + " is not applied: " + std::string(what));
   }
 
@@ -168,7 +168,8 @@ class SerfTranslator {
   void give_duration(const Given* from, std::string_view key, Duration most) {
     if (from == nullptr) return;
     const Duration taken = std::clamp<Duration>(length(*from), std::chrono::seconds(1), most);
-    if (taken != length(*from)) tell(*from, std::string(key) + " is " + duration_text(taken) + " instead");
+    if (taken != length(*from))
+      note_not_applied(*from, std::string(key) + " is " + duration_text(taken) + " instead");
     give(*from, key, duration_text(taken));
   }
 
@@ -183,8 +184,9 @@ class SerfTranslator {
     if (shorter == nullptr || (other != nullptr && length(*other) < length(*shorter))) std::swap(shorter, other);
     give_duration(shorter, "contact.reconnect_interval", kHour);
     if (other != nullptr && length(*other) != length(*shorter)) {
-      tell(*other, "contact.reconnect_interval is for peers to join and for failed members, and has the shorter " +
-                       shorter->key);
+      note_not_applied(
+          *other, "contact.reconnect_interval is for peers to join and for failed members, and has the shorter " +
+                      shorter->key);
     }
   }
 
@@ -209,7 +211,7 @@ class SerfTranslator {
       const Given* from = find(one.key);
       if (from == nullptr) continue;
       const auto* number = std::get_if<std::int64_t>(&from->value);
-      if (number == nullptr || *number != one.serf_default) tell(*from, one.instead);
+      if (number == nullptr || *number != one.serf_default) note_not_applied(*from, one.instead);
     }
   }
 
