@@ -112,8 +112,16 @@ void Agent::Impl::on_handler_notice(ServiceReport report) {
 
 void Agent::Impl::on_report(const ServiceReport& report) { on_notice({{{}, wall_now()}, report}); }
 
+void Agent::Impl::on_access_changed() {
+  const Access now = access();
+  for (const Part& part : parts) {
+    if (part.set_access) part.set_access(now);
+  }
+}
+
 void Agent::Impl::on_settings_changed() {
   config = live.config();
+  on_access_changed();
   for (const Part& part : parts) {
     if (part.reconfigure) part.reconfigure();
   }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/access/token_store.h"
 #include "agent/agent.h"
 #include "agent/api/self.h"
 #include "agent/checks/local_services.h"
@@ -50,6 +51,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   Result<Part> start_log();
   Result<Part> start_files();
   Result<Part> start_services();
+  Result<Part> start_tokens();
   Result<Part> start_api();
   Result<Part> start_overview();
   Result<Part> start_http();
@@ -88,6 +90,9 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   void on_handler_notice(ServiceReport report);
   void watch_load();
   void on_settings_changed();
+  // Tells the servers who may do what now.
+  void on_access_changed();
+  Access access() { return config.access.with_roles(config.roles, tokens->roles_by_hash(), refusals); }
   void reload(const std::function<void(Result<Reloaded>)>& done);
   void log_reload(const Result<Reloaded>& reloaded);
   void check_own_admission();
@@ -114,11 +119,13 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
   FirstAnswers first_answers{true, {}};
+  std::uint64_t refusals = 0;
   std::vector<Part> parts;
 
   // What later parts need of earlier ones, which own it.
   LocalFiles* files = nullptr;
   LocalServices* services = nullptr;
+  TokenStore* tokens = nullptr;
   Router* router = nullptr;
   Handlers* handlers = nullptr;
   std::optional<AgentSelf> about;

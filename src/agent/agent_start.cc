@@ -6,6 +6,7 @@
 #include "agent/api/files.h"
 #include "agent/api/monitor.h"
 #include "agent/api/services.h"
+#include "agent/api/tokens.h"
 #include "agent/config/servers.h"
 #include "agent/config/services.h"
 #include "agent/consul/server.h"
@@ -29,11 +30,22 @@ constexpr std::chrono::milliseconds kStopGrace{2000};
 
 Result<void> Agent::Impl::start() {
   // A part may use those before it, and gets notices after them.
-  constexpr std::array kParts{&Impl::start_mdns,         &Impl::start_tags_file,      &Impl::start_own_keys,
-                              &Impl::start_log,          &Impl::start_files,          &Impl::start_services,
-                              &Impl::start_api,          &Impl::start_overview,       &Impl::start_http,
-                              &Impl::start_dns,          &Impl::start_consul,         &Impl::start_handlers,
-                              &Impl::start_serf_rpc,     &Impl::start_etcd_elections, &Impl::start_voted_elections,
+  constexpr std::array kParts{&Impl::start_mdns,
+                              &Impl::start_tags_file,
+                              &Impl::start_own_keys,
+                              &Impl::start_log,
+                              &Impl::start_files,
+                              &Impl::start_services,
+                              &Impl::start_tokens,
+                              &Impl::start_api,
+                              &Impl::start_overview,
+                              &Impl::start_http,
+                              &Impl::start_dns,
+                              &Impl::start_consul,
+                              &Impl::start_handlers,
+                              &Impl::start_serf_rpc,
+                              &Impl::start_etcd_elections,
+                              &Impl::start_voted_elections,
                               &Impl::start_handler_queue};
   if (auto started = start_host(); !started) return started;
   for (const auto start_part : kParts) {
@@ -153,6 +165,16 @@ Result<Part> Agent::Impl::start_services() {
   return part;
 }
 
+Result<Part> Agent::Impl::start_tokens() {
+  const std::string file = config.data_dir.empty() ? "" : config.data_dir + "/tokens.json";
+  const auto made = std::make_shared<TokenStore>(loop, file, weakly(&Impl::on_access_changed));
+  tokens = made.get();
+  if (const auto fault = tokens->fault()) log.error(describe(*fault));
+  Part part{made};
+  part.figures = [this] { return AccessFigures{tokens->entries().size(), refusals, tokens->fault().has_value()}; };
+  return part;
+}
+
 Result<Part> Agent::Impl::start_api() {
   about.emplace(AgentSelf{*cluster, live, weakly(&Impl::on_left), weakly(&Impl::reload)});
   about->add_figures = [this](std::vector<ServiceReport>& all) {
@@ -177,7 +199,8 @@ Result<Part> Agent::Impl::start_api() {
   }
   const auto made = std::make_shared<Router>(has_catalogue());
   router = made.get();
-  router->access = config.access;
+  router->access = access();
+  add_token_routes(*router, *tokens, config, log);
   add_self_routes(*router, *about);
   add_cluster_routes(*router, *cluster);
   add_instance_routes(*router, *cluster, *services);
@@ -230,8 +253,8 @@ Result<Part> Agent::Impl::start_http() {
   }
   Part part{server, "  HTTP       " + (places.empty() ? "off" : places) + "\n"};
   if (https) part.banner += "  HTTPS      " + to_string(*https) + "\n";
-  part.reconfigure = [this, server] {
-    if (std::exchange(router->access, config.access) != config.access) server->check_again();
+  part.set_access = [this, server](const Access& now) {
+    if (std::exchange(router->access, now) != now) server->check_again();
   };
   if (config.certificate) part.figures = [this] { return TlsFigures{config.certificate->expires()}; };
   part.stop = [server](const Part::Done& done) { server->stop(kStopGrace, done); };
@@ -260,13 +283,13 @@ Result<Part> Agent::Impl::start_consul() {
   options.member = config.node.name;
   options.is_ready = has_catalogue();
   options.names = config.http_names;
-  options.access = config.access;
+  options.access = access();
   options.on_left = weakly(&Impl::on_left);
   auto started = consul::Server::start(loop, *cluster, *services, std::move(options));
   if (!started) return Failure(started.error());
   const std::shared_ptr<consul::Server> server = *std::move(started);
   Part part{.object = server,
-            .reconfigure = [this, server] { server->set_access(config.access); },
+            .set_access = [server](const Access& now) { server->set_access(now); },
             .on_notice = [server](const Notice& notice) { server->on_notice(notice); },
             .figures = [server] { return server->figures(); },
             .stop = [server](const Part::Done& done) { server->stop(kStopGrace, done); }};
@@ -305,9 +328,11 @@ Result<Part> Agent::Impl::start_serf_rpc() {
       serf_rpc::RpcApi::start({loop, *cluster, live, log, when_saved, weakly(&Impl::on_left)}, handlers->desk());
   if (!started) return Failure(started.error());
   const auto& server = *started;
+  server->set_access(access());
   return Part{.object = server,
               .banner = "  Serf RPC   " + to_string(server->bound()) + "\n",
               .reconfigure = [this, server] { server->set_key(config.serf_rpc_auth); },
+              .set_access = [server](const Access& now) { server->set_access(now); },
               .on_notice = [server](const Notice& notice) { server->on_notice(notice); },
               .figures = [server] { return server->figures(); },
               .ends_at_stop = true};

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "agent/access/access.h"
 #include "hearsay/notice.h"
 
 namespace hearsay::agent {
@@ -20,6 +21,8 @@ struct Part {
   std::function<void()> run{};
   // The configuration in force has changed.
   std::function<void()> reconfigure{};
+  // The configuration in force or a token has changed.
+  std::function<void(const Access&)> set_access{};
   // True: the notice is a request to this part, and neither the log nor other parts get it.
   std::function<bool(const Notice&)> take_notice{};
   std::function<void(const Notice&)> on_notice{};

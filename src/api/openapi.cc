@@ -24,7 +24,7 @@ constexpr std::string_view kOpenApiHead = R"({
   "components": {"securitySchemes": {"token": {
     "type": "http",
     "scheme": "bearer",
-    "description": "The contents of http_read_token_file or http_write_token_file. x-permission says what a route needs. The agent's own user and root need no token on its machine."
+    "description": "The token of a role, or the contents of http_read_token_file or http_write_token_file. x-permission and x-resource say what a route needs. The agent's own user and root need no token on its machine."
   }}}
 })";
 
@@ -42,7 +42,8 @@ class OpenApiWriter {
     json::object out;
     out["operationId"] = base::lower_case(route.name.substr(0, 1)) + std::string(route.name.substr(1));
     out["summary"] = route.options.summary;
-    out["x-permission"] = route.permission == Permission::read ? "read" : "write";
+    out["x-permission"] = name_of(route.permission.mode);
+    if (route.permission.resource != Resource::anything) out["x-resource"] = name_of(route.permission.resource);
     if (route.options.lenient) out["x-skips-unknown-parameters"] = true;
     add_request(route, out);
     json::object& responses = child(out, "responses");

@@ -40,9 +40,14 @@ constexpr StreamEvent kServiceEvents[] = {{"change", &kShape<InstanceChange>}, k
 
 }  // namespace
 
-#define ROUTE(name, method, path, permission, Request, Answer, ...) \
-  constinit const Route<Request, Answer> k##name{                   \
-      {#name, method, path, Permission::permission, &kShape<Request>, &kShape<Answer>, {.summary = __VA_ARGS__}}};
+#define ROUTE(name, method, path, mode, resource, Request, Answer, ...)             \
+  constinit const Route<Request, Answer> k##name{{#name,                            \
+                                                  method,                           \
+                                                  path,                             \
+                                                  {Mode::mode, Resource::resource}, \
+                                                  &kShape<Request>,                 \
+                                                  &kShape<Answer>,                  \
+                                                  {.summary = __VA_ARGS__}}};
 #include "api/routes.inc"
 #undef ROUTE
 

@@ -3,6 +3,7 @@
 
 #include "api/json.h"
 #include "api/route.h"
+#include "api/types/access.h"
 #include "api/types/agent.h"
 #include "api/types/common.h"
 #include "api/types/events.h"
@@ -21,7 +22,7 @@
 
 namespace hearsay::api {
 
-#define ROUTE(name, method, path, permission, Request, Answer, ...) extern const Route<Request, Answer> k##name;
+#define ROUTE(name, method, path, mode, resource, Request, Answer, ...) extern const Route<Request, Answer> k##name;
 #include "api/routes.inc"
 #undef ROUTE
 

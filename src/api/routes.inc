@@ -1,173 +1,183 @@
 // The table of the HTTP API. Each row makes a constant such as api::kListMembers, with which the agent serves the
 // route and the command line calls it. The OpenAPI description, the reference and the page's types come from here.
 //
-//   ROUTE(name, method, path, permission, request, answer,
+//   ROUTE(name, method, path, mode, resource, request, answer,
 //         summary, further fields of RouteOptions in their order)
+//
+// Mode and resource are its Permission.
 
 // ---- Members ----
-ROUTE(ListMembers, "GET", "/v1/members", read, MemberFilter, MemberList,
+ROUTE(ListMembers, "GET", "/v1/members", read, members, MemberFilter, MemberList,
       "List the members that this agent knows.")
-ROUTE(GetMember, "GET", "/v1/members/{name}", read, MemberName, Member,
+ROUTE(GetMember, "GET", "/v1/members/{name}", read, members, MemberName, Member,
       "Show one member.", .lenient = true)
-ROUTE(ListZones, "GET", "/v1/zones", read, Nothing, ZoneList,
+ROUTE(ListZones, "GET", "/v1/zones", read, members, Nothing, ZoneList,
       "List the zones, and how each is reached.")
-ROUTE(ExplainMember, "GET", "/v1/why/{name}", read, MemberName, Why,
+ROUTE(ExplainMember, "GET", "/v1/why/{name}", read, members, MemberName, Why,
       "Explain the status of a member.", .lenient = true)
-ROUTE(GetHistory, "GET", "/v1/history", read, HistoryQuery, History,
+ROUTE(GetHistory, "GET", "/v1/history", read, members, HistoryQuery, History,
       "List the recent changes of members.")
-ROUTE(Join, "POST", "/v1/join", write, JoinRequest, Joined,
+ROUTE(Join, "POST", "/v1/join", write, agent, JoinRequest, Joined,
       "Join a cluster.", .lenient = true)
-ROUTE(Leave, "POST", "/v1/leave", write, Nothing, Left,
+ROUTE(Leave, "POST", "/v1/leave", write, agent, Nothing, Left,
       "Leave the cluster, and stop the agent.", .lenient = true)
-ROUTE(ForceLeave, "POST", "/v1/force-leave", write, ForceLeaveRequest, Left,
+ROUTE(ForceLeave, "POST", "/v1/force-leave", write, agent, ForceLeaveRequest, Left,
       "Mark a failed member as left.", .lenient = true)
 
 // ---- The agent ----
-ROUTE(GetHealth, "GET", "/v1/health", read, Nothing, AgentHealth,
+ROUTE(GetHealth, "GET", "/v1/health", read, anything, Nothing, AgentHealth,
       "Check whether the agent works.", .lenient = true, .other_status = 503)
-ROUTE(GetReadiness, "GET", "/v1/ready", read, Nothing, Readiness,
+ROUTE(GetReadiness, "GET", "/v1/ready", read, anything, Nothing, Readiness,
       "Check whether the agent has joined its cluster.", .lenient = true, .other_status = 503)
-ROUTE(GetVersion, "GET", "/v1/version", read, Nothing, Version,
+ROUTE(GetVersion, "GET", "/v1/version", read, anything, Nothing, Version,
       "Show the versions of the agent and its protocols.", .lenient = true)
-ROUTE(GetInfo, "GET", "/v1/info", read, Nothing, Info,
+ROUTE(GetInfo, "GET", "/v1/info", read, agent, Nothing, Info,
       "Show the agent's health, queues, faulty links and counters.", .lenient = true)
-ROUTE(Monitor, "GET", "/v1/monitor", read, MonitorQuery, Nothing,
+ROUTE(Monitor, "GET", "/v1/monitor", read, everything, MonitorQuery, Nothing,
       "Follow everything that happens.", .events = kMonitorEvents)
-ROUTE(GetMetrics, "GET", "/metrics", read, Nothing, PlainText,
+ROUTE(GetMetrics, "GET", "/metrics", read, agent, Nothing, PlainText,
       "Return the metrics in Prometheus' text format.", .lenient = true)
-ROUTE(GetOpenApi, "GET", "/v1/openapi.json", read, Nothing, Object,
+ROUTE(GetOpenApi, "GET", "/v1/openapi.json", read, anything, Nothing, Object,
       "Describe this API in OpenAPI 3.1.")
-ROUTE(GetAccess, "GET", "/v1/access", read, Nothing, Access,
+ROUTE(GetAccess, "GET", "/v1/access", read, anything, Nothing, Access,
       "Show what the caller may do.", .lenient = true)
-ROUTE(GetTags, "GET", "/v1/tags", read, Nothing, TagSet,
+ROUTE(GetTags, "GET", "/v1/tags", read, members, Nothing, TagSet,
       "Show this member's tags.", .lenient = true)
-ROUTE(SetTags, "PUT", "/v1/tags", write, TagSet, TagsChanged,
+ROUTE(SetTags, "PUT", "/v1/tags", write, agent, TagSet, TagsChanged,
       "Replace all tags.", .lenient = true)
-ROUTE(ChangeTags, "PATCH", "/v1/tags", write, TagChange, TagsChanged,
+ROUTE(ChangeTags, "PATCH", "/v1/tags", write, agent, TagChange, TagsChanged,
       "Change some tags.", .lenient = true)
-ROUTE(ListSettings, "GET", "/v1/settings", read, SettingsQuery, SettingList,
+ROUTE(ListSettings, "GET", "/v1/settings", read, agent, SettingsQuery, SettingList,
       "List the settings in force.", .lenient = true)
-ROUTE(Reload, "POST", "/v1/reload", write, Nothing, Reloaded,
+ROUTE(Reload, "POST", "/v1/reload", write, agent, Nothing, Reloaded,
       "Read the configuration again.", .lenient = true)
 // With a key, anybody can become a member and change anything. So reading keys needs write permission.
-ROUTE(ListKeys, "GET", "/v1/keys", write, Nothing, KeyList,
+ROUTE(ListKeys, "GET", "/v1/keys", write, everything, Nothing, KeyList,
       "List the encryption keys of all members.", .lenient = true)
-ROUTE(ChangeKeys, "POST", "/v1/keys", write, KeyChange, KeysChanged,
+ROUTE(ChangeKeys, "POST", "/v1/keys", write, everything, KeyChange, KeysChanged,
       "Change the encryption keys of all members.", .lenient = true)
 
+// ---- Roles and tokens ----
+ROUTE(ListTokens, "GET", "/v1/tokens", read, agent, Nothing, TokenList,
+      "List this agent's roles and tokens, without the secrets.")
+ROUTE(CreateToken, "POST", "/v1/tokens", write, everything, TokenRequest, TokenCreated,
+      "Create a token with a role, for this agent.")
+ROUTE(RevokeToken, "DELETE", "/v1/tokens/{id}", write, everything, TokenId, Deleted,
+      "Revoke a token, and end its streams.")
+
 // ---- Overview ----
-ROUTE(GetSummary, "GET", "/v1/summary", read, SummaryQuery, Summary,
+ROUTE(GetSummary, "GET", "/v1/summary", read, members, SummaryQuery, Summary,
       "Summarize the cluster in one sentence.")
-ROUTE(GetTimeline, "GET", "/v1/timeline", read, TimelineQuery, Timeline,
+ROUTE(GetTimeline, "GET", "/v1/timeline", read, everything, TimelineQuery, Timeline,
       "Show what happened in the last hour.", .events = kTimelineEvents)
-ROUTE(GetView, "GET", "/v1/views/{name}", read, MemberName, View,
+ROUTE(GetView, "GET", "/v1/views/{name}", read, members, MemberName, View,
       "List the members as another member sees them.")
-ROUTE(GetReach, "GET", "/v1/reach", read, Nothing, Reach,
+ROUTE(GetReach, "GET", "/v1/reach", read, members, Nothing, Reach,
       "Ask all members whom they reach.")
-ROUTE(GetSpread, "GET", "/v1/spread", read, SpreadQuery, Spread,
+ROUTE(GetSpread, "GET", "/v1/spread", read, everything, SpreadQuery, Spread,
       "Show who has an event, a key or a member's state.")
 
 // ---- Events and queries ----
-ROUTE(SendEvent, "POST", "/v1/events", write, EventRequest, EventSent,
+ROUTE(SendEvent, "POST", "/v1/events", write, event, EventRequest, EventSent,
       "Send an event to all members.", .lenient = true)
-ROUTE(ListEvents, "GET", "/v1/events", read, Nothing, EventList,
+ROUTE(ListEvents, "GET", "/v1/events", read, event, Nothing, EventList,
       "List the recent user events.", .lenient = true)
-ROUTE(SendQuery, "POST", "/v1/queries", write, QueryRequest, QueryResult,
+ROUTE(SendQuery, "POST", "/v1/queries", write, query, QueryRequest, QueryResult,
       "Ask members, and collect their answers.", .lenient = true, .events = kQueryEvents)
 
 // ---- What members publish ----
-ROUTE(ListStates, "GET", "/v1/state", read, StateQuery, StateList,
+ROUTE(ListStates, "GET", "/v1/state", read, state, StateQuery, StateList,
       "List what all members publish.")
-ROUTE(GetState, "GET", "/v1/state/{name}", read, MemberName, State,
+ROUTE(GetState, "GET", "/v1/state/{name}", read, state, MemberName, State,
       "Show what one member publishes.", .lenient = true)
-ROUTE(ChangeState, "PATCH", "/v1/state", write, StateChange, StateWritten,
+ROUTE(ChangeState, "PATCH", "/v1/state", write, state, StateChange, StateWritten,
       "Change what this member publishes, atomically.", .lenient = true)
-ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, AggregateQuery, Aggregate,
+ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, state, AggregateQuery, Aggregate,
       "Aggregate a value that members publish.")
 
 // ---- The key-value store ----
-ROUTE(GetKv, "GET", "/v1/kv/{key}", read, KvRead, Binary,
+ROUTE(GetKv, "GET", "/v1/kv/{key}", read, kv, KvRead, Binary,
       "Read the value of a key, as it is stored.")
-ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, KvPut, KvWritten,
+ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, kv, KvPut, KvWritten,
       "Write a key.")
-ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, KvTarget, KvWritten,
+ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, kv, KvTarget, KvWritten,
       "Delete a key.")
-ROUTE(ListKv, "GET", "/v1/kv", read, KvQuery, KvEntries,
+ROUTE(ListKv, "GET", "/v1/kv", read, kv, KvQuery, KvEntries,
       "List keys with their values.", .events = kKvEvents)
-ROUTE(WriteKv, "POST", "/v1/kv", write, KvWrite, KvWritten,
+ROUTE(WriteKv, "POST", "/v1/kv", write, kv, KvWrite, KvWritten,
       "Write several keys atomically, with one version.", .lenient = true, .body_bytes_max = kKvWriteBodyMax)
-ROUTE(GetKvHistory, "GET", "/v1/kv-history/{key}", read, KvKey, KvHistory,
+ROUTE(GetKvHistory, "GET", "/v1/kv-history/{key}", read, kv, KvKey, KvHistory,
       "List the values that a key had.", .lenient = true)
-ROUTE(ListKvHistory, "GET", "/v1/kv-history", read, KvHistoryQuery, KvHistories,
+ROUTE(ListKvHistory, "GET", "/v1/kv-history", read, kv, KvHistoryQuery, KvHistories,
       "List the history of all keys that have changed.")
-ROUTE(GetKvSiblings, "GET", "/v1/kv-siblings/{key}", read, KvKey, KvSiblings,
+ROUTE(GetKvSiblings, "GET", "/v1/kv-siblings/{key}", read, kv, KvKey, KvSiblings,
       "List the concurrent values of a key.", .lenient = true)
-ROUTE(GetKvStatus, "GET", "/v1/kv-status", read, KvStatusQuery, KvStatus,
+ROUTE(GetKvStatus, "GET", "/v1/kv-status", read, kv, KvStatusQuery, KvStatus,
       "Check whether all members have the same entries.")
-ROUTE(RepairKv, "POST", "/v1/kv-repair", write, KvRepairRequest, KvRepaired,
+ROUTE(RepairKv, "POST", "/v1/kv-repair", write, agent, KvRepairRequest, KvRepaired,
       "Compare all entries with another member now.", .lenient = true)
 
 // ---- Files ----
-ROUTE(ListFiles, "GET", "/v1/files", read, FileQuery, FileList,
+ROUTE(ListFiles, "GET", "/v1/files", read, file, FileQuery, FileList,
       "List the files of the cluster.")
-ROUTE(GetFile, "GET", "/v1/files/{name}", read, FileName, FileStatus,
+ROUTE(GetFile, "GET", "/v1/files/{name}", read, file, FileName, FileStatus,
       "Show who has a file.", .lenient = true)
-ROUTE(PutFile, "PUT", "/v1/files/{name}", write, FilePut, FileStored,
+ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
       "Store a small file.", .body_bytes_max = kFilePartBytes)
-ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, FileName, Deleted,
+ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
       "Delete a file on all members.", .lenient = true)
-ROUTE(GetFileContents, "GET", "/v1/file-contents/{id}", read, FileRange, Binary,
+ROUTE(GetFileContents, "GET", "/v1/file-contents/{id}", read, file, FileRange, Binary,
       "Read up to 4 MiB of a file that this agent holds.", .lenient = true)
-ROUTE(BeginUpload, "POST", "/v1/file-uploads", write, UploadRequest, UploadBegun,
+ROUTE(BeginUpload, "POST", "/v1/file-uploads", write, file, UploadRequest, UploadBegun,
       "Begin the upload of a large file.", .lenient = true)
-ROUTE(AppendUpload, "PUT", "/v1/file-uploads/{id}", write, UploadPart, UploadProgress,
+ROUTE(AppendUpload, "PUT", "/v1/file-uploads/{id}", write, file, UploadPart, UploadProgress,
       "Upload the next part.", .lenient = true, .body_bytes_max = kFilePartBytes)
-ROUTE(FinishUpload, "POST", "/v1/file-uploads/{id}", write, UploadId, FileStored,
+ROUTE(FinishUpload, "POST", "/v1/file-uploads/{id}", write, file, UploadId, FileStored,
       "Finish an upload, and announce the file.", .lenient = true)
-ROUTE(CancelUpload, "DELETE", "/v1/file-uploads/{id}", write, UploadId, Deleted,
+ROUTE(CancelUpload, "DELETE", "/v1/file-uploads/{id}", write, file, UploadId, Deleted,
       "Drop an upload.", .lenient = true)
 
 // ---- Services ----
-ROUTE(ListServices, "GET", "/v1/services", read, InstanceFilter, ServiceList,
+ROUTE(ListServices, "GET", "/v1/services", read, service, InstanceFilter, ServiceList,
       "List the services that have instances.", .needs_catalogue = true, .events = kServiceEvents)
-ROUTE(GetService, "GET", "/v1/services/{name}", read, ServiceQuery, InstanceList,
+ROUTE(GetService, "GET", "/v1/services/{name}", read, service, ServiceQuery, InstanceList,
       "List the instances of a service.", .needs_catalogue = true, .events = kServiceEvents)
-ROUTE(ListInstances, "GET", "/v1/instances", read, LocalInstancesQuery, LocalInstances,
+ROUTE(ListInstances, "GET", "/v1/instances", read, service, LocalInstancesQuery, LocalInstances,
       "List the instances of one agent, with the output of their checks.", .lenient = true)
-ROUTE(SetMemberMaintenance, "PATCH", "/v1/instances", write, Maintenance, LocalInstances,
+ROUTE(SetMemberMaintenance, "PATCH", "/v1/instances", write, agent, Maintenance, LocalInstances,
       "Begin or end the maintenance of all instances of this member.", .lenient = true)
 // Checks may contain passwords, so reading them needs write permission.
-ROUTE(GetInstance, "GET", "/v1/instances/{id}", write, InstanceId, ServiceDefinition,
+ROUTE(GetInstance, "GET", "/v1/instances/{id}", write, service, InstanceId, ServiceDefinition,
       "Return a registration in a form that can be sent again.", .lenient = true)
-ROUTE(RegisterInstance, "PUT", "/v1/instances/{id}", write, Registration, LocalInstance,
+ROUTE(RegisterInstance, "PUT", "/v1/instances/{id}", write, service, Registration, LocalInstance,
       "Register an instance on this agent, or replace it.", .lenient = true)
-ROUTE(DeregisterInstance, "DELETE", "/v1/instances/{id}", write, InstanceId, Deregistered,
+ROUTE(DeregisterInstance, "DELETE", "/v1/instances/{id}", write, service, InstanceId, Deregistered,
       "Deregister an instance of this agent.", .lenient = true)
-ROUTE(SetInstanceMaintenance, "PATCH", "/v1/instances/{id}", write, InstanceMaintenance, LocalInstance,
+ROUTE(SetInstanceMaintenance, "PATCH", "/v1/instances/{id}", write, service, InstanceMaintenance, LocalInstance,
       "Begin or end the maintenance of an instance.", .lenient = true)
-ROUTE(ReportCheck, "PUT", "/v1/checks/{id}", write, CheckReport, CheckReported,
+ROUTE(ReportCheck, "PUT", "/v1/checks/{id}", write, service, CheckReport, CheckReported,
       "Report the health of an instance that has a check with `ttl`.", .lenient = true)
-ROUTE(ListServiceTargets, "GET", "/v1/prometheus/targets", read, TargetFilter, List<PrometheusTarget>,
+ROUTE(ListServiceTargets, "GET", "/v1/prometheus/targets", read, service, TargetFilter, List<PrometheusTarget>,
       "List all instances with a port, for Prometheus.", .needs_catalogue = true)
-ROUTE(ListAgentTargets, "GET", "/v1/prometheus/agents", read, Nothing, List<PrometheusTarget>,
+ROUTE(ListAgentTargets, "GET", "/v1/prometheus/agents", read, members, Nothing, List<PrometheusTarget>,
       "List the agents that other machines can reach, for Prometheus.", .lenient = true, .needs_catalogue = true)
 
 // ---- Leaders, owners, distances ----
-ROUTE(ListLeaders, "GET", "/v1/leader", read, Nothing, LeaderList,
+ROUTE(ListLeaders, "GET", "/v1/leader", read, leader, Nothing, LeaderList,
       "List all leaders.", .lenient = true)
-ROUTE(GetLeader, "GET", "/v1/leader/{name}", read, LeaderName, Leader,
+ROUTE(GetLeader, "GET", "/v1/leader/{name}", read, leader, LeaderName, Leader,
       "Show who leads.", .lenient = true)
-ROUTE(AnnounceLeader, "PUT", "/v1/leader/{name}", write, LeaderClaim, Leader,
+ROUTE(AnnounceLeader, "PUT", "/v1/leader/{name}", write, leader, LeaderClaim, Leader,
       "Announce a leader.", .lenient = true)
-ROUTE(ResignLeader, "DELETE", "/v1/leader/{name}", write, Resignation, Resigned,
+ROUTE(ResignLeader, "DELETE", "/v1/leader/{name}", write, leader, Resignation, Resigned,
       "Announce that a leader has resigned.", .lenient = true)
-ROUTE(RedirectToLeader, "GET", "/v1/leader/{name}/go/{path}", read, LeaderPath, Leader,
+ROUTE(RedirectToLeader, "GET", "/v1/leader/{name}/go/{path}", read, leader, LeaderPath, Leader,
       "Redirect a request of any method to the leader.", .lenient = true, .other_status = 307)
-ROUTE(ListElections, "GET", "/v1/elections", read, Nothing, ElectionList,
+ROUTE(ListElections, "GET", "/v1/elections", read, leader, Nothing, ElectionList,
       "List the elections by voters in which this agent takes part.", .lenient = true)
-ROUTE(GetOwners, "GET", "/v1/ring/owners", read, RingQuery, Owners,
+ROUTE(GetOwners, "GET", "/v1/ring/owners", read, members, RingQuery, Owners,
       "Show who owns a key.")
-ROUTE(GetRingStatus, "GET", "/v1/ring/status", read, RingQuery, RingStatus,
+ROUTE(GetRingStatus, "GET", "/v1/ring/status", read, members, RingQuery, RingStatus,
       "Show each member's share of the ring.")
-ROUTE(GetRoundTrips, "GET", "/v1/rtt", read, RoundTripQuery, RoundTrips,
+ROUTE(GetRoundTrips, "GET", "/v1/rtt", read, members, RoundTripQuery, RoundTrips,
       "Estimate round trips between members.")

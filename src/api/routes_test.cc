@@ -82,7 +82,7 @@ TEST(Routes, no_route_and_no_field_hides_another) {
 
 TEST(Routes, only_a_get_does_with_read_permission) {
   for (const AnyRoute* route : all_routes())
-    EXPECT_TRUE(route->method == "GET" || route->permission != Permission::read) << route->name;
+    EXPECT_TRUE(route->method == "GET" || route->permission.mode != Mode::read) << route->name;
 }
 
 TEST(Routes, an_answer_of_another_version_is_read_as_far_as_it_fits) {

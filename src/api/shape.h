@@ -28,6 +28,9 @@ inline constexpr Rule kInHeader{8};  // if_match is If-Match
 inline constexpr Rule kWholeBody{16};
 // A parameter that must not be repeated. Of others that are no lists, one value counts.
 inline constexpr Rule kOnce{32};
+// Its texts, or the keys of its map, are the names for which a request needs the route's permission.
+inline constexpr Rule kSubject{64};
+inline constexpr Rule kSubjectPrefix{128};  // the same for all names that begin with it
 // The values of a text, separated by spaces. They are only documented: readers take others, too.
 constexpr Rule one_of(const char* words) { return {0, words}; }
 // Requests with a number outside of it are refused. For a duration it is in milliseconds.

@@ -56,6 +56,10 @@ namespace hearsay::cli {
   X(ring_status)            \
   X(leader)                 \
   X(keys)                   \
+  X(token_create)           \
+  X(token_list)             \
+  X(token_revoke)           \
+  X(token_show)             \
   X(keygen)                 \
   X(repair_generation)      \
   X(sim_cluster)            \
@@ -90,6 +94,7 @@ std::vector<Group> all_groups() {
            {"ls", "rm", "cp", "add", "remove"},
            "`hearsay file list` shows files, `put` and `get` copy them, `delete` removes them"},
           {"service", "Register services of this agent, and report their health"},
+          {"token", "Give a program only the permissions that it needs"},
           {"ring", "Find out who owns which key"},
           {"sim", "Try a cluster before you deploy it"}};
 }

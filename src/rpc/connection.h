@@ -50,6 +50,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Closes it without a word to the owner.
   void abandon();
 
+  int descriptor() { return socket_.native_handle(); }
   const Address& peer() const { return peer_; }
   std::size_t unsent() const { return output_.size() - sent_; }
   // When its last request came.

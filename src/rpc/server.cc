@@ -62,13 +62,16 @@ struct Server::State final : Connection::Owner {
       return client->close("Serf has no command \"" + request.command.substr(0, 40) + "\"");
     }
     if (const auto* auth = std::get_if<Auth>(&request.body)) {
-      if (auth->key.size() != key.size() || CRYPTO_memcmp(auth->key.data(), key.data(), key.size()) != 0) {
+      if (auth->key.size() == key.size() && CRYPTO_memcmp(auth->key.data(), key.data(), key.size()) == 0) {
+        handler.drop_role(client);
+      } else if (!handler.give_role(client, auth->key)) {
         return refuse(client, "Invalid authentication token",
                       key.empty() ? "a key, but serf_rpc_auth is not set" : "a key that is not serf_rpc_auth");
       }
       stage = Stage::trusted;
       return client->respond();
     }
+    if (stage != Stage::trusted && handler.give_role(client, "")) stage = Stage::trusted;
     if (stage != Stage::trusted)
       return refuse(client, "Authentication required", "no key; give it that of serf_rpc_auth (serf -rpc-auth)");
     handler.on_request(client, std::move(request));

@@ -33,6 +33,11 @@ class Handler {
   virtual void on_request(const Client& client, Request request) = 0;
   virtual void on_closed(const Client& client) = 0;
   virtual bool has_streams(const Client& client) const = 0;
+  // Whether the client has a role, by this token or, if that is empty, by its user. Then it needs no key, and
+  // on_request must check each of its requests.
+  virtual bool give_role(const Client& /*client*/, const std::string& /*token*/) { return false; }
+  // The client has shown the key, and may do everything.
+  virtual void drop_role(const Client& /*client*/) {}
   // A client was refused or disconnected.
   virtual void on_trouble(const std::string& line) = 0;
 

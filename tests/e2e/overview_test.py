@@ -164,7 +164,7 @@ def test_settings_have_meanings_and_no_secrets(cluster: Cluster) -> None:
     agent = cluster.hearsay("n1", encrypt=key).start()
     settings = agent.api("GET", "/v1/settings?meanings=true")["settings"]
     assert all(setting["meaning"] for setting in settings) and key not in json.dumps(settings)
-    assert agent.api("GET", "/v1/access") == {"change": True}
+    assert agent.api("GET", "/v1/access")["change"] is True
 
 
 @pytest.mark.long

@@ -50,7 +50,8 @@ def route_text(operation):
     events = {}
     for one in answers.pop("text/event-stream", {}).get("x-events", []):
         events.setdefault(one["event"], []).append(type_text(one["schema"]))
-    text = f"{operation['summary']} Permission: `{operation['x-permission']}`."
+    text = f"{operation['summary']} Permission: {operation['x-permission']}"
+    text += f" `{operation['x-resource']}`." if "x-resource" in operation else ", with any role."
     if "application/octet-stream" in body.get("content", {}):
         text += " Body: " + body["description"]
     text += "".join(f" Answer: {type_text(one['schema'])}." for one in answers.values())

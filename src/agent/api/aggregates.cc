@@ -52,10 +52,17 @@ void get_aggregate(Cluster& cluster, const api::AggregateQuery& request, const R
   });
 }
 
+Needs needs_of_aggregate(Cluster&, const api::AggregateQuery& request) {
+  Needs needs{need_for(Mode::read, Resource::state, request.key)};
+  for (const std::string& pair : request.where)
+    needs.push_back(need_for(Mode::read, Resource::state, pair.substr(0, pair.find('='))));
+  return needs;
+}
+
 }  // namespace
 
 void add_aggregate_routes(Router& router, Cluster& cluster) {
-  router.serve(api::kGetAggregate, &get_aggregate, cluster);
+  router.serve(api::kGetAggregate, &get_aggregate, cluster, &needs_of_aggregate);
 }
 
 }  // namespace hearsay::agent

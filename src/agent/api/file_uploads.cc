@@ -36,11 +36,16 @@ Result<UploadPlan> upload_plan(const api::UploadRequest& request) {
 class Uploads {
  public:
   Uploads(Router& router, Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {
+    const auto needs = [](const Uploads& uploads, const auto& request) -> Needs {
+      const auto found = uploads.running_.find(request.id);
+      if (found == uploads.running_.end()) return {need_for_some(Mode::write, Resource::file)};
+      return {need_for(Mode::write, Resource::file, found->second.plan.name)};
+    };
     router.serve(api::kPutFile, &Uploads::put_whole, *this);
     router.serve(api::kBeginUpload, &Uploads::begin, *this);
-    router.serve(api::kAppendUpload, &Uploads::append, *this);
-    router.serve(api::kFinishUpload, &Uploads::finish, *this);
-    router.serve(api::kCancelUpload, &Uploads::cancel, *this);
+    router.serve(api::kAppendUpload, &Uploads::append, *this, needs);
+    router.serve(api::kFinishUpload, &Uploads::finish, *this, needs);
+    router.serve(api::kCancelUpload, &Uploads::cancel, *this, needs);
   }
 
  private:

@@ -25,7 +25,7 @@ class FileRoutes {
     router.serve(api::kListFiles, &FileRoutes::list, *this);
     router.serve(api::kGetFile, &FileRoutes::status, *this);
     router.serve(api::kDeleteFile, &FileRoutes::remove, *this);
-    router.serve(api::kGetFileContents, &FileRoutes::contents, *this);
+    router.serve(api::kGetFileContents, &FileRoutes::contents, *this, &FileRoutes::needs_of_contents);
   }
 
  private:
@@ -88,6 +88,17 @@ class FileRoutes {
     if (!cluster_.read(ReadKv{key})) return reply.fail(services::files::no_such_file(name));
     if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
     cluster_.ask(WriteKv{{KvChange{key}}}, reply.with([](const KvVersion&) { return api::Deleted{true}; }));
+  }
+
+  // Several files may have the same contents. Those of a file that was replaced belong to none.
+  Needs needs_of_contents(const api::FileRange& request) const {
+    const auto hash = services::files::hash_of_hex(request.id);
+    Need need{Mode::read, {Resource::file}};
+    for (const auto& file : services::files::read_announced(reader_of(cluster_), "")) {
+      if (file.record.contents.id == hash) need.other_names.push_back(file.name);
+    }
+    const bool is_here = std::ranges::any_of(own(), [&](const auto& one) { return one.first.id == hash; });
+    return {is_here || !need.other_names.empty() ? need : need_for_some(Mode::read, Resource::file)};
   }
 
   // By the id, not by the name, so that all parts are of one version.

@@ -1,4 +1,5 @@
 // /v1/instances and /v1/checks: the services of this agent, with the output of their checks.
+#include "agent/access/service_needs.h"
 #include "agent/api/services.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
@@ -82,19 +83,23 @@ LocalServices::Done show_when_done(const LocalServices& local, const std::string
   };
 }
 
-void register_instance(LocalServices& local, const api::Registration& request,
-                       const ReplyWith<api::LocalInstance>& reply) {
+Result<ServiceDefinition> read_registration(const api::Registration& request) {
   boost::json::object body;
   for (const auto& [key, value] : request.definition.fields) {
     if (base::lower_case(key) != "id") {
       body[key] = value;
     } else if (value != boost::json::string(request.id)) {
-      return reply.reject("the body has another id than the path, " + in_quotes(request.id),
-                          "leave it out of the body");
+      return fail(Errc::invalid_argument, "the body has another id than the path, " + in_quotes(request.id),
+                  "leave it out of the body");
     }
   }
   body["id"] = http::clean_text(request.id);
-  auto service = read_service(body, Source::api);
+  return read_service(body, Source::api);
+}
+
+void register_instance(LocalServices& local, const api::Registration& request,
+                       const ReplyWith<api::LocalInstance>& reply) {
+  auto service = read_registration(request);
   if (!service) return reply.fail(service.error());
   local.add(*std::move(service), OtherChecks::keep_added, show_when_done(local, request.id, reply));
 }
@@ -137,13 +142,18 @@ void add_instance_routes(Router& router, Cluster& cluster, LocalServices& local)
   const auto list = [&cluster](LocalServices& own, const api::LocalInstancesQuery& request, const auto& reply) {
     request.member ? ask_member(cluster, *request.member, reply) : reply.send(all_instances(own));
   };
+  const auto of_instance = [](const auto& own, const auto& request) { return needs_of_instance(own, request.id); };
+  const auto of_check = [](const auto& own, const auto& request) { return needs_of_check(own, request.id); };
+  const auto of_registration = [](const auto& own, const auto& request) {
+    return needs_of_registration(own, read_registration(request));
+  };
   router.serve(api::kListInstances, list, local);
   router.serve(api::kSetMemberMaintenance, &set_member_maintenance, local);
-  router.serve(api::kGetInstance, &get_instance, local);
-  router.serve(api::kRegisterInstance, &register_instance, local);
-  router.serve(api::kDeregisterInstance, &deregister_instance, local);
-  router.serve(api::kSetInstanceMaintenance, &set_instance_maintenance, local);
-  router.serve(api::kReportCheck, &report_check, local);
+  router.serve(api::kGetInstance, &get_instance, local, of_instance);
+  router.serve(api::kRegisterInstance, &register_instance, local, of_registration);
+  router.serve(api::kDeregisterInstance, &deregister_instance, local, of_instance);
+  router.serve(api::kSetInstanceMaintenance, &set_instance_maintenance, local, of_instance);
+  router.serve(api::kReportCheck, &report_check, local, of_check);
 }
 
 }  // namespace hearsay::agent

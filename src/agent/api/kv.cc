@@ -151,6 +151,11 @@ void get_kv_status(KvQuestions& questions, const api::KvStatusQuery& request,
   });
 }
 
+// Without a key, the answer has only figures. `kv sync` needs them, whichever keys it may read.
+Needs needs_of_kv_status(KvQuestions&, const api::KvStatusQuery& request) {
+  return {request.key ? need_for(Mode::read, Resource::kv, *request.key) : need_for_some(Mode::read, Resource::kv)};
+}
+
 void repair_kv(Cluster& cluster, const api::KvRepairRequest& request, const ReplyWith<api::KvRepaired>& reply) {
   const auto view = [](const KvRepair& done) {
     return api::KvRepaired{done.peer,    done.received, done.sent,        done.dropped,       done.not_signed,
@@ -172,7 +177,7 @@ void add_kv_routes(Router& router, Cluster& cluster) {
   router.serve(api::kGetKv, &get_kv, router.own<KvPolls>(cluster));
   router.serve(api::kPutKv, &put_kv, cluster);
   router.serve(api::kDeleteKv, &delete_kv, cluster);
-  router.serve(api::kGetKvStatus, &get_kv_status, router.own<KvQuestions>(cluster));
+  router.serve(api::kGetKvStatus, &get_kv_status, router.own<KvQuestions>(cluster), &needs_of_kv_status);
   router.serve(api::kRepairKv, &repair_kv, cluster);
 }
 

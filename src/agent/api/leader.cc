@@ -52,9 +52,11 @@ void get_leader(Cluster& cluster, const api::LeaderName& request, const ReplyWit
   });
 }
 
-void redirect_to_leader(Cluster& cluster, const http::Request& request, const AnyReply& reply) {
+void redirect_to_leader(Cluster& cluster, const http::Request& request, const AnyReply& reply,
+                        const Router::Admit& admit) {
   const std::string rest = request.path.substr(api::kRedirectToLeader.prefix().size());
   const std::string name = rest.substr(0, rest.find('/'));
+  if (!admit([&] { return Needs{need_for(Mode::read, Resource::leader, name)}; })) return;
   const std::string way = *target_at_leader(request.target);
   cluster.ask(ReadLeader{name}, [reply, name, way](const Result<std::optional<Leader>>& found) {
     if (!found || !*found) return reply.fail(found ? nobody(name) : found.error());
@@ -101,8 +103,8 @@ void add_leader_routes(Router& router, Cluster& cluster) {
   // It comes first, because the paths of the others match it, too.
   router.serve_unread(
       api::kRedirectToLeader,
-      [&cluster](const auto& request, const Reply& reply) {
-        redirect_to_leader(cluster, request, AnyReply(reply));
+      [&cluster](const auto& request, const Reply& reply, const auto& admit) {
+        redirect_to_leader(cluster, request, AnyReply(reply), admit);
       },
       [](const std::string& target) { return target_at_leader(target).has_value(); });
   router.serve(api::kListLeaders, &list_leaders, cluster);

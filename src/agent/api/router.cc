@@ -6,6 +6,23 @@
 #include "agent/text.h"
 
 namespace hearsay::agent {
+namespace {
+
+void add_subjects(const api::Shape& shape, const void* place, const api::Field* field,
+                  const api::Permission& permission, Needs& out) {
+  const auto add = [&](std::string_view name) {
+    if (field->is(api::kSubject)) out.push_back(need_for(permission.mode, permission.resource, std::string(name)));
+    if (field->is(api::kSubjectPrefix)) out.push_back({permission.mode, {permission.resource, std::string(name)}});
+  };
+  if (shape.kind == api::Shape::text) add(*static_cast<const std::string*>(place));
+  for (const api::Field& inner : shape.fields) add_subjects(*inner.shape, inner.in(place), &inner, permission, out);
+  if (shape.each == nullptr) return;
+  shape.each(place, [&](std::string_view key, const void* item) {
+    shape.kind == api::Shape::map ? add(key) : add_subjects(*shape.item, item, field, permission, out);
+  });
+}
+
+}  // namespace
 
 void Router::serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target)) {
   served_.push_back({&route, std::move(run), takes});
@@ -23,18 +40,45 @@ void Router::handle(const http::Request& request, const Reply& reply) {
   if (request.path == "/") return reply->respond(web_page(request));
   const Served* served = find(request, request.path);
   if (served == nullptr) return reply->respond(no_route(request));
+  served->run(request, reply, [&](const auto& needs) { return admit(*served->route, request, reply, needs); });
+}
+
+bool Router::read_and_admit(const api::AnyRoute& route, const http::Request& from, void* request,
+                            const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply) {
+  const auto error = api::read_request(route, from, request);
+  const api::Permission& permission = route.permission;
+  const bool is_admitted = admit([&]() -> Needs {
+    if (error) return {need_for_some(permission.mode, permission.resource)};
+    Needs needs = own_needs ? own_needs() : Needs();
+    add_subjects(*route.request, request, nullptr, permission, needs);
+    if (needs.empty()) needs.push_back({permission.mode, {permission.resource}});
+    return needs;
+  });
+  if (is_admitted && error) reply.fail(*error);
+  return is_admitted && !error;
+}
+
+bool Router::admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,
+                   const std::function<Needs()>& in_detail) {
   http::Request head;
   head.method = request.method;
   head.path = request.path;
   head.fields = request.fields;
-  http::Guard guard = [this, needed = served->route->permission, head = std::move(head)](const auto& find_user) {
-    return access.refuses(needed, head, find_user);
+  const auto user = [&] { return reply->user(); };
+  Needs needs = access.needs_of(route.permission.mode, head, user, in_detail);
+  http::Guard guard = [this, needs = std::move(needs), head = std::move(head)](const auto& find_user) {
+    auto refusal = access.refuses(needs, head, find_user);
+    if (refusal) access.count_refusal();
+    return refusal;
   };
-  if (auto refusal = guard([&] { return reply->user(); })) return reply->respond(std::move(*refusal));
+  if (auto refusal = guard(user)) {
+    reply->respond(std::move(*refusal));
+    return false;
+  }
   reply->set_guard(std::move(guard));
-  if (served->route->options.needs_catalogue && has_catalogue_ && !has_catalogue_())
-    return reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
-  served->run(request, reply);
+  if (!route.options.needs_catalogue || !has_catalogue_ || has_catalogue_()) return true;
+  reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
+  return false;
 }
 
 http::Response Router::no_route(const http::Request& request) const {
@@ -60,9 +104,8 @@ http::Response Router::no_route(const http::Request& request) const {
 
 std::size_t Router::larger_body(const http::Request& head, const Access::FindUser& find_user) const {
   const Served* served = find(head, std::string_view(head.target).substr(0, head.target.find('?')));
-  if (served == nullptr || served->route->permission == Permission::read ||
-      access.refuses(Permission::write, head, find_user))
-    return 0;
+  if (served == nullptr || served->route->permission.mode == Mode::read) return 0;
+  if (access.refuses({need_for_some(Mode::write, served->route->permission.resource)}, head, find_user)) return 0;
   return served->route->options.body_bytes_max;
 }
 

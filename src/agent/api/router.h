@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "agent/api/access.h"
+#include "agent/access/access.h"
 #include "agent/api/reply.h"
 #include "api/routes.h"
 
@@ -20,18 +20,28 @@ class Router {
 
   // The handler is `void handler(Context&, const Request&, const ReplyWith<Answer>&)`, or such a member function
   // of Context. The context must outlive the server.
-  template <class Request, class Answer, class Handler, class Context>
-  void serve(const api::Route<Request, Answer>& route, Handler handler, Context& context) {
-    serve_unread(route, [&route, handler, &context](const http::Request& from, const Reply& exchange) {
+  //
+  // If the fields of the request do not name what it needs (api::kSubject), `needs` does: it is
+  // `Needs needs(Context&, const Request&)`.
+  template <class Request, class Answer, class Handler, class Context, class FindNeeds = std::nullptr_t>
+  void serve(const api::Route<Request, Answer>& route, Handler handler, Context& context,
+             FindNeeds needs = nullptr) {
+    serve_unread(route, [&route, handler, &context, needs](const http::Request& from, const Reply& exchange,
+                                                           const Admit& admit) {
       const ReplyWith<Answer> reply(exchange);
       Request request;
-      if (const auto error = api::read_request(route, from, &request)) return reply.fail(*error);
-      std::invoke(handler, context, request, reply);
+      std::function<Needs()> own_needs;
+      if constexpr (!std::is_null_pointer_v<FindNeeds>)
+        own_needs = [&] { return std::invoke(needs, context, request); };
+      static_cast<void>(needs);
+      if (read_and_admit(route, from, &request, own_needs, admit, reply))
+        std::invoke(handler, context, request, reply);
     });
   }
-  // For a handler that needs the request as it was sent. `takes` selects targets in place of the route's method
-  // and path.
-  using Run = std::function<void(const http::Request&, const Reply&)>;
+  // For a handler that needs the request as it was sent. It must first call `admit` with what the request needs,
+  // and return if the result is false. `takes` selects targets in place of the route's method and path.
+  using Admit = std::function<bool(const std::function<Needs()>& needs)>;
+  using Run = std::function<void(const http::Request&, const Reply&, const Admit& admit)>;
   void serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target) = nullptr);
 
   // Makes a context that lives as long as the router.
@@ -53,6 +63,11 @@ class Router {
     Run run;
     bool (*takes)(const std::string& target);
   };
+  // False: the caller has its answer, or waits.
+  static bool read_and_admit(const api::AnyRoute& route, const http::Request& from, void* request,
+                             const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply);
+  bool admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,
+             const std::function<Needs()>& in_detail);
   const Served* find(const http::Request& request, std::string_view path) const;
   http::Response no_route(const http::Request& request) const;
 

@@ -156,10 +156,6 @@ void add_self_routes(Router& router, const AgentSelf& self) {
   router.serve(api::kChangeTags, &change_tags, self);
   router.serve(api::kListSettings, &list_settings, self);
   router.serve(api::kReload, &reload_settings, self);
-  router.serve_unread(api::kGetAccess, [&router](const http::Request& request, const Reply& reply) {
-    const auto refusal = router.access.refuses(Permission::write, request, [&] { return reply->user(); });
-    reply->respond(response_of(api::Access{.change = !refusal}));
-  });
 }
 
 }  // namespace hearsay::agent

@@ -239,6 +239,22 @@ Result<void> LocalServices::report(const std::string& check, Health health, std:
   return impl_->settled(impl_->table.report(check, health, output, impl_->clock.now()));
 }
 
+std::vector<std::string> LocalServices::services_of(const std::string& id) const {
+  std::vector<std::string> out;
+  if (const ServiceEntry* entry = impl_->table.find(id)) out.push_back(entry->definition.instance.service);
+  for (const auto& [change, done] : impl_->waiting) {
+    const auto* registration = std::get_if<Registration>(&change);
+    if (registration == nullptr) continue;
+    const ServiceInstance& coming = registration->service.instance;
+    if ((coming.id.empty() ? coming.service : coming.id) == id) out.push_back(coming.service);
+  }
+  return out;
+}
+
+std::optional<std::string> LocalServices::owner_of_check(const std::string& id) const {
+  return impl_->table.owner_of(id);
+}
+
 Error LocalServices::or_elsewhere(const Error& error, const std::string& id) const {
   if (error.code != Errc::not_found) return error;
   std::vector<std::string> members;

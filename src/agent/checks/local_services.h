@@ -95,6 +95,10 @@ class LocalServices {
   // By id.
   std::vector<LocalInstance> instances() const;
   std::optional<LocalInstance> instance(const std::string& id) const;
+  // The service of the instance with this ID, and those of registrations that wait to get it.
+  std::vector<std::string> services_of(const std::string& id) const;
+  // The ID of its instance; empty: the member. None: there is no such check.
+  std::optional<std::string> owner_of_check(const std::string& id) const;
   // The reason of the maintenance of an instance, or with id "" of the whole member.
   std::optional<std::string> maintenance(const std::string& id) const;
   // All checks of the machine, also those that pass or do not count.

@@ -195,6 +195,14 @@ Result<void> ServiceTable::remove(const std::string& id) {
   return {};
 }
 
+std::optional<std::string> ServiceTable::owner_of(const std::string& check) const {
+  if (const auto owner = owners_.find(check); owner != owners_.end()) return owner->second;
+  if (check.starts_with(kInstanceMaintenanceId) || check.starts_with(kProcessCheckId))
+    return check.substr(check.find(':') + 1);
+  if (std::ranges::any_of(kReservedIds, [&](std::string_view own) { return check.starts_with(own); })) return "";
+  return std::nullopt;
+}
+
 Result<void> ServiceTable::remove_check(const std::string& id) {
   if (const auto owner = owners_.find(id); owner != owners_.end()) {
     ServiceEntry& entry = entries_.at(owner->second);

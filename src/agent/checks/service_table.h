@@ -48,6 +48,8 @@ class ServiceTable {
   std::vector<CheckStatus> machine_checks() const;
   // Null: there is none.
   const ServiceEntry* find(const std::string& id) const;
+  // As LocalServices::owner_of_check.
+  std::optional<std::string> owner_of(const std::string& check) const;
 
   // What to_publish() would return after this change. Errors: those of apply().
   Result<ServiceInstance> preview(ServiceChange change, Now now) const;

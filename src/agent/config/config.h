@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/access.h"
+#include "agent/access/access.h"
 #include "agent/checks/definition.h"
 #include "agent/handlers/handler.h"
 #include "agent/leader/election.h"
@@ -52,6 +52,7 @@ struct AgentConfig : host::MemberConfig {
   std::string http_read_token_file;
   std::string http_write_token_file;
   Access access;  // the tokens in these two, once an agent has read them
+  std::vector<Role> roles;
   bool rejoin_after_leave = false;
   DiscoverConfig discover;
   std::string serf_snapshot;              // empty: none

@@ -51,6 +51,7 @@ constexpr ForeignName kForeignNames[] = {
     {"snapshot", "data_dir", kSnapshot},
     {"snapshot_path", "data_dir", kSnapshot},
     {"role", "tags.role"},
+    {"roles", "access_role"},
     {"node_meta", "tags"},
     {"datacenter", "zone", "or write cluster, to keep the nodes of others out"},
     {"event_handlers", "[[on]]"},

@@ -180,6 +180,8 @@ void LiveSettings::apply_loaded(Result<Loaded> read, ReloadDone done) {
   }
   copy_reloadable(wanted, rows);
   if (config_.access != loaded.config.access) result.changed.emplace_back("the tokens");
+  if (config_.roles != loaded.config.roles && std::ranges::count(result.changed, "access_role") == 0)
+    result.changed.emplace_back("the tokens or users of a role");
   next.access = loaded.config.access;
   // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
   if (config_.certificate && loaded.config.certificate) {

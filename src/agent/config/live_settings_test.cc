@@ -172,6 +172,7 @@ std::optional<Loaded> with_other_value(const settings::Description& setting) {
                                            "[{ action = 'refuse', name = 'a*' }]",
                                            "[{ event = 'deploy', run = ['/bin/true'] }]",
                                            "[{ name = 'web', port = 80 }]",
+                                           "[{ name = 'web', write = ['service:web'] }]",
                                            "[{ name = 'scheduler', etcd = 'http://127.0.0.1:1' }]",
                                            "'DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk='",
                                            "'" + keyring + "'"};

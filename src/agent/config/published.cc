@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/access/token.h"
 #include "agent/config/foreign_names.h"
 #include "agent/config/settings.h"
 #include "base/ascii.h"
@@ -34,7 +35,12 @@ bool has_one_of(const std::vector<Bytes>& keys, std::string_view text) {
 
 bool has_own_secret(std::string_view text, const AgentConfig& config) {
   const std::string& auth = config.serf_rpc_auth;
-  return has_one_of(config.node.crypto.keys, text) || config.access.is_token(text) ||
+  const std::string hash = config.roles.empty() ? "" : hash_of_token(text);
+  const auto is_of_role = [&](const Role& role) {
+    return is_created_token(text) || role.token_hashes.contains(hash);
+  };
+  return has_one_of(config.node.crypto.keys, text) || std::ranges::any_of(config.roles, is_of_role) ||
+         config.access.is_token(text) ||
          (auth.size() >= kDistinctAuthBytesMin && text.find(auth) != std::string_view::npos);
 }
 

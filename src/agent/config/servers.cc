@@ -1,5 +1,6 @@
 #include "agent/config/servers.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "agent/text.h"
@@ -85,10 +86,16 @@ void check_api_settings(Loaded& loaded, WallTime now) {
                   "set serf_rpc_auth (`hearsay keygen` makes a key), or listen on 127.0.0.1");
   }
   if (config.serf_rpc && config.serf_rpc_auth.empty() &&
-      !(config.http_read_token_file.empty() && config.http_write_token_file.empty())) {
+      !(config.http_read_token_file.empty() && config.http_write_token_file.empty() && config.roles.empty())) {
     loaded.warnings.emplace_back(
         "the tokens of HTTP do not guard serf_rpc, where every user of this machine can do everything: set "
         "serf_rpc_auth");
+  }
+  const auto limits_reading = [](const Role& role) { return !role.read.empty() && role.read.front() != Scope{}; };
+  if (config.http_read_token_file.empty() && std::ranges::any_of(config.roles, limits_reading)) {
+    loaded.warnings.emplace_back(
+        "`read` of an [[access_role]] limits nothing over HTTP, because everybody may read there: set "
+        "http_read_token_file");
   }
   if (config.dns && !config.http_read_token_file.empty()) {
     loaded.warnings.push_back("http_read_token_file does not guard dns: every client that reaches " +

@@ -4,6 +4,7 @@
 #include "agent/checks/machine.h"
 #include "agent/config/elections.h"
 #include "agent/config/handlers.h"
+#include "agent/config/roles.h"
 #include "agent/config/services.h"
 #include "agent/config/settings.h"
 #include "hearsay/state_values.h"
@@ -49,6 +50,9 @@ settings::Settings own_settings(AgentConfig& c) {
       {"http_write_token_file", settings::path(c.http_write_token_file),
        "A file with a token, as for `http_read_token_file`. Clients that show it can make changes; the agent's own "
        "user and root can without it."},
+      {"access_role", role_tables(c.roles),
+       "What a token or a user of this machine may do, each a table `[[access_role]]`. See docs/roles.md.",
+       kReloads},
       {"tls_cert_file", settings::path(c.tls_cert_file),
        "The certificate for `https` and `consul_https` in PEM, followed by intermediate ones. A reload reads it "
        "again; open connections continue.",

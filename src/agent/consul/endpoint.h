@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/access/role.h"
 #include "agent/consul/indexes.h"
 #include "agent/consul/objects.h"
 #include "agent/consul/reads.h"
@@ -80,6 +81,10 @@ std::vector<Endpoint> agent_endpoints();
 std::vector<Endpoint> registration_endpoints();
 std::vector<Endpoint> kv_endpoints();
 std::vector<Endpoint> event_endpoints();
+
+// What a caller with a role needs for it. An endpoint that needs.cc does not list needs everything.
+Needs needs_of(const Endpoint& endpoint, const http::Request& request, const std::string& name,
+               const LocalServices& local);
 
 // Why hearsay does not offer what is at this path, and what to use instead. None: Consul does not have it either.
 std::optional<std::string_view> why_not(std::string_view path);

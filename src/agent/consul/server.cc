@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/value.hpp>
 
-#include "agent/api/access.h"
+#include "agent/access/access.h"
 #include "agent/consul/endpoint.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
@@ -102,7 +102,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Result<void> open();
   Result<void> listen(const Address& address, const http::CertificateSource& certificate, Address& taken);
   void handle(const http::Request& request, const Reply& reply);
-  http::Guard guard_of(const http::Request& request);
+  // False: the caller has its refusal.
+  bool admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail);
   // Calls `then` later, with all members as they are then.
   void with_nodes(std::function<void(const std::shared_ptr<const Nodes>&)> then);
   void act(const Endpoint& endpoint, Call call, const Reply& reply);
@@ -140,7 +141,10 @@ Result<void> Server::Impl::open() {
   of_server.names = options.names;
   of_server.larger_body = [weak](const http::Request& head, const Access::FindUser& find_user) -> std::size_t {
     const auto self = weak.lock();
-    return self && head.method == "PUT" && !self->guard_of(head)(find_user) ? kKvValueBytesMax : 0;
+    if (!self || head.method != "PUT") return 0;
+    const Need need =
+        need_for_some(Mode::write, head.target.starts_with(kKeysPath) ? Resource::kv : Resource::service);
+    return self->access.refuses({need}, with_bearer(head), find_user) ? 0 : kKvValueBytesMax;
   };
   server = std::make_unique<http::Server>(loop, std::move(of_server),
                                           [weak](const http::Request& request, const Reply& reply) {
@@ -169,22 +173,31 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
               "stop it, or choose another port for this one");
 }
 
-http::Guard Server::Impl::guard_of(const http::Request& request) {
-  return [this, head = with_bearer(request)](const auto& find_user) -> std::optional<http::Response> {
-    const auto refusal = access.refuses(permission_of_method(head), head, find_user);
+bool Server::Impl::admit(const http::Request& request, const Reply& reply,
+                         const std::function<Needs()>& in_detail) {
+  const auto user = [&] { return reply->user(); };
+  http::Request head = with_bearer(request);
+  Needs needs = access.needs_of(head.method == "GET" ? Mode::read : Mode::write, head, user, in_detail);
+  http::Guard guard = [this, needs = std::move(needs),
+                       head = std::move(head)](const auto& find_user) -> std::optional<http::Response> {
+    const auto refusal = access.refuses(needs, head, find_user);
     if (!refusal) return std::nullopt;
     ++counted.denied;
-    return text_answer(403, "Permission denied: " + http::error_of(*refusal).cause + "; send the token of " +
-                                (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") +
-                                " as X-Consul-Token");
+    access.count_refusal();
+    Error error = http::error_of(*refusal);
+    if (const auto grants = access.grants_of(head, find_user); grants && grants->roles.empty()) {
+      error.cure = std::string("send the token of ") +
+                   (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") + " as X-Consul-Token";
+    }
+    return text_answer(403, "Permission denied: " + error.cause + "; " + error.cure);
   };
+  auto refusal = guard(user);
+  refusal ? reply->respond(*refusal) : reply->set_guard(std::move(guard));
+  return !refusal;
 }
 
 void Server::Impl::handle(const http::Request& request, const Reply& reply) {
   ++counted.requests;
-  http::Guard guard = guard_of(request);
-  if (auto refusal = guard([&] { return reply->user(); })) return reply->respond(*std::move(refusal));
-  reply->set_guard(std::move(guard));
   std::string allowed;
   std::string_view matched;
   for (const Endpoint& endpoint : endpoints) {
@@ -197,10 +210,12 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
       allowed += (allowed.empty() ? "" : ", ") + std::string(endpoint.method);
       continue;
     }
+    if (!admit(request, reply, [&] { return needs_of(endpoint, request, *name, context.services); })) return;
     if (auto refusal = refuse_parameters(request, endpoint.parameters)) return reply->respond(*std::move(refusal));
     if (std::holds_alternative<Endpoint::Act>(endpoint.run)) return act(endpoint, {request, *name}, reply);
     return read(endpoint, request, *name, reply);
   }
+  if (!admit(request, reply, [] { return Needs{Need{Mode::read, {Resource::anything}}}; })) return;
   if (const auto why = allowed.empty() ? why_not(request.path) : std::nullopt) {
     ++counted.unsupported;
     return reply->respond(text_answer(501, std::string(*why)));

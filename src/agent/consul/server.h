@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/access.h"
+#include "agent/access/access.h"
 #include "agent/member/cluster.h"
 #include "hearsay/address.h"
 #include "hearsay/result.h"

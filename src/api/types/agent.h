@@ -20,9 +20,6 @@ HEARSAY_STRUCT(Version, "The versions of the agent.",
   (ProtocolVersions, memberlist, "Its versions of memberlist's protocol."),
   (ProtocolVersions, serf, "Its versions of Serf's protocol."));
 
-HEARSAY_STRUCT(Access, "What the caller may do.",
-  (bool, change, "Whether it has write permission."));
-
 HEARSAY_STRUCT(TagSet, "All tags of this member.",
   (Map<Text>, tags, "Keys and values, such as `{\"role\":\"web\"}`."));
 

@@ -43,6 +43,9 @@ HEARSAY_STRUCT(WaitResult, "How waiting for other members ended. If it could not
   (Optional<WaitCost>, cost, "", kInline),
   (Optional<ErrorDetail>, error, "Why fewer members have it than were wanted."));
 
+HEARSAY_STRUCT(Deleted, "It is gone.",
+  (bool, deleted, "Always true."));
+
 HEARSAY_STRUCT(Bye, "The last event of a stream.",
   (Text, reason, "Why it ends."));
 

@@ -10,7 +10,7 @@ HEARSAY_STRUCT(Payload, "What is sent with an event or a query.",
   (Optional<Text>, base64, "Instead of `payload`: any bytes, in base64.", kOmitEmpty));
 
 HEARSAY_STRUCT(EventRequest, "An event for all members.",
-  (Text, name, "What happened, such as `deploy`."),
+  (Text, name, "What happened, such as `deploy`.", kSubject),
   (Payload, content, "", kInline),
   (bool, coalesce, "A later event of this name may take its place.", kOmitEmpty),
   (WaitFor, waiting, "", kInline));
@@ -33,7 +33,7 @@ HEARSAY_STRUCT(EventList, "Recent user events.",
   (List<UserEvent>, events, "Ordered by their times."));
 
 HEARSAY_STRUCT(QueryRequest, "A question for members.",
-  (Text, name, "The name of the query, such as `load`."),
+  (Text, name, "The name of the query, such as `load`.", kSubject),
   (Payload, content, "", kInline),
   (List<Text>, nodes, "Ask only these members.", kOmitEmpty),
   (Map<Text>, tags,

@@ -9,10 +9,10 @@ namespace hearsay::api {
 inline constexpr std::size_t kFilePartBytes = std::size_t{4} << 20;
 
 HEARSAY_STRUCT(FileName, "Selects one file.",
-  (Text, name, "Its name, which may contain slashes.", kInPath));
+  (Text, name, "Its name, which may contain slashes.", kInPath, kSubject));
 
 HEARSAY_STRUCT(FileQuery, "Selects files.",
-  (Text, prefix, "Only names that begin with this.", kOmitEmpty),
+  (Text, prefix, "Only names that begin with this.", kOmitEmpty, kSubjectPrefix),
   (Optional<bool>, count,
    "`false` leaves out `members` and `held`, and is cheap enough to ask often.", kOmitEmpty));
 
@@ -56,7 +56,7 @@ HEARSAY_STRUCT(FileRange, "Selects a part of a file's contents.",
   (Count, offset, "The first byte.", kOmitEmpty));
 
 HEARSAY_STRUCT(FilePut, "A small file.",
-  (Text, name, "Its name, which may contain slashes.", kInPath),
+  (Text, name, "Its name, which may contain slashes.", kInPath, kSubject),
   (Optional<Text>, mode, "Its permissions. Default: `644`.", kOmitEmpty),
   (List<Text>, where, "Only members with this tag fetch it: `role=web`.", kOmitEmpty),
   (Text, contents, "Its contents, up to 4 MiB.", kWholeBody));
@@ -67,7 +67,7 @@ HEARSAY_STRUCT(FileStored, "The agent has a new file.",
   (Text, value, "For a signed upload: the value to sign and write.", kOmitEmpty));
 
 HEARSAY_STRUCT(UploadRequest, "A file that comes in parts.",
-  (Text, name, "Its name, such as `web/app`."),
+  (Text, name, "Its name, such as `web/app`.", kSubject),
   (Optional<Count>, size, "Its size. If it is given, the space is reserved at once.", kOmitEmpty),
   (Optional<Text>, mode, "Its permissions. Default: `644`.", kOmitEmpty),
   (Map<Text>, where, "Only members with these tags fetch it.", kOmitEmpty),
@@ -86,8 +86,5 @@ HEARSAY_STRUCT(UploadPart, "The next part of a file.",
 
 HEARSAY_STRUCT(UploadProgress, "A part is written.",
   (Count, received, "The offset of the next part."));
-
-HEARSAY_STRUCT(Deleted, "It is gone.",
-  (bool, deleted, "Always true."));
 
 }  // namespace hearsay::api

@@ -6,16 +6,16 @@
 namespace hearsay::api {
 
 HEARSAY_STRUCT(KvKey, "Selects one key.",
-  (Text, key, "The key, such as `app/limit`.", kInPath));
+  (Text, key, "The key, such as `app/limit`.", kInPath, kSubject));
 
 HEARSAY_STRUCT(KvRead, "Reads one key.",
-  (Text, key, "The key, such as `app/limit`.", kInPath),
+  (Text, key, "The key, such as `app/limit`.", kInPath, kSubject),
   (Optional<Text>, wait_change, "Answer when it has another version than this. Empty: when it exists.", kOmitEmpty),
   (Optional<Duration>, timeout,
    "Answer after this time at the latest. Default: 1m.", kOmitEmpty, range(1, kWaitMsMax)));
 
 HEARSAY_STRUCT(KvTarget, "The key of a write, and its conditions.",
-  (Text, key, "The key, such as `app/limit`.", kInPath),
+  (Text, key, "The key, such as `app/limit`.", kInPath, kSubject),
   (Optional<Text>, wait,
    "Answer when this many members are known to have it: `95%`, `all`, or a number such as `7`.", kOmitEmpty),
   (Optional<Duration>, timeout,
@@ -35,7 +35,7 @@ HEARSAY_STRUCT(KvValue, "A value in one of two forms.",
   (Optional<Text>, base64, "Instead of `value`: any bytes, in base64.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvChange, "The change of one key. It has one of `value`, `base64` and `delete`.",
-  (Text, key, "The key."),
+  (Text, key, "The key.", kSubject),
   (KvValue, content, "", kInline),
   (bool, delete_, "Delete the key.", kOmitEmpty),
   (Optional<List<Text>>, replaces,
@@ -58,7 +58,7 @@ HEARSAY_STRUCT(KvWritten, "The result of a write.",
   (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvQuery, "Selects keys.",
-  (Text, prefix, "Only keys that begin with this.", kOmitEmpty),
+  (Text, prefix, "Only keys that begin with this.", kOmitEmpty, kSubjectPrefix),
   (Text, after, "Only keys after this one, to continue where the previous answer ended.", kOmitEmpty),
   (Count, most, "At most this many. An answer never has more than 10,000.", kOmitEmpty, range(1, UINT32_MAX)),
   (Optional<bool>, values, "`false` leaves out the values.", kOmitEmpty),
@@ -95,7 +95,7 @@ HEARSAY_STRUCT(KvHistory, "The values that a key had.",
 HEARSAY_STRUCT(KvHistoryQuery, "Selects keys that have changed.",
   (Optional<Duration>, since,
    "Only changes within this time, such as `12h`.", kOmitEmpty, range(0, INT64_MAX / 1'000'000)),
-  (Text, prefix, "Only keys that begin with this.", kOmitEmpty),
+  (Text, prefix, "Only keys that begin with this.", kOmitEmpty, kSubjectPrefix),
   (Text, after, "The `after` of the previous answer.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvHistories, "The keys that have changed.",

@@ -6,14 +6,14 @@
 namespace hearsay::api {
 
 HEARSAY_STRUCT(LeaderName, "Selects one leader.",
-  (Text, name, "What is led, such as `scheduler`.", kInPath));
+  (Text, name, "What is led, such as `scheduler`.", kInPath, kSubject));
 
 HEARSAY_STRUCT(LeaderPath, "Selects a path at a leader.",
   (Text, name, "What is led, such as `scheduler`.", kInPath),
   (Text, path, "The path at the leader.", kInPath));
 
 HEARSAY_STRUCT(LeaderClaim, "The winner of an election that a program holds by itself.",
-  (Text, name, "What is led, such as `scheduler`.", kInPath),
+  (Text, name, "What is led, such as `scheduler`.", kInPath, kSubject),
   (Count, epoch, "A number greater than that of any leader before.", range(1, INT64_MAX)),
   (Text, address, "Where the leader is: `IP:PORT`, or a URL."),
   (Int, lasts_ms,
@@ -21,7 +21,7 @@ HEARSAY_STRUCT(LeaderClaim, "The winner of an election that a program holds by i
    kOmitEmpty, range(1, 86'400'000)));
 
 HEARSAY_STRUCT(Resignation, "The end of an epoch.",
-  (Text, name, "What is led, such as `scheduler`.", kInPath),
+  (Text, name, "What is led, such as `scheduler`.", kInPath, kSubject),
   (Count, epoch, "The epoch that is over."));
 
 HEARSAY_STRUCT(Resigned, "The leader has resigned.",

@@ -28,7 +28,7 @@ HEARSAY_STRUCT(ServiceList, "All services.",
   (List<Service>, services, "Sorted by name."));
 
 HEARSAY_STRUCT(ServiceQuery, "Selects instances of one service.",
-  (Text, name, "The name of a service.", kInPath),
+  (Text, name, "The name of a service.", kInPath, kSubject),
   (InstanceFilter, filter, "", kInline),
   (Text, near, "List those first that are nearest to this member. `self`: to this agent.", kOmitEmpty),
   (Optional<Count>, wait_change, "Answer when the service has another version than this.", kOmitEmpty),
@@ -128,7 +128,7 @@ HEARSAY_STRUCT(CheckReported, "A report was taken.",
   (Text, health, "What was reported.", kHealthWords));
 
 HEARSAY_STRUCT(TargetFilter, "Selects instances for Prometheus.",
-  (List<Text>, service, "Only instances of these services.", kOmitEmpty),
+  (List<Text>, service, "Only instances of these services.", kOmitEmpty, kSubject),
   (List<Text>, tag, "Only instances with these tags.", kOmitEmpty));
 
 HEARSAY_STRUCT(PrometheusTarget, "A target for Prometheus' `http_sd_configs`.",

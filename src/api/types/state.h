@@ -6,7 +6,7 @@
 namespace hearsay::api {
 
 HEARSAY_STRUCT(StateQuery, "Selects published keys.",
-  (List<Text>, key, "Only these keys.", kOmitEmpty));
+  (List<Text>, key, "Only these keys.", kOmitEmpty, kSubject));
 
 HEARSAY_STRUCT(StateItem, "A published value.",
   (Text, value, "The value."),
@@ -24,8 +24,8 @@ HEARSAY_STRUCT(StateList, "What all members publish.",
   (List<State>, states, "One for each member."));
 
 HEARSAY_STRUCT(StateChange, "An atomic change of what this member publishes.",
-  (Map<Text>, set, "Values to publish, such as `{\"load\":\"0.7\"}`.", kOmitEmpty),
-  (List<Text>, delete_, "Keys to delete.", kOmitEmpty),
+  (Map<Text>, set, "Values to publish, such as `{\"load\":\"0.7\"}`.", kOmitEmpty, kSubject),
+  (List<Text>, delete_, "Keys to delete.", kOmitEmpty, kSubject),
   (Int, ttl_ms,
    "Delete what is set after this time, unless it is written again.", kOmitEmpty, range(1, UINT32_MAX)),
   (Map<Count>, if_version,

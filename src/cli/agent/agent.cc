@@ -3,8 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "agent/access/access.h"
 #include "agent/agent.h"
-#include "agent/api/access.h"
 #include "agent/config/environment.h"
 #include "agent/process/boot.h"
 #include "agent/serf/config/snapshot.h"

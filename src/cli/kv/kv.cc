@@ -68,11 +68,13 @@ void declare_kv_get(CLI::App& app, KvOptions& options) {
 int run_kv_get(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
   if (options.json) {
     const auto found = client.call(api::kListKv, {.prefix = options.key, .most = 1});
-    if (!found) return report(terminal, "kv get", found.error());
-    const auto& entries = found->entries;
-    if (!entries.empty() && entries.front().key == options.key) {
-      print_json(terminal, api::to_json(entries.front()));
-      return kDone;
+    if (found && !found->entries.empty() && found->entries.front().key == options.key)
+      return print_json(terminal, api::to_json(found->entries.front()));
+    if (!found) {  // a role may allow the key, and no list
+      if (found.error().code != Errc::refused) return report(terminal, "kv get", found.error());
+      const auto all = client.call(api::kGetKvSiblings, {options.key});
+      if (!all) return report(terminal, "kv get", all.error());
+      if (!all->values.empty()) return print_json(terminal, api::to_json(all->values.front()));
     }
   }
   const auto answer = client.fetch(api::call_of(api::kGetKv, {options.key}));

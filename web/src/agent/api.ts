@@ -6,6 +6,9 @@ export interface AbsentMember {
 }
 export interface Access {
   change: boolean;
+  roles: string[];
+  read: string[];
+  write: string[];
 }
 export interface AddressFigures {
   unseen: number;
@@ -845,6 +848,14 @@ export interface RingShare {
 export interface RingStatus {
   members: RingShare[];
 }
+export interface Role {
+  name: string;
+  read: string[];
+  write: string[];
+  users: string[];
+  groups: string[];
+  token_files: string[];
+}
 export interface RotationStep {
   action: string;
   asked: number;
@@ -1060,6 +1071,29 @@ export interface TimelineNotice {
   keys?: string[];
   cut_off?: boolean;
   since?: string;
+}
+export interface Token {
+  id: string;
+  role: string;
+  description: string;
+  created: string;
+}
+export interface TokenCreated {
+  token: string;
+  id: string;
+  role: string;
+  description: string;
+  created: string;
+  warnings: string[];
+}
+export interface TokenList {
+  roles: Role[];
+  tokens: Token[];
+  warnings: string[];
+}
+export interface TokenRequest {
+  role: string;
+  description?: string;
 }
 export interface Uncounted {
   member: string;

@@ -30,10 +30,10 @@ export function path(texts: TemplateStringsArray, ...values: string[]): string {
   return String.raw({ raw: texts }, ...values.map(encodeURIComponent));
 }
 
-let onRefused: (() => void) | undefined;
+let onRefused: ((cause: string) => void) | undefined;
 
 /** `listener` is called whenever the agent wants a token, or another one. */
-export function whenRefused(listener: () => void): void {
+export function whenRefused(listener: (cause: string) => void): void {
   onRefused = listener;
 }
 
@@ -49,7 +49,7 @@ async function request(target: string, signal: AbortSignal): Promise<Response> {
   if (response.ok) return response;
   const body = (await response.json().catch(() => ({}))) as { error?: { code: string; cause: string; cure: string } };
   const error = body.error ?? { code: "", cause: `the answer has the status ${response.status}`, cure: "" };
-  if (response.status === 403 && error.code === "refused" && sent === token) onRefused?.();
+  if (response.status === 403 && error.code === "refused" && sent === token) onRefused?.(error.cause);
   throw new Refusal(error.cause, error.cure);
 }
 

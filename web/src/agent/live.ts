@@ -7,7 +7,7 @@ import { exactNow, now, setClock, tick } from "./clock";
 
 export type Connection =
   | { state: "connecting" | "live" | "asleep" | "simulated" }
-  | { state: "refused"; wasAccepted: boolean }
+  | { state: "refused"; wasAccepted: boolean; cause: string }
   | { state: "lost"; since: number; stopped: boolean; cause: string };
 
 const HOUR_MS = 3_600_000;
@@ -168,10 +168,10 @@ function disconnect(): void {
   stream = undefined;
 }
 
-whenRefused(() => {
+whenRefused((cause) => {
   disconnect();
   const { state } = connection.value;
-  if (state !== "refused") connection.value = { state: "refused", wasAccepted: state !== "connecting" && heardAt > 0 };
+  if (state !== "refused") connection.value = { state: "refused", wasAccepted: state !== "connecting" && heardAt > 0, cause };
 });
 
 /** Opens the stream, or opens it again. In a hidden tab it only closes it. */

@@ -50,7 +50,8 @@ export function TokenForm() {
     <main>
       <form class="card token" onSubmit={submit}>
         <h1>This agent needs a token</h1>
-        <p>You may not read here without one. It is in the file that the agent's <code>http_read_token_file</code> names, and stays in this tab.</p>
+        <p>You may not read here without one. It is in the file that the agent's <code>http_read_token_file</code> names, and stays in this tab. The token of a role works if the role may read <code>*</code>.</p>
+        {link.state === "refused" && <p class="quiet">The agent says: {link.cause}.</p>}
         {(malformed || refusal) && (
           <p class="note bad" role="alert">
             {malformed ? "That is not a token: a token is one word of 16 to 512 characters." : refusal}

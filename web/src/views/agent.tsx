@@ -1,9 +1,9 @@
 // The agent that serves the page: its health, its keys, and the settings in force with their meaning.
 import { adjust, chosen } from "../address";
-import type { Info, Setting, SettingList } from "../agent/answers";
+import type { Info, Setting, SettingList, TokenList } from "../agent/answers";
 import { agentName } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
-import { Age, Card, Empty, Facts, Loaded, Marked, Search } from "../parts/basics";
+import { Age, Card, Empty, Facts, Loaded, Marked, Search, Table } from "../parts/basics";
 import { count } from "../words";
 
 function Health({ info: { agent, node, counters } }: { info: Info }) {
@@ -32,6 +32,23 @@ function Keys({ info: { agent, node } }: { info: Info }) {
       {agent.encrypted
         ? <><Facts facts={held.map((key, i) => [i === 0 ? "encrypts with" : "also accepts", <code>{key}</code>])} /><Empty>These are fingerprints. The page never asks for the keys.</Empty></>
         : <p><Marked as="suspect">Gossip is not encrypted.</Marked> <code>hearsay keygen</code> makes a key.</p>}
+    </Card>
+  );
+}
+
+function Tokens() {
+  const answer = useAnswer<TokenList>("/v1/tokens", { everyMs: 5000 });
+  return (
+    <Card title="Roles and tokens" command={["token", "list"]}>
+      <Loaded answer={answer}>{({ roles, tokens, warnings }) => (
+        <>
+          {warnings.map((line) => <p class="note warn">{line}</p>)}
+          {roles.length === 0
+            ? <Empty>There are no roles. An <code>[[access_role]]</code> gives a program only the permissions that it needs.</Empty>
+            : <Table heads={["role", "write", "read", "users and groups"]} items={roles} cells={(role) => [role.name, ...[role.write, role.read, [...role.users, ...role.groups]].map((list) => list.join(", "))]} />}
+          {tokens.length > 0 && <Table heads={["token", "role", "age", "description"]} items={tokens} cells={(one) => [<code>{one.id}</code>, one.role, <Age at={one.created} />, one.description]} />}
+        </>
+      )}</Loaded>
     </Card>
   );
 }
@@ -65,7 +82,7 @@ export function AgentView() {
   const answer = useAnswer<Info>("/v1/info", { everyMs: 3000 });
   return (
     <div class="pair">
-      <div><Loaded answer={answer}>{(info) => <><Health info={info} /><Keys info={info} /></>}</Loaded></div>
+      <div><Loaded answer={answer}>{(info) => <><Health info={info} /><Keys info={info} /></>}</Loaded><Tokens /></div>
       <Settings />
     </div>
   );

@@ -60,6 +60,7 @@ RpcApi::RpcApi(const AgentParts& agent, QueryDesk& desk)
 RpcApi::~RpcApi() { log_.set_listener(nullptr); }
 
 void RpcApi::on_request(const rpc::Client& client, rpc::Request request) {
+  if (!roles_.admit(client, request, streams_)) return;
   std::visit(
       [&]<class Body>(const Body& body) {
         if constexpr (Runs<Commands, Body>) commands_->run(client, request.seq, body);
@@ -70,6 +71,7 @@ void RpcApi::on_request(const rpc::Client& client, rpc::Request request) {
 }
 
 void RpcApi::on_closed(const rpc::Client& client) {
+  roles_.drop(client);
   queries_.on_closed(client);
   streams_.on_closed(client);
 }

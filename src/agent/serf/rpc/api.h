@@ -11,6 +11,7 @@
 #include "agent/member/query_desk.h"
 #include "agent/serf/rpc/commands.h"
 #include "agent/serf/rpc/queries.h"
+#include "agent/serf/rpc/roles.h"
 #include "agent/serf/rpc/streams.h"
 #include "rpc/server.h"
 
@@ -35,6 +36,7 @@ class RpcApi final : rpc::Handler {
 
   void on_notice(const Notice& notice);
   void set_key(const std::string& key) { server_->set_key(key); }
+  void set_access(const Access& access) { roles_.set_access(access); }
   Address bound() const { return server_->bound(); }
   RpcFigures figures() const { return {server_->counters()}; }
 
@@ -44,12 +46,17 @@ class RpcApi final : rpc::Handler {
   bool has_streams(const rpc::Client& client) const override {
     return streams_.has(client) || queries_.has(client);
   }
+  bool give_role(const rpc::Client& client, const std::string& token) override {
+    return roles_.give(client, token);
+  }
+  void drop_role(const rpc::Client& client) override { roles_.drop(client); }
   void on_trouble(const std::string& line) override;
 
   Log& log_;
   std::shared_ptr<Commands> commands_;
   Queries queries_;
   Streams streams_;
+  ClientRoles roles_;
   std::chrono::steady_clock::time_point troubles_since_{};
   unsigned troubles_ = 0;
   std::unique_ptr<rpc::Server> server_;

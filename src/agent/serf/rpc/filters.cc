@@ -76,6 +76,17 @@ bool StreamFilter::takes(std::string_view event, std::string_view name) const {
   });
 }
 
+Needs StreamFilter::needs() const {
+  Needs out;
+  for (const auto& [event, name] : wanted_) {
+    const Scope::Extent extent = name.empty() ? Scope::prefix : Scope::exact;
+    if (event == "*" || event == "user") out.push_back({Mode::read, {Resource::event, name, extent}});
+    if (event == "*" || event == "query") out.push_back({Mode::read, {Resource::query, name, extent}});
+    if (event != "user" && event != "query") out.push_back({Mode::read, {Resource::members}});
+  }
+  return out;
+}
+
 void StreamFilter::add_queries(std::set<std::string>& names) const {
   for (const One& one : wanted_) {
     if (one.event != "*" && one.event != "query") continue;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/access/role.h"
 #include "base/pattern.h"
 #include "hearsay/member.h"
 #include "hearsay/result.h"
@@ -37,6 +38,8 @@ class StreamFilter {
   bool takes(std::string_view event, std::string_view name) const;
   // Adds the queries that it takes, as TakeQueries names them.
   void add_queries(std::set<std::string>& names) const;
+  // What a client with a role needs for it.
+  Needs needs() const;
 
  private:
   struct One {

@@ -90,6 +90,11 @@ void Streams::run(const rpc::Client& client, std::uint64_t /*seq*/, const rpc::R
                });
 }
 
+std::optional<std::string> Streams::name_of_query(std::uint64_t id) const {
+  const auto query = std::ranges::find(open_, id, &OpenQuery::id);
+  return query == open_.end() ? std::nullopt : std::optional(query->name);
+}
+
 void Streams::on_closed(const rpc::Client& client) {
   if (subscribers_.erase(client) != 0) take_queries();
 }
@@ -132,7 +137,7 @@ void Streams::on_query(const QueryAsked& query) {
   if (query.ticket == 0) return;
   std::erase_if(open_, [](const OpenQuery& one) { return one.ticket->answered || one.until < Clock::now(); });
   if (open_.size() >= kOpenQueriesMax) open_.pop_front();
-  open_.push_back({queries_, desk_.ticket(query.ticket), Clock::now() + query.patience});
+  open_.push_back({queries_, desk_.ticket(query.ticket), Clock::now() + query.patience, query.name});
 }
 
 void Streams::on_log(LogLevel level, WallTime time, std::string_view line) {

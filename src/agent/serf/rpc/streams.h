@@ -34,6 +34,8 @@ class Streams {
 
   void on_notice(const Notice& notice);
   void on_log(LogLevel level, WallTime time, std::string_view line);
+  // None: no query with this ID waits for an answer.
+  std::optional<std::string> name_of_query(std::uint64_t id) const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -49,6 +51,7 @@ class Streams {
     std::uint64_t id = 0;
     std::shared_ptr<QueryTicket> ticket;
     Clock::time_point until;
+    std::string name;
   };
   struct LogLine {
     LogLevel level = LogLevel::info;

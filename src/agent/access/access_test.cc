@@ -1,5 +1,5 @@
 // Who may look, and who may change something.
-#include "agent/api/access.h"
+#include "agent/access/access.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>
@@ -23,11 +23,10 @@ class AccessTest : public testing::Test {
     std::ofstream(path) << text;
     return path;
   }
-  static bool may(const Access& access, Permission needed, std::optional<unsigned> user,
-                  const std::string& token = {}) {
+  static bool may(const Access& access, Mode needed, std::optional<unsigned> user, const std::string& token = {}) {
     http::Request request;
     if (!token.empty()) request.fields.emplace_back("authorization", "Bearer " + token);
-    return !access.refuses(needed, request, [user] { return user; });
+    return !access.refuses({Need{needed}}, request, [user] { return user; });
   }
 };
 
@@ -35,12 +34,12 @@ TEST_F(AccessTest, all_may_look_and_only_the_agents_user_and_root_may_change_som
   const Access access;
   const unsigned own = ::geteuid();
   for (const auto user : {std::optional<unsigned>(), std::optional(own), std::optional(own + 1), std::optional(0U)})
-    EXPECT_TRUE(may(access, Permission::read, user));
-  EXPECT_TRUE(may(access, Permission::write, own));
-  EXPECT_TRUE(may(access, Permission::write, 0));
-  EXPECT_FALSE(may(access, Permission::write, own + 1));
-  EXPECT_FALSE(may(access, Permission::write, std::nullopt)) << "another machine";
-  EXPECT_FALSE(may(access, Permission::write, std::nullopt, "any")) << "there is no token";
+    EXPECT_TRUE(may(access, Mode::read, user));
+  EXPECT_TRUE(may(access, Mode::write, own));
+  EXPECT_TRUE(may(access, Mode::write, 0));
+  EXPECT_FALSE(may(access, Mode::write, own + 1));
+  EXPECT_FALSE(may(access, Mode::write, std::nullopt)) << "another machine";
+  EXPECT_FALSE(may(access, Mode::write, std::nullopt, "any")) << "there is no token";
 }
 
 TEST_F(AccessTest, a_token_gives_its_right_to_others_and_that_of_changes_gives_both) {
@@ -49,12 +48,12 @@ TEST_F(AccessTest, a_token_gives_its_right_to_others_and_that_of_changes_gives_b
   config.http_write_token_file = file("change", kChangeToken);
   const auto access = Access::open(config);
   ASSERT_TRUE(access);
-  EXPECT_FALSE(may(*access, Permission::read, std::nullopt));
-  EXPECT_TRUE(may(*access, Permission::read, ::geteuid()));
-  EXPECT_TRUE(may(*access, Permission::read, std::nullopt, kLookToken));
-  EXPECT_TRUE(may(*access, Permission::read, std::nullopt, kChangeToken));
-  EXPECT_FALSE(may(*access, Permission::write, std::nullopt, kLookToken));
-  EXPECT_TRUE(may(*access, Permission::write, std::nullopt, kChangeToken));
+  EXPECT_FALSE(may(*access, Mode::read, std::nullopt));
+  EXPECT_TRUE(may(*access, Mode::read, ::geteuid()));
+  EXPECT_TRUE(may(*access, Mode::read, std::nullopt, kLookToken));
+  EXPECT_TRUE(may(*access, Mode::read, std::nullopt, kChangeToken));
+  EXPECT_FALSE(may(*access, Mode::write, std::nullopt, kLookToken));
+  EXPECT_TRUE(may(*access, Mode::write, std::nullopt, kChangeToken));
 }
 
 TEST_F(AccessTest, the_word_before_a_token_may_be_written_in_any_case) {
@@ -65,7 +64,7 @@ TEST_F(AccessTest, the_word_before_a_token_may_be_written_in_any_case) {
   const auto refused = [&](const std::string& before) {
     http::Request request;
     request.fields.emplace_back("authorization", before + kChangeToken);
-    return access->refuses(Permission::write, request, [] { return std::nullopt; }).has_value();
+    return access->refuses({Need{Mode::write}}, request, [] { return std::nullopt; }).has_value();
   };
   for (const char* word : {"Bearer ", "bearer ", "BEARER ", "bearer   "}) EXPECT_FALSE(refused(word)) << word;
   for (const char* word : {"", "Bearer", "Basic ", "Bearers ", " "}) EXPECT_TRUE(refused(word)) << word;

@@ -1,0 +1,128 @@
+#include "agent/access/role.h"
+
+#include <algorithm>
+
+#include "base/ascii.h"
+#include "base/listed.h"
+#include "base/utf8.h"
+#include "base/words.h"
+#include "hearsay/catalogue.h"
+#include "hearsay/files.h"
+#include "services/catalogue/codec.h"
+
+namespace hearsay::agent {
+namespace {
+
+// hearsay's own features use these names: a query can list the cluster's keys, and a published value can stand for
+// a service.
+bool is_reserved(const Scope& scope) {
+  const std::string& name = scope.name;
+  if (scope.resource == Resource::event || scope.resource == Resource::query) return name.starts_with('_');
+  return scope.resource == Resource::state && (name.starts_with('_') || name.starts_with(catalogue::kFactsPrefix) ||
+                                               name.starts_with(catalogue::kHealthPrefix));
+}
+
+// What a need comes to, so that no resource is a way around the permission of another.
+std::vector<Scope> scopes_behind(Mode mode, Scope scope) {
+  if (scope.resource == Resource::service) scope.name = service_key(scope.name);
+  if (mode == Mode::read) return {scope};
+  if (is_reserved(scope)) return {Scope{}};
+  if (scope.resource != Resource::kv) return {scope};
+  if (scope.name.starts_with(kFileKeyPrefix))
+    return {{Resource::file, scope.name.substr(kFileKeyPrefix.size()), scope.extent}};
+  if (scope.extent == Scope::prefix && kFileKeyPrefix.starts_with(scope.name)) return {scope, {Resource::file}};
+  return {scope};
+}
+
+bool covers(const Scope& granted, const Scope& needed) {
+  if (granted.resource == Resource::everything || needed.resource == Resource::anything) return true;
+  if (granted.resource != needed.resource) return false;
+  if (needed.extent == Scope::some) return true;
+  return granted.extent == Scope::prefix ? needed.name.starts_with(granted.name) : granted == needed;
+}
+
+std::optional<Scope> first_missing(const Grants& grants, Mode mode, const Scope& wanted) {
+  for (const Scope& needed : scopes_behind(mode, wanted)) {
+    const auto suffices = [&](const Scope& granted) { return covers(granted, needed); };
+    if (std::ranges::none_of(grants.write, suffices) &&
+        (mode == Mode::write || std::ranges::none_of(grants.read, suffices)))
+      return needed;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<Scope> parse_scope(std::string_view text, Mode mode) {
+  const auto wrong = [&](const std::string& cause, std::string cure) {
+    return fail(Errc::invalid_argument, base::in_quotes(text) + " " + cause, std::move(cure));
+  };
+  const std::size_t colon = std::min(text.find(':'), text.size());
+  const std::string word = base::lower_case(text.substr(0, colon));
+  const auto* known = std::ranges::find(api::kResourceWords, word);
+  if (known == api::kResourceWords.end()) {
+    return wrong("is not a permission",
+                 "write service:NAME, kv:KEY, event:NAME, query:NAME, file:NAME, leader:NAME, state:KEY, members, "
+                 "agent or *, each as a string of its own");
+  }
+  Scope scope{static_cast<Resource>(known - api::kResourceWords.begin())};
+  if (scope.resource == Resource::members && mode == Mode::write)
+    return wrong("can only be read", "to join, leave and change tags, write \"agent\"");
+  if (!has_names(scope.resource))
+    return colon == text.size() ? Result<Scope>(scope) : wrong("takes no name", "write \"" + word + "\"");
+  if (colon + 1 >= text.size()) return wrong("has no name", "for all of them, write \"" + word + ":*\"");
+  std::string& name = scope.name;
+  name = scope.resource == Resource::service ? service_key(text.substr(colon + 1)) : text.substr(colon + 1);
+  if (name.starts_with(' ') || name.ends_with(' ') || name.find(',') != std::string::npos)
+    return wrong("has a comma, or a space around its name", R"(write a list such as ["service:web", "kv:app/*"])");
+  if (name.ends_with('*')) {
+    name.pop_back();
+  } else if (!name.ends_with('/')) {
+    scope.extent = Scope::exact;
+  }
+  if (name.find_first_of("*?{[|^$") != std::string::npos)
+    return wrong("is not a name or a prefix", "only a * at the end stands for any text");
+  if (const Scope behind = scopes_behind(mode, scope).front(); behind != scope)
+    return wrong("is used by hearsay itself", "writing there needs \"" + scope_text(behind) + "\"");
+  return scope;
+}
+
+std::string scope_text(const Scope& scope) {
+  if (!has_names(scope.resource)) return name_of(scope.resource);
+  return name_of(scope.resource) + ":" + scope.name +
+         (scope.extent == Scope::prefix ? "*"
+          : scope.extent == Scope::some ? "NAME"
+                                        : "");
+}
+
+std::vector<std::string> scope_texts(const std::vector<Scope>& scopes) {
+  std::vector<std::string> out;
+  std::ranges::transform(scopes, std::back_inserter(out), &scope_text);
+  return out;
+}
+
+void Grants::add(const Role& role) {
+  roles.push_back(role.name);
+  read.insert(read.end(), role.read.begin(), role.read.end());
+  write.insert(write.end(), role.write.begin(), role.write.end());
+}
+
+std::optional<Error> Grants::refusal(const Needs& needs) const {
+  for (const Need& need : needs) {
+    const auto missing = first_missing(*this, need.mode, need.scope);
+    const auto will_do = [&](const std::string& name) {
+      return !first_missing(*this, need.mode, {need.scope.resource, name, Scope::exact});
+    };
+    if (!missing || std::ranges::any_of(need.other_names, will_do)) continue;
+    const std::string mode = name_of(need.mode);
+    return Error{Errc::refused,
+                 (roles.size() == 1 ? "the role " : "the roles ") + base::listed(roles) + " may not " + mode + " " +
+                     base::in_quotes(scope_text(*missing)),
+                 missing->resource == Resource::everything
+                     ? "this needs the permission to " + mode + " everything, which root has on the agent's machine"
+                     : "add that to `" + mode + "` of its [[access_role]], and run `hearsay reload`"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace hearsay::agent
