@@ -32,36 +32,59 @@ using Run = std::function<int(Terminal&)>;
 
 class ApiClient;
 struct ClientOptions;
-// Calls `run` with a client of the agent, or reports why there is none.
-int with_client(const ClientOptions& options, std::string_view command, Terminal& terminal,
-                const std::function<int(const ApiClient&)>& run);
 
-struct Command {
+// Only the two virtual functions are compiled for each type of options.
+class CommandBody {
+ public:
+  virtual ~CommandBody() = default;
+  virtual void declare(CLI::App& app) = 0;
+  virtual int run(const ApiClient* client, Terminal& terminal) const = 0;
+
+  const ClientOptions* client_options = nullptr;  // null: it needs no client
+};
+
+template <class Options, class... Client>
+class CommandBodyOf final : public CommandBody {
+ public:
+  CommandBodyOf(void (*its_declare)(CLI::App&, Options&),
+                int (*its_run)(const Client&..., const Options&, Terminal&))
+      : declare_(its_declare), run_(its_run) {
+    if constexpr (sizeof...(Client) > 0) client_options = &options_;
+  }
+  void declare(CLI::App& app) override { declare_(app, options_); }
+  int run([[maybe_unused]] const ApiClient* client, Terminal& terminal) const override {
+    return run_(*static_cast<const Client*>(client)..., options_, terminal);
+  }
+
+ private:
+  Options options_{};
+  void (*declare_)(CLI::App&, Options&);
+  int (*run_)(const Client&..., const Options&, Terminal&);
+};
+
+class Command {
+ public:
   // `declare` adds the flags, and says where their values go. `run` does the work with these values.
   template <class Options>
   Command(const char* its_name, const char* its_summary, void (*its_declare)(CLI::App&, Options&),
           int (*run)(const Options&, Terminal&))
-      : name(its_name), summary(its_summary), declare([its_declare, run](CLI::App& app) {
-          const auto words = std::make_shared<Options>();
-          its_declare(app, *words);
-          return [words, run](Terminal& terminal) { return run(*words, terminal); };
-        }) {}
+      : Command(its_name, its_summary, new CommandBodyOf<Options>(its_declare, run)) {}
   // For a command that asks an agent.
   template <class Options>
   Command(const char* its_name, const char* its_summary, void (*its_declare)(CLI::App&, Options&),
           int (*run)(const ApiClient&, const Options&, Terminal&))
-      : name(its_name), summary(its_summary), declare([its_name, its_declare, run](CLI::App& app) {
-          const auto words = std::make_shared<Options>();
-          its_declare(app, *words);
-          return [its_name, words, run](Terminal& terminal) {
-            return with_client(*words, its_name, terminal,
-                               [&](const ApiClient& client) { return run(client, *words, terminal); });
-          };
-        }) {}
+      : Command(its_name, its_summary, new CommandBodyOf<Options, ApiClient>(its_declare, run)) {}
 
-  std::string name;                       // "sim cluster" is a command of the group "sim"
-  std::string summary;                    // its line in --help
-  std::function<Run(CLI::App&)> declare;  // returns the function to call after the arguments were parsed
+  // Call it once. Returns the function to call after the arguments were parsed.
+  Run declare(CLI::App& app) const;
+
+  std::string name;     // "sim cluster" is a command of the group "sim"
+  std::string summary;  // its line in --help
+
+ private:
+  Command(const char* its_name, const char* its_summary, CommandBody* body)
+      : name(its_name), summary(its_summary), body_(body) {}
+  std::shared_ptr<CommandBody> body_;
 };
 
 // A group of commands, "hearsay sim ...".

@@ -1,3 +1,4 @@
+#include "cli/client/api_client.h"
 #include "cli/command.h"
 
 namespace hearsay::cli {
@@ -76,6 +77,16 @@ namespace hearsay::cli {
 #define HEARSAY_COMMAND(name) Command name##_command();
 HEARSAY_COMMANDS(HEARSAY_COMMAND)
 #undef HEARSAY_COMMAND
+
+Run Command::declare(CLI::App& app) const {
+  body_->declare(app);
+  return [body = body_, command = name](Terminal& terminal) {
+    if (body->client_options == nullptr) return body->run(nullptr, terminal);
+    const auto client = ApiClient::create(*body->client_options);
+    if (!client) return report(terminal, command, client.error());
+    return body->run(&*client, terminal);
+  };
+}
 
 std::vector<Command> all_commands() {
 #define HEARSAY_COMMAND(name) name##_command(),

@@ -62,7 +62,7 @@ int show_settings(const ApiClient& client, const InfoOptions& options, Terminal&
   if (known != nullptr && !options.json) explain(*known, terminal);
   auto answer = client.call(api::kListSettings);
   if (!answer) return report(terminal, "info", answer.error());
-  std::erase_if(answer->settings, [&](const api::Setting& one) {
+  std::erase_if(answer.answer.settings, [&](const api::Setting& one) {
     return !options.key.empty() && one.key != options.key && !one.key.starts_with(options.key + ".");
   });
   if (options.json) return print_json(terminal, api::to_json<api::SettingList>(*answer));

@@ -31,12 +31,6 @@ Result<ApiClient> ApiClient::create(const ClientOptions& options) {
   return ApiClient(std::move(*endpoint), std::move(token));
 }
 
-int with_client(const ClientOptions& options, std::string_view command, Terminal& terminal,
-                const std::function<int(const ApiClient&)>& run) {
-  const auto client = ApiClient::create(options);
-  return client ? run(*client) : report(terminal, command, client.error());
-}
-
 Error ApiClient::with_cure(Error error) {
   if (error.code == Errc::unreachable && error.cure.empty()) {
     error.cure = "Is one running? `hearsay agent` starts one; --http ADDR or HEARSAY_HTTP_ADDR names another.";

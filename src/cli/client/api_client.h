@@ -27,6 +27,23 @@ struct Answer : Fields {
   boost::json::value json{};
 };
 
+// An answer or an error. It is used like a Result, which would take several times as long to compile for each
+// route.
+template <class Fields>
+struct Outcome {
+  Answer<Fields> answer;
+  std::optional<Error> failure;
+
+  explicit operator bool() const { return !failure; }
+  const Answer<Fields>& operator*() const {
+    if (failure) throw_no_value(*failure);
+    return answer;
+  }
+  const Answer<Fields>* operator->() const { return &**this; }
+  const Error& error() const { return failure.value(); }
+  Result<void> without_answer() const { return failure ? Failure(*failure) : Result<void>(); }
+};
+
 class ApiClient {
  public:
   // Errors: invalid_argument, if the address is invalid; io, if the token's file cannot be read.
@@ -34,13 +51,12 @@ class ApiClient {
 
   // Errors: those of the agent; if none answers, with the command that starts one.
   template <class Request, class Fields>
-  Result<Answer<Fields>> call(const api::Route<Request, Fields>& route,
-                              const std::type_identity_t<Request>& request = {},
-                              Duration timeout = kPatience) const {
-    Answer<Fields> answer;
-    if (auto error = exchange(route, &request, timeout, answer.json)) return Failure(*std::move(error));
-    api::read_json(answer.json, *route.answer, static_cast<Fields*>(&answer));
-    return answer;
+  Outcome<Fields> call(const api::Route<Request, Fields>& route, const std::type_identity_t<Request>& request = {},
+                       Duration timeout = kPatience) const {
+    Outcome<Fields> out;
+    out.failure = exchange(route, &request, timeout, out.answer.json);
+    api::read_json(out.answer.json, *route.answer, static_cast<Fields*>(&out.answer));
+    return out;
   }
   // For an answer that is not JSON; api::call_of makes the call. Errors: as above.
   Result<http::Response> fetch(http::Call call, Duration timeout = kPatience) const;
@@ -76,7 +92,7 @@ int wrong_usage(Terminal& terminal, std::string_view command, const Error& error
 int print_json(Terminal& terminal, const boost::json::value& value);
 // Ends a command that has no text to print: reports the error, or prints the answer as JSON.
 template <class Fields>
-int error_or_json(Terminal& terminal, std::string_view command, const Result<Answer<Fields>>& answer) {
+int error_or_json(Terminal& terminal, std::string_view command, const Outcome<Fields>& answer) {
   return answer ? print_json(terminal, answer->json) : report(terminal, command, answer.error());
 }
 

@@ -122,8 +122,9 @@ Result<void> write_signed_key(const ApiClient& client, const std::string& key_fi
                               const std::optional<std::string>& value) {
   return net::Signer::load(key_file)
       .and_then([&](const net::Signer& signer) { return signer.sign_value(key, value); })
-      .and_then([&](const std::string& text) { return client.call(api::kPutKv, {.target = {key}, .value = text}); })
-      .map([](const auto& /*written*/) {});
+      .and_then([&](const std::string& text) {
+        return client.call(api::kPutKv, {.target = {key}, .value = text}).without_answer();
+      });
 }
 
 }  // namespace hearsay::cli

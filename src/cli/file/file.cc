@@ -106,12 +106,11 @@ void declare_file_delete(CLI::App& app, FileOptions& options) {
 int run_file_delete(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
   if (const auto fault = fault_of_file_name(options.name))
     return wrong_usage(terminal, "file delete", fault->cause, fault->cure);
-  const auto sign = [&](const auto& /*exists*/) {
-    return write_signed_key(client, options.key_file, std::string(kFileKeyPrefix) + options.name, std::nullopt);
-  };
-  const auto deleted = options.key_file.empty()
-                           ? client.call(api::kDeleteFile, {options.name}).map([](const auto&) {})
-                           : client.call(api::kGetFile, {options.name}).and_then(sign);
+  const bool signs = !options.key_file.empty();
+  auto deleted = signs ? client.call(api::kGetFile, {options.name}).without_answer()
+                       : client.call(api::kDeleteFile, {options.name}).without_answer();
+  if (deleted && signs)
+    deleted = write_signed_key(client, options.key_file, std::string(kFileKeyPrefix) + options.name, std::nullopt);
   if (!deleted) return report(terminal, "file delete", deleted.error());
   terminal.out(options.json ? http::pretty(json::object{{"deleted", true}}) + "\n"
                             : "deleted " + printable(options.name) + "\n");

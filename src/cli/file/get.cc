@@ -59,9 +59,9 @@ class FileGetter {
 
  private:
   Result<api::FileInfo> ask() const {
-    return client_.call(api::kGetFile, {options_.name}).map([](const api::FileStatus& status) {
-      return status.file;
-    });
+    const auto status = client_.call(api::kGetFile, {options_.name});
+    if (!status) return Failure(status.error());
+    return status->file;
   }
 
   Result<api::FileInfo> wait_until_held() {

@@ -136,10 +136,13 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   if (const auto put = upload(client, options, *plan, *std::move(source), terminal); !put)
     return failed(put.error());
   const console::Interrupts interrupts;
-  const auto awaited = options.wait ? wait_for_members(client, name, *options.wait, *timeout, interrupts, terminal)
-                                    : client.call(api::kGetFile, {name}).map([](const auto& status) {
-                                        return Awaited{status, std::nullopt};
-                                      });
+  const auto at_once = [&]() -> Result<Awaited> {
+    const auto status = client.call(api::kGetFile, {name});
+    if (!status) return Failure(status.error());
+    return Awaited{*status, std::nullopt};
+  };
+  const auto awaited =
+      options.wait ? wait_for_members(client, name, *options.wait, *timeout, interrupts, terminal) : at_once();
   if (!awaited) return failed(awaited.error());
   if (options.json) {
     json::object out = awaited->status.json.as_object();

@@ -105,12 +105,10 @@ std::string name_of_key(const std::string& text) {
 
 // ---- the agent's answers ----
 
-Result<Answer<api::KeyList>> list_keys(const ApiClient& client) {
-  return client.call(api::kListKeys, {}, kKeyRoundMax);
-}
+Outcome<api::KeyList> list_keys(const ApiClient& client) { return client.call(api::kListKeys, {}, kKeyRoundMax); }
 
-Result<Answer<api::KeysChanged>> change_keys(const ApiClient& client, const std::string& action,
-                                             const std::string& key, bool force) {
+Outcome<api::KeysChanged> change_keys(const ApiClient& client, const std::string& action, const std::string& key,
+                                      bool force) {
   api::KeyChange change{.force = force};
   (action == "rotate"    ? change.rotate
    : action == "install" ? change.install

@@ -105,14 +105,14 @@ void declare_kv_put(CLI::App& app, KvOptions& options) {
 }
 
 // Sends the changes as one write. Errors: those of the agent.
-Result<Answer<api::KvWritten>> send(const ApiClient& client, const KvOptions& options, Changes changes) {
+Outcome<api::KvWritten> send(const ApiClient& client, const KvOptions& options, Changes changes) {
   for (api::KvChange& change : changes) {
     change.if_version = options.if_version;
     if (!options.replaces.empty()) change.replaces = options.replaces;
   }
   api::KvWrite body{std::move(changes)};
   const auto patience = put_waiting(body.waiting, options.waiting);
-  if (!patience) return Failure(patience.error());
+  if (!patience) return {{}, patience.error()};
   return client.call(api::kWriteKv, body, *patience);
 }
 
@@ -259,7 +259,7 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
       error.cause += "; " + std::to_string(before) + " of " + std::to_string(keys.size()) + " keys are deleted";
       return report(terminal, "kv delete", error);
     }
-    last = *std::move(answer);
+    last = *answer;
   }
   const std::string done = counted(keys.size(), "key is deleted", "keys are deleted");
   return print_written("kv delete", options, last, done + ", ", terminal);

@@ -118,7 +118,7 @@ int announce(const ApiClient& client, const LeaderOptions& options, Terminal& te
 }
 
 // There is no leader now, or still the unwanted one.
-int report_no_leader(Terminal& terminal, const LeaderOptions& options, const Result<Answer<api::Leader>>& last) {
+int report_no_leader(Terminal& terminal, const LeaderOptions& options, const Outcome<api::Leader>& last) {
   Error error = last ? Error{Errc::not_found, "nobody leads " + options.name + " now", "--wait waits for a leader"}
                      : last.error();
   if (last && last->leads) {

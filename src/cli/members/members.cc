@@ -113,7 +113,7 @@ std::string differences_text(const api::View& view) {
 // `out`: the other fields for --format json.
 int print_member_list(const ApiClient& client, const MembersOptions& options, std::vector<api::Member> members,
                       json::object out, Terminal& terminal) {
-  std::ranges::stable_sort(members, {}, &api::Member::name);
+  std::ranges::sort(members, {}, &api::Member::name);
   Published states;
   const bool had_members = !members.empty();
   if (const auto fault = fetch_states(client, options, members, states)) {

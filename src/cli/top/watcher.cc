@@ -30,10 +30,10 @@ Result<void> refresh(const ApiClient& client, Picture& picture, bool wait) {
       ++picture.members_reused > kMembersReusedMax) {
     auto members = client.call(api::kListMembers, {}, timeout);
     if (!members) return Failure(members.error());
-    picture.members = std::make_shared<const api::MemberList>(*std::move(members));
+    picture.members = std::make_shared<const api::MemberList>(std::move(members.answer));
     picture.members_reused = 0;
   }
-  picture.summary = *std::move(summary);
+  picture.summary = std::move(summary.answer);
   picture.last_id = timeline->last_id;
   auto& notices = picture.notices;
   notices.insert(notices.end(), news.begin(), news.end());
