@@ -129,9 +129,11 @@ void Agent::Impl::on_settings_changed() {
 }
 
 void Agent::Impl::reload(const std::function<void(Result<Reloaded>)>& done) {
-  live.reload([weak = weak_from_this(), done](const Result<Reloaded>& reloaded) {
+  live.reload([weak = weak_from_this(), done](Result<Reloaded> reloaded) {
     const auto self = weak.lock();
     if (!self) return;
+    if (reloaded && !self->parts.empty())
+      std::ranges::move(self->tokens->warnings(self->config.roles), std::back_inserter(reloaded->warnings));
     self->log_reload(reloaded);
     if (done) done(reloaded);
   });

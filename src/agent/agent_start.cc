@@ -148,7 +148,10 @@ Result<Part> Agent::Impl::start_services() {
   const auto made = std::make_shared<LocalServices>(loop, *cluster, log, file);
   services = made.get();
   Part part{made};
-  part.reconfigure = [this] { services->configure(config.services, config.critical_machine_checks); };
+  part.reconfigure = [this] {
+    services->hide_ids(!config.roles.empty() && !config.http_read_token_file.empty());
+    services->configure(config.services, config.critical_machine_checks);
+  };
   part.run = [this, configure = part.reconfigure] {
     services->set_address(host->advertised());
     configure();
@@ -169,7 +172,7 @@ Result<Part> Agent::Impl::start_tokens() {
   const std::string file = config.data_dir.empty() ? "" : config.data_dir + "/tokens.json";
   const auto made = std::make_shared<TokenStore>(loop, file, weakly(&Impl::on_access_changed));
   tokens = made.get();
-  if (const auto fault = tokens->fault()) log.error(describe(*fault));
+  for (const std::string& line : tokens->warnings(config.roles)) log.warning(line);
   Part part{made};
   part.figures = [this] { return AccessFigures{tokens->entries().size(), refusals, tokens->fault().has_value()}; };
   return part;

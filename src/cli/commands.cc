@@ -84,6 +84,9 @@ Run Command::declare(CLI::App& app) const {
     if (body->client_options == nullptr) return body->run(nullptr, terminal);
     const auto client = ApiClient::create(*body->client_options);
     if (!client) return report(terminal, command, client.error());
+    if (client->has_empty_token_file())
+      terminal.err("warning: the first line of " + printable(body->client_options->token_file) +
+                   " is empty, so no token is sent\n");
     return body->run(&*client, terminal);
   };
 }

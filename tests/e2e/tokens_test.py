@@ -46,9 +46,11 @@ def test_commands_work_within_a_role_and_name_what_is_missing(cluster, monkeypat
         agent.ask(*command.split())
     assert (folder / "files/large").read_bytes() == (folder / "large").read_bytes()
     assert agent.json("kv", "get", "one")["value"] == "1"
-    assert agent.json("token", "show") == {"change": False, "roles": ["app"], "read": [], "write": ["kv:app/*", "kv:one", "file:app/*"]}
+    assert agent.json("token", "show") == {"change": False, "roles": ["app"], "read": [], "write": ["kv:app/*", "kv:one", "file:app/*"],
+                                           "token_id": (folder / "token").read_text()[5:13]}
     assert 'the role app may not write "kv:db/a"' in agent.ask("kv", "put", "db/a", "1", check=False).stderr
-    agent.ask("token", "revoke", (folder / "token").read_text(), "--token-file", "/dev/null")
+    assert "file sync: the role" in agent.ask("file", "sync", f"{folder}/all", "--once", check=False).stderr
+    assert "no token is sent" in agent.ask("token", "revoke", (folder / "token").read_text(), "--token-file", "/dev/null").stderr
     assert "revoked" in agent.ask("kv", "put", "app/a", "2", check=False).stderr, "not even root gets more by a revocation"
 
 
@@ -113,6 +115,36 @@ def test_users_groups_and_token_files_have_a_role(cluster):
     warnings = agent.ask("reload").stderr
     assert 'no user "no-such"' in warnings and str(file) in warnings
     assert not works(agent, "t" * 20)
+    file.write_text("t" * 20)
+    assert "does not know the token" in agent.ask("kv", "put", "db/a", "1", "--token-file", file, check=False).stderr, "root, too"
+
+
+def test_a_sync_says_that_it_is_refused_and_takes_a_new_token(cluster):
+    agent, (file, log, keys) = start(cluster), (cluster.directory / name for name in ("token", "sync.log", "keys"))
+    file.write_text(create(agent))
+    agent.ask("kv", "put", "app/a", "1")
+    with log.open("w") as errors, subprocess.Popen([HEARSAY, "kv", "sync", keys, "--prefix", "app", "--token-file", file],
+                                                   env=agent.environment(), stderr=errors) as sync:
+        try:
+            wait_until("it has the key", (keys / "a").exists)
+            agent.ask("token", "revoke", file.read_text())
+            agent.ask("kv", "put", "app/a", "2")
+            wait_until("it says why it is behind", lambda: "revoked" in log.read_text())
+            file.write_text(create(agent))
+            wait_until("it continues", lambda: (keys / "a").read_text() == "2")
+        finally:
+            sync.kill()
+
+
+def test_errors_suggest_no_ids_that_a_role_may_not_read(cluster):
+    agent, file = start(cluster, '[[access_role]]\nname = "app"\nwrite = ["service:web"]\n'), cluster.directory / "token"
+    file.write_text(create(agent))
+    agent.ask("service", "register", "payroll", "--ttl", "1m")
+    for command in "deregister payrol", "report other passing", "maintenance other --end":
+        error = agent.ask("service", *command.split(), "--token-file", file, check=False).stderr
+        assert "there is no" in error and "payroll" not in error
+    agent.set_roles("")
+    assert "there is no role app any more" in agent.ask("reload").stderr
 
 
 def test_a_revocation_on_a_full_disk_holds_and_is_saved_later(cluster, small_disk):

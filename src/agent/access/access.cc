@@ -87,7 +87,7 @@ Result<Grants> Access::roles_of_token(std::string_view token) const {
   }
   return fail(Errc::refused,
               "this agent does not know the token: it was revoked, is mistyped, or was created on another agent",
-              "`hearsay token list` shows this agent's tokens, and `hearsay token create` makes one");
+              "`hearsay token list` shows this agent's tokens, or why it cannot read them");
 }
 
 Grants Access::roles_of_user(std::optional<unsigned> user) const {
@@ -101,15 +101,21 @@ Grants Access::roles_of_user(std::optional<unsigned> user) const {
 Result<Grants> Access::grants_of(const http::Request& request, const FindUser& find_user) const {
   const std::string_view token = token_of(request);
   if (is_same(token, write_token_)) return Grants{.write = {Scope{}}};
-  auto grants = roles_of_token(is_same(token, read_token_) ? "" : token);
+  const std::string_view other = is_same(token, read_token_) ? "" : token;
+  auto grants = roles_of_token(other);
   if (!grants) return grants;
-  if (grants->roles.empty()) {
+  // An unknown token may have had a role. Without roles it is skipped, as released versions did.
+  if (grants->roles.empty() && (other.empty() || roles_.empty())) {
     const auto user = find_user();
     if (user && (*user == 0 || (*user == ::geteuid() && *user != kOverflowUser))) return Grants{.write = {Scope{}}};
     grants = roles_of_user(user);
   }
   if (read_token_.empty() || is_same(token, read_token_)) grants->read = {Scope{}};
   return grants;
+}
+
+std::string Access::token_id(const http::Request& request) {
+  return is_created_token(token_of(request)) ? id_of_token(token_of(request)) : "";
 }
 
 bool Access::reads_everything(const http::Request& request) const {
@@ -140,6 +146,10 @@ std::optional<http::Response> Access::refuses(const Needs& needs, const http::Re
   if (!grants || !grants->roles.empty()) return http::error_response(403, "refused", error->cause, error->cure);
 
   const std::string_view token = token_of(request);
+  if (!roles_.empty() && !token.empty() && !is_token(token)) {
+    return http::error_response(403, "refused", "this agent does not know the token",
+                                "send a valid one, or none to have the permissions of your user");
+  }
   const auto user = find_user();
   const char* what = only_reads ? "look at this" : "do this";
   if (token.empty() && is_check) {

@@ -49,6 +49,8 @@ class Access {
   Result<Grants> grants_of(const http::Request& request, const FindUser& find_user) const;
   Result<Grants> roles_of_token(std::string_view token) const;
   Grants roles_of_user(std::optional<unsigned> user) const;
+  // Empty: the request has no created token.
+  static std::string token_id(const http::Request& request);
   // Whether it is in one of the two token files.
   bool is_token(std::string_view text) const;
   bool operator==(const Access&) const = default;

@@ -1,10 +1,10 @@
 #include "agent/access/token_store.h"
 
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 
 #include "api/json.h"
-#include "base/utf8.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
 
@@ -60,6 +60,19 @@ std::map<std::string, std::string> TokenStore::roles_by_hash() const {
   return out;
 }
 
+std::vector<std::string> TokenStore::warnings(const std::vector<Role>& roles) const {
+  std::set<std::string> missing;
+  for (const Entry& entry : entries_) missing.insert(entry.about.role);
+  for (const Role& role : roles) missing.erase(role.name);
+  std::vector<std::string> out;
+  if (const auto error = fault()) out.push_back(describe(*error));
+  for (const std::string& name : missing)
+    out.push_back(
+        "there is no role " + name +
+        " any more, so its tokens are refused; revoke them, or they work again with the next role of that name");
+  return out;
+}
+
 void TokenStore::add(Entry entry, const Done& done) {
   if (unreadable_) return done(Failure(*unreadable_));
   if (entries_.size() >= kTokensMax) {
@@ -84,7 +97,7 @@ void TokenStore::revoke(const std::string& id, const Done& done) {
     if (saved) return done(saved);
     unsaved_ =
         Error{Errc::io, "a token is revoked, but would be valid again after a restart: " + saved.error().cause,
-              "repair the disk; the agent tries again every second"};
+              "check the disk; the agent tries again every second"};
     done(Failure(*unsaved_));
   });
 }
@@ -106,7 +119,8 @@ void TokenStore::write() {
   if (std::exchange(is_writing_, true)) return;
   const auto finish = [this, answers = std::exchange(waiting_, {})](const std::optional<Result<void>>& result) {
     const Result<void> saved =
-        result.value_or(fail(Errc::io, "the disk of " + path_ + " does not answer", "check the disk"));
+        result.value_or(fail(Errc::io, path_ + " was not written in time: its disk hangs, or the agent was paused",
+                             "check the disk, and try again"));
     if (saved) unsaved_.reset();
     for (const Done& done : answers) done(saved);
     is_writing_ = false;

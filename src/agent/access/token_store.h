@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 
+#include "agent/access/role.h"
 #include "api/types/access.h"
 #include "hearsay/notice.h"
 #include "hearsay/result.h"
@@ -43,6 +44,8 @@ class TokenStore {
   std::map<std::string, std::string> roles_by_hash() const;
   // Why the file could not be read, or lacks a revocation.
   std::optional<Error> fault() const { return unreadable_ ? unreadable_ : unsaved_; }
+  // That, and the roles of tokens that are not among these.
+  std::vector<std::string> warnings(const std::vector<Role>& roles) const;
 
  private:
   Result<void> load();

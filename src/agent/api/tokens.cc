@@ -19,13 +19,8 @@ class TokenRoutes {
     for (const Role& role : config_.roles)
       out.roles.push_back(
           {role.name, scope_texts(role.read), scope_texts(role.write), role.users, role.groups, role.token_files});
-    if (const auto fault = store_.fault()) out.warnings.push_back(describe(*fault));
-    for (const auto& [about, hash] : store_.entries()) {
-      out.tokens.push_back(about);
-      if (!has_role(about.role))
-        out.warnings.push_back("the token " + about.id + " is refused until there is a role " + about.role +
-                               " again");
-    }
+    for (const TokenStore::Entry& entry : store_.entries()) out.tokens.push_back(entry.about);
+    out.warnings = store_.warnings(config_.roles);
     reply.send(out);
   }
 
@@ -84,8 +79,8 @@ void add_token_routes(Router& router, TokenStore& store, const AgentConfig& conf
         const auto user = [&] { return reply->user(); };
         const Grants grants = router.access.grants_of(request, user).value();
         const bool may_do_all = !router.access.refuses({Need{Mode::write}}, request, user);
-        reply->respond(response_of(
-            api::Access{may_do_all, grants.roles, scope_texts(grants.read), scope_texts(grants.write)}));
+        reply->respond(response_of(api::Access{may_do_all, grants.roles, scope_texts(grants.read),
+                                               scope_texts(grants.write), Access::token_id(request)}));
       });
 }
 

@@ -255,8 +255,10 @@ std::optional<std::string> LocalServices::owner_of_check(const std::string& id) 
   return impl_->table.owner_of(id);
 }
 
+void LocalServices::hide_ids(bool hide) { impl_->table.hides_ids = hide; }
+
 Error LocalServices::or_elsewhere(const Error& error, const std::string& id) const {
-  if (error.code != Errc::not_found) return error;
+  if (error.code != Errc::not_found || impl_->table.hides_ids) return error;
   std::vector<std::string> members;
   for (const ServiceSummary& service : impl_->cluster.read(ListServices{}).services) {
     const auto view = impl_->cluster.read(ReadService{service.service});

@@ -95,6 +95,8 @@ class LocalServices {
   // By id.
   std::vector<LocalInstance> instances() const;
   std::optional<LocalInstance> instance(const std::string& id) const;
+  // Makes errors stop suggesting IDs and members, because some callers may not read them.
+  void hide_ids(bool hide);
   // The service of the instance with this ID, and those of registrations that wait to get it.
   std::vector<std::string> services_of(const std::string& id) const;
   // The ID of its instance; empty: the member. None: there is no such check.

@@ -22,10 +22,10 @@ std::string quoted_id(std::string_view id) { return "\"" + printable(id) + "\"";
 
 // `all` has the ids that there are.
 template <class ById>
-Error unknown_id(const std::string& what, std::string_view id, const ById& all) {
+Error unknown_id(const std::string& what, std::string_view id, const ById& all, bool hides_ids) {
   Error error{Errc::not_found, "there is no " + what + " with the id " + quoted_id(id.substr(0, kCheckIdBytesMax)),
               "`hearsay service list` shows those of this member"};
-  if (all.size() > kSuggestedIdsMax || id.size() > kCheckIdBytesMax) return error;
+  if (hides_ids || all.size() > kSuggestedIdsMax || id.size() > kCheckIdBytesMax) return error;
   std::vector<std::string_view> ids;
   for (const auto& entry : all) {
     if (!entry.first.empty()) ids.push_back(entry.first);
@@ -112,7 +112,7 @@ std::optional<Error> ServiceTable::refusal_of(const ServiceChange& change, const
   const ServiceEntry* before = find(id);
   const auto* registration = std::get_if<Registration>(&change);
   if (registration == nullptr) {
-    if (before == nullptr) return unknown_id("service", id, entries_);
+    if (before == nullptr) return unknown_id("service", id, entries_, hides_ids);
     const auto* added = std::get_if<AddedCheck>(&change);
     if (added == nullptr) return std::nullopt;
     return before->configured ? is_configured(id) : refusal_of(added->check, id);
@@ -189,7 +189,7 @@ void ServiceTable::erase(const std::string& id) {
 
 Result<void> ServiceTable::remove(const std::string& id) {
   const ServiceEntry* entry = id.empty() ? nullptr : find(id);
-  if (entry == nullptr) return Failure(unknown_id("service", id, entries_));
+  if (entry == nullptr) return Failure(unknown_id("service", id, entries_, hides_ids));
   if (entry->configured) return Failure(is_configured(id));
   erase(id);
   return {};
@@ -225,12 +225,12 @@ Result<void> ServiceTable::remove_check(const std::string& id) {
                                  : "remove it from critical_machine_checks, and reload");
     }
   }
-  return Failure(unknown_id("check", id, owners_));
+  return Failure(unknown_id("check", id, owners_, hides_ids));
 }
 
 Result<void> ServiceTable::end_maintenance(const std::string& id) {
   const auto entry = entries_.find(id);
-  if (entry == entries_.end()) return Failure(unknown_id("service", id, entries_));
+  if (entry == entries_.end()) return Failure(unknown_id("service", id, entries_, hides_ids));
   if (!std::exchange(entry->second.maintenance, std::nullopt)) return {};
   lines_.push_back({LogLevel::info, entry->second.title() + ": maintenance has ended"});
   changed_.insert(id);
@@ -240,7 +240,7 @@ Result<void> ServiceTable::end_maintenance(const std::string& id) {
 
 Result<void> ServiceTable::report(const std::string& id, Health health, std::string_view output, Now now) {
   const auto owner = owners_.find(id);
-  if (owner == owners_.end()) return Failure(unknown_id("check", id, owners_));
+  if (owner == owners_.end()) return Failure(unknown_id("check", id, owners_, hides_ids));
   const CheckDefinition& definition = entries_.at(owner->second).checks.at(id).state.definition();
   if (definition.kind != CheckKind::ttl) {
     return fail(Errc::wrong_state,

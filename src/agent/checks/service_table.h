@@ -82,6 +82,8 @@ class ServiceTable {
   // Continues with what was saved. Instances that are there already win.
   void restore(const SavedServices& saved, const std::string& boot, Now now);
 
+  bool hides_ids = false;  // see LocalServices::hide_ids
+
  private:
   using Check = ServiceEntry::Check;
   using Deadlines = std::set<std::pair<Time, std::string>>;

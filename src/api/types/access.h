@@ -9,7 +9,8 @@ HEARSAY_STRUCT(Access, "What the caller may do.",
   (bool, change, "Whether it may do everything."),
   (List<Text>, roles, "The roles of its token, or else of its user."),
   (List<Text>, read, "What it may read, beside what it may write."),
-  (List<Text>, write, "What it may write."));
+  (List<Text>, write, "What it may write."),
+  (Text, token_id, "The ID of its token, if that was created on this agent.", kOmitEmpty));
 
 HEARSAY_STRUCT(Role, "An `[[access_role]]` of the agent's configuration.",
   (Text, name, "Its name."),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <boost/json/value.hpp>
+#include <filesystem>
 #include <iostream>
 #include <iterator>
 
@@ -14,21 +15,32 @@
 #include "runtime/disk/file.h"
 
 namespace hearsay::cli {
+namespace {
+
+Result<std::string> read_token_file(const std::string& path) {
+  const auto text = disk::read_text_file(path);
+  if (!text) return text;
+  if (text->find('\0') != std::string::npos)
+    return fail(Errc::invalid_argument, path + " holds no token", "if it is in UTF-16, save it as UTF-8");
+  return text->substr(0, text->find_first_of("\r\n"));
+}
+
+}  // namespace
 
 Result<ApiClient> ApiClient::create(const ClientOptions& options) {
   const std::uint16_t port = http::is_https(options.http) ? agent::kHttpsPort : agent::kHttpPort;
   auto endpoint = http::parse_endpoint(options.http, port, {options.ca_file, "", "", "--ca-file"});
   if (!endpoint) return Failure(endpoint.error());
-  std::string token;
-  if (!options.token_file.empty()) {
-    auto text = disk::read_text_file(options.token_file);
-    if (!text) return Failure(text.error());
-    if (text->find('\0') != std::string::npos)
-      return fail(Errc::invalid_argument, options.token_file + " holds no token",
-                  "if it is in UTF-16, save it as UTF-8");
-    token = text->substr(0, text->find_first_of("\r\n"));
-  }
-  return ApiClient(std::move(*endpoint), std::move(token));
+  const auto token = options.token_file.empty() ? std::string() : read_token_file(options.token_file);
+  if (!token) return Failure(token.error());
+  return ApiClient(std::move(*endpoint), options.token_file, *token);
+}
+
+http::Client ApiClient::client() const {
+  std::error_code ignored;  // a pipe can be read only once
+  const std::string now =
+      std::filesystem::is_regular_file(token_file_, ignored) ? read_token_file(token_file_).value_or("") : "";
+  return http::Client(endpoint_, now.empty() ? token_ : now);
 }
 
 Error ApiClient::with_cure(Error error) {
@@ -40,11 +52,13 @@ Error ApiClient::with_cure(Error error) {
 
 Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const {
   call.timeout = std::chrono::ceil<std::chrono::milliseconds>(timeout);
-  auto response = client_.call(call);
+  auto response = client().call(call);
   if (!response) return Failure(with_cure(response.error()));
   trace_answer(call, response->status, "", response->type == "application/json" ? response->body : "");
   if (response->status < 400) return response;
   Error error = http::error_of(*response);
+  if (error.cause.starts_with("there is nothing at ") && !error.cause.ends_with("/\""))
+    error.cure = "the agent is older than this command: `hearsay info` shows its version";
   if (!response->body.starts_with('{'))
     error.cure = "is this the port of `http` or `https`? Consul's API does not take commands";
   return Failure(std::move(error));

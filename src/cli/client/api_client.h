@@ -60,19 +60,22 @@ class ApiClient {
   }
   // For an answer that is not JSON; api::call_of makes the call. Errors: as above.
   Result<http::Response> fetch(http::Call call, Duration timeout = kPatience) const;
-  const http::Client& client() const { return client_; }
+  // With the token that its file has now, so that a command which runs for long takes a new one.
+  http::Client client() const;
+  bool has_empty_token_file() const { return !token_file_.empty() && token_.empty(); }
   std::string address() const { return http::to_string(endpoint_); }
   // Adds the cure for "no agent answers".
   static Error with_cure(Error error);
 
  private:
-  ApiClient(http::Endpoint endpoint, std::string token)
-      : endpoint_(endpoint), client_(std::move(endpoint), std::move(token)) {}
+  ApiClient(http::Endpoint endpoint, std::string token_file, std::string token)
+      : endpoint_(std::move(endpoint)), token_file_(std::move(token_file)), token_(std::move(token)) {}
   std::optional<Error> exchange(const api::AnyRoute& route, const void* request, Duration timeout,
                                 boost::json::value& answer) const;
 
   http::Endpoint endpoint_;
-  http::Client client_;
+  std::string token_file_;
+  std::string token_;  // at the start
 };
 
 // An option that is empty was not given.

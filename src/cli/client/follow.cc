@@ -23,6 +23,7 @@ int follow(const ClientOptions& options, const Stream& stream, Terminal& termina
   const console::Interrupts& interrupts = own ? *own : *stream.interrupts;
   bool ever_open = false;
   bool lost = false;
+  std::string refusal;
   for (;;) {
     const http::Call call = stream.request(ever_open);
     const auto ended = client->client().events(
@@ -39,7 +40,9 @@ int follow(const ClientOptions& options, const Stream& stream, Terminal& termina
         });
     if (ended || interrupts.wait(0)) return kDone;
     if (!ever_open && !stream.patient) return report(terminal, stream.command, ApiClient::with_cure(ended.error()));
-    if (!lost) say(printable(ended.error().cause) + "; trying again every 2 s, Ctrl-C exits");
+    const bool is_refused = ended.error().code == Errc::refused;
+    const bool is_new = std::exchange(refusal, is_refused ? ended.error().cause : "") != refusal && is_refused;
+    if (!lost || is_new) say(printable(ended.error().cause) + "; trying again every 2 s, Ctrl-C exits");
     lost = true;
     if (interrupts.wait(kRetryMs)) return kDone;
   }

@@ -90,12 +90,13 @@ struct Wanted {
   std::string waits_for{};  // empty: `files` is complete
   std::string trouble{};
   std::uint64_t bytes_here = 0;
+  bool is_refused = false;
 };
 
 Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   const auto ready = client.call(api::kGetReadiness);
   const auto answer = client.call(api::kListFiles, {.prefix = prefix, .count = false});
-  if (!answer) return {{}, "the agent", describe(answer.error())};
+  if (!answer) return {{}, "the agent", describe(answer.error()), 0, answer.error().code == Errc::refused};
   // An agent that has just started may know only some of the names.
   if (!ready) return {{}, "the agent", "it has not joined its cluster yet"};
   Wanted wanted;
@@ -134,6 +135,8 @@ int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Termi
   do {
     if (agent::inherits_orphans()) agent::reap_orphans();
     const Wanted wanted = read_wanted(client, options.prefix);
+    if (wanted.is_refused && options.once)
+      return report(terminal, "file sync", {Errc::refused, wanted.trouble, ""});
     if (!wanted.waits_for.empty()) {
       const std::string text =
           "waiting for " + wanted.waits_for + (wanted.trouble.empty() ? "" : ": " + wanted.trouble);

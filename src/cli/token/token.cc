@@ -77,6 +77,7 @@ int run_token_show(const ApiClient& client, const ClientOptions& options, Termin
   const auto answer = client.call(api::kGetAccess);
   if (!answer || options.json) return error_or_json(terminal, "token show", answer);
   Table table({});
+  if (!answer->token_id.empty()) table.add({{"token"}, {printable(answer->token_id)}});
   table.add({{"roles"}, {or_dash(listed(answer->roles))}});
   table.add({{"write and read"}, {answer->change ? "*" : or_dash(listed(answer->write))}});
   table.add({{"only read"}, {or_dash(listed(answer->read))}});

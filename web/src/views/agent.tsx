@@ -45,7 +45,11 @@ function Tokens() {
           {warnings.map((line) => <p class="note warn">{line}</p>)}
           {roles.length === 0
             ? <Empty>There are no roles. An <code>[[access_role]]</code> gives a program only the permissions that it needs.</Empty>
-            : <Table heads={["role", "write", "read", "users and groups"]} items={roles} cells={(role) => [role.name, ...[role.write, role.read, [...role.users, ...role.groups]].map((list) => list.join(", "))]} />}
+            : <Facts facts={roles.map((role) => [role.name, (
+              <>
+                {(["write", "read", "users", "groups"] as const).map((key) => role[key].length > 0 && <div><span class="quiet">{key}</span> {role[key].join(", ")}</div>)}
+              </>
+            )])} />}
           {tokens.length > 0 && <Table heads={["token", "role", "age", "description"]} items={tokens} cells={(one) => [<code>{one.id}</code>, one.role, <Age at={one.created} />, one.description]} />}
         </>
       )}</Loaded>
