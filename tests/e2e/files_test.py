@@ -217,6 +217,7 @@ def test_a_member_that_was_away_catches_up(cluster):
     sources = [made(cluster, MIB + i, f"f{i}") for i in range(5)]
     for source in sources:
         n1.ask("file", "put", str(source), "--wait", "2")
+    wait_until("the deletion does not end with n1", lambda: len(n2.json("file", "list")["files"]) == 5)
     n1.kill()
     n3.start()
     for source in sources:
