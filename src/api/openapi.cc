@@ -4,6 +4,7 @@
 
 #include "api/routes.h"
 #include "base/ascii.h"
+#include "base/duration_text.h"
 #include "http/json.h"
 
 namespace hearsay::api {
@@ -34,6 +35,13 @@ json::object& child(json::object& parent, std::string_view key) {
   return value.is_object() ? value.get_object() : value.emplace_object();
 }
 
+// A schema has no place for the limit of a duration.
+std::string parameter_help(const Field& field) {
+  const bool has_limit = field.shape->without_optional().kind == Shape::duration && field.rule.least > 0;
+  return field.help +
+         (has_limit ? " At most " + base::duration_text(std::chrono::milliseconds(field.rule.most)) + "." : "");
+}
+
 class OpenApiWriter {
  public:
   explicit OpenApiWriter(json::object& schemas) : schemas_(schemas) {}
@@ -52,6 +60,12 @@ class OpenApiWriter {
                                             : "The answer."}};
     if (route.answer != &kShape<Nothing>) add_content(*route.answer, answer);
     if (!route.options.events.empty()) child(answer, "content")["text/event-stream"] = stream(route.options.events);
+    if (route.options.other_type != nullptr) add_content(*route.options.other_type, answer);
+    for (const Field& field :
+         (route.options.headers != nullptr ? *route.options.headers : kShape<Nothing>).fields) {
+      child(answer, "headers")[header_name(field)] = json::object{
+          {"description", field.help}, {"required", !field.is(kOmitEmpty)}, {"schema", schema(*field.shape)}};
+    }
     responses["200"] = answer;
     if (route.options.other_status != 0) responses[std::to_string(route.options.other_status)] = answer;
     child(responses, "default")["description"] = "An error.";
@@ -77,7 +91,7 @@ class OpenApiWriter {
                          {"in", field.is(kInPath)     ? "path"
                                 : field.is(kInHeader) ? "header"
                                                       : "query"},
-                         {"description", field.help},
+                         {"description", parameter_help(field)},
                          {"required", !field.is(kOmitEmpty)},
                          {"schema", schema(field.shape->without_optional(), field.rule)}});
       }

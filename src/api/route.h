@@ -28,6 +28,8 @@ struct RouteOptions {
   std::size_t body_bytes_max = std::size_t{1536} << 10;
   std::span<const StreamEvent> events{};  // if it can answer with a stream
   unsigned other_status = 0;              // beside 200, it comes with the answer and not with an error
+  const Shape* other_type = nullptr;      // a second media type of the answer
+  const Shape* headers = nullptr;         // of the answer
 };
 
 struct AnyRoute {

@@ -97,7 +97,7 @@ ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, state, AggregateQuery, 
 
 // ---- The key-value store ----
 ROUTE(GetKv, "GET", "/v1/kv/{key}", read, kv, KvRead, Binary,
-      "Read the value of a key, as it is stored.")
+      "Read the value of a key, as it is stored.", .other_type = &kShape<PlainText>, .headers = &kShape<KvHeaders>)
 ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, kv, KvPut, KvWritten,
       "Write a key.")
 ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, kv, KvTarget, KvWritten,

@@ -58,6 +58,17 @@ def test_the_notices_of_features_have_the_fields_that_are_described(cluster):
             missing.discard(notice["kind"])
 
 
+def test_a_value_has_the_media_types_and_headers_that_are_described(cluster):
+    connection = http.client.HTTPConnection(cluster.started(1)[0].http, timeout=ANSWER_SECONDS)
+    described = openapi.operations()["GET /v1/kv/{key}"]["responses"]["200"]
+    for value in b"text", b"\xff":
+        for request in ("PUT", "/v1/kv/a?ttl=1h", value), ("GET", "/v1/kv/a"):
+            connection.request(*request)
+            (response := connection.getresponse()).read()
+        assert response.headers.get_content_type() in described["content"]
+        assert [name for name in described["headers"] if name not in response.headers] == ["Hearsay-Siblings"]
+
+
 def test_the_checker_finds_answers_that_differ():
     assert not openapi.faults_of("GET", "/v1/ready", 503, {"ready": False, "why": "it has left"})
     for status, answer in (200, {}), (200, {"ready": 1}), (200, {"ready": True, "new": 1}), (201, {"ready": True}):

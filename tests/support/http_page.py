@@ -54,13 +54,16 @@ def route_text(operation):
     text += f" `{operation['x-resource']}`." if "x-resource" in operation else ", with any role."
     if "application/octet-stream" in body.get("content", {}):
         text += " Body: " + body["description"]
-    text += "".join(f" Answer: {type_text(one['schema'])}." for one in answers.values())
+    if answers:
+        text += " Answer: " + " or ".join(type_text(one["schema"]) for one in answers.values()) + "."
     if events:
         text += " Events of its [stream](#streams): " + "; ".join(f"`{name}` {', '.join(data)}" for name, data in events.items()) + "."
     text = textwrap.fill(text, 120, break_on_hyphens=False, break_long_words=False) + "\n"
     for place, title in ("query", "parameter"), ("header", "header"):
         text += table(title, [(one["name"], one["required"], one["schema"], one["description"])
                               for one in operation.get("parameters", []) if one["in"] == place])
+    text += table("header of the answer", [(name, one["required"], one["schema"], one["description"])
+                                           for name, one in operation["responses"]["200"].get("headers", {}).items()])
     return text + "".join(fields("body", one["schema"]) for one in body.get("content", {}).values())
 
 

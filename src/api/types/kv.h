@@ -14,6 +14,13 @@ HEARSAY_STRUCT(KvRead, "Reads one key.",
   (Optional<Duration>, timeout,
    "Answer after this time at the latest. Default: 1m.", kOmitEmpty, range(1, kWaitMsMax)));
 
+HEARSAY_STRUCT(KvHeaders, "The header fields that come with a value.",
+  (Text, etag, "Its version, in quotes."),
+  (Text, hearsay_writer, "The member that wrote it, percent-encoded."),
+  (Text, hearsay_written, "When it was written."),
+  (Text, hearsay_ends, "When it expires.", kOmitEmpty),
+  (Count, hearsay_siblings, "How many concurrent values it has beside this one.", kOmitEmpty));
+
 HEARSAY_STRUCT(KvTarget, "The key of a write, and its conditions.",
   (Text, key, "The key, such as `app/limit`.", kInPath, kSubject),
   (Optional<Text>, wait,

@@ -9,6 +9,7 @@ export interface Access {
   roles: string[];
   read: string[];
   write: string[];
+  token_id?: string;
 }
 export interface AddressFigures {
   unseen: number;
