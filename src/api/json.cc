@@ -42,7 +42,8 @@ const char* expected_type(const json::value& value, const Shape& shape) {
     case Shape::count:
       return value.is_uint64() || (value.is_int64() && value.get_int64() >= 0) ? nullptr : "a whole number from 0";
     case Shape::integer:
-      return value.is_int64() ? nullptr : "a whole number";
+      return value.is_int64() || (value.is_uint64() && value.get_uint64() <= INT64_MAX) ? nullptr
+                                                                                        : "a whole number";
     case Shape::real:
       return value.is_number() ? nullptr : "a number";
     case Shape::optional:
@@ -200,7 +201,7 @@ void read_json(const json::value& value, const Shape& shape, void* place) {
       *static_cast<Count*>(place) = value.to_number<Count>();
       break;
     case Shape::integer:
-      *static_cast<Int*>(place) = value.get_int64();
+      *static_cast<Int*>(place) = value.to_number<Int>();
       break;
     case Shape::real:
       *static_cast<double*>(place) = value.to_number<double>();

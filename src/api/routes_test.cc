@@ -91,6 +91,12 @@ TEST(Routes, an_answer_of_another_version_is_read_as_far_as_it_fits) {
   EXPECT_EQ(serialize(member), serialize(Member{.name = "n1", .self = true}));
 }
 
+TEST(Routes, a_number_is_read_whether_it_was_made_with_a_sign_or_without) {
+  EXPECT_EQ(from_json<Int>(to_json(Count{49})), 49);
+  EXPECT_EQ(from_json<Count>(to_json(Int{49})), 49u);
+  EXPECT_EQ(from_json<Int>(to_json(Count{UINT64_MAX})), 0);
+}
+
 TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
   const auto refusal = [](const char* body) {
     KvWrite request;
