@@ -40,7 +40,9 @@ const char* expected_type(const json::value& value, const Shape& shape) {
     case Shape::flag:
       return value.is_bool() ? nullptr : "true or false";
     case Shape::count:
-      return value.is_uint64() || (value.is_int64() && value.get_int64() >= 0) ? nullptr : "a whole number from 0";
+      return value.is_uint64() || (value.is_int64() && value.get_int64() >= 0) ? nullptr
+             : value.is_int64()                                                ? "0 or more"
+                                                                               : "a whole number";
     case Shape::integer:
       return value.is_int64() || (value.is_uint64() && value.get_uint64() <= INT64_MAX) ? nullptr
                                                                                         : "a whole number";
@@ -93,7 +95,9 @@ std::optional<Error> check_fields(const json::object& object, const Shape& recor
 std::optional<Error> check_value(const json::value& value, const Shape& given, const Field& field,
                                  const std::string& path) {
   if (const char* expected = expected_type(value, given))
-    return wrong_field(base::in_quotes(path) + " is not " + expected, field);
+    return wrong_field(base::in_quotes(path) + " is not " + expected +
+                           (value.is_number() && given.kind == Shape::text ? ": put it in quotes" : ""),
+                       field);
   if (value.is_null()) return std::nullopt;
   const Shape& shape = given.without_optional();
   const std::int64_t most = field.rule.most != 0 ? field.rule.most : INT64_MAX;

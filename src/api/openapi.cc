@@ -59,7 +59,10 @@ class OpenApiWriter {
                                             ? route.answer->help
                                             : "The answer."}};
     if (route.answer != &kShape<Nothing>) add_content(*route.answer, answer);
-    if (!route.options.events.empty()) child(answer, "content")["text/event-stream"] = stream(route.options.events);
+    // Beside JSON in `content`, generators would mix the events into the type of the ordinary answer.
+    if (!route.options.events.empty())
+      child(answer, answer.contains("content") ? "x-stream-content" : "content")["text/event-stream"] =
+          stream(route.options.events);
     if (route.options.other_type != nullptr) add_content(*route.options.other_type, answer);
     for (const Field& field :
          (route.options.headers != nullptr ? *route.options.headers : kShape<Nothing>).fields) {

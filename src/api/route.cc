@@ -22,7 +22,7 @@ std::optional<Error> read_parameter(std::string_view text, const Field& field, c
   if (shape.kind == Shape::text) {
     *static_cast<Text*>(place) = text;
   } else if (shape.kind == Shape::flag) {
-    if (text != "true" && text != "false") return wrong("neither true nor false");
+    if (text != "true" && text != "false") return wrong("neither true nor false, in lower case");
     *static_cast<bool*>(place) = text == "true";
   } else if (shape.kind == Shape::duration) {
     const auto duration = base::parse_duration(text);
@@ -135,6 +135,25 @@ std::optional<Error> read_request(const AnyRoute& route, const http::Request& fr
     if (error) return wrong_field(error->cause, field);
   }
   return route.takes_json() ? read_body(from.body, *route.request, request) : std::nullopt;
+}
+
+std::string unused_parts(const AnyRoute& route, const http::Request& from) {
+  std::string out;
+  if (route.options.lenient && !from.query.empty()) {
+    const JsonFields known(route.takes_json() ? kShape<Nothing> : *route.request);
+    for (const auto& [name, text] : from.query) {
+      if (known.find(name) == nullptr && out.size() < 200) out += ", " + http::percent_encode(name.substr(0, 64));
+    }
+  }
+  for (const std::string condition : {"If-Match", "If-None-Match"}) {
+    const auto takes = [&](const RequestField& one) {
+      return one.field.is(kInHeader) && header_name(one.field) == condition;
+    };
+    if (from.field(base::lower_case(condition)) &&
+        std::ranges::none_of(request_fields(*route.request, nullptr), takes))
+      out += ", " + condition;
+  }
+  return out.erase(0, 2);
 }
 
 http::Call write_request(const AnyRoute& route, const void* request) {

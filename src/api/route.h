@@ -62,6 +62,8 @@ std::string header_name(const Field& field);
 
 // `request` points to the route's request struct. Errors: invalid_argument.
 std::optional<Error> read_request(const AnyRoute& route, const http::Request& from, void* request);
+// The parameters and conditions that read_request skips, for a header field: "wait, If-Match".
+std::string unused_parts(const AnyRoute& route, const http::Request& from);
 http::Call write_request(const AnyRoute& route, const void* request);
 
 template <class Request, class Answer>

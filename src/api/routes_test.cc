@@ -104,7 +104,7 @@ TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
     return error.cause + "; " + error.cure.substr(0, error.cure.find(':'));
   };
   EXPECT_EQ(refusal(R"({"changes":[{"key":"a"},{"key":"b","value":4711}]})"),
-            R"("changes[1].value" is not a string; value)");
+            R"("changes[1].value" is not a string: put it in quotes; value)");
   EXPECT_EQ(refusal(R"({"changes":[{"key":"a","valeu":""}]})"),
             R"("changes[0].valeu" in the body is unknown; did you mean value?)");
   EXPECT_EQ(refusal(R"({"changes":[{}]})"), R"(the body has no "changes[0].key"; key)");

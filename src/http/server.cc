@@ -102,6 +102,7 @@ Exchange::~Exchange() {
 void Exchange::respond(Response response) {
   if (answered_) return;
   answered_ = true;
+  response.fields.insert(response.fields.end(), fields_.begin(), fields_.end());
   if (const auto connection = connection_.lock()) connection->respond(std::move(response));
 }
 

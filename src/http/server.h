@@ -119,6 +119,8 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   void respond(Response response);
+  // Adds a header field to what respond() sends later.
+  void add_field(std::string name, std::string value) { fields_.emplace_back(std::move(name), std::move(value)); }
   // Calls `gone` once if the client leaves before its answer; at once if it has already left.
   void on_gone(std::function<void()> gone);
   // Calls `late` once if there is no answer after this time. It should answer. If too many requests wait
@@ -143,6 +145,7 @@ class Exchange {
  private:
   std::weak_ptr<Connection> connection_;
   bool answered_ = false;
+  Fields fields_;
 };
 
 using Handler = std::function<void(const Request&, std::shared_ptr<Exchange>)>;

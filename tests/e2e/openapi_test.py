@@ -69,6 +69,16 @@ def test_a_value_has_the_media_types_and_headers_that_are_described(cluster):
         assert [name for name in described["headers"] if name not in response.headers] == ["Hearsay-Siblings"]
 
 
+def test_an_answer_names_what_was_skipped_and_an_etag_is_a_version(cluster):
+    agent = cluster.started(1)[0]
+    etag = '"' + agent.api("PUT", "/v1/kv/a", 1)["version"] + '"'
+    connection = http.client.HTTPConnection(agent.http, timeout=ANSWER_SECONDS)
+    connection.request("POST", "/v1/kv?wait=all&a%0D%0Ab", json.dumps({"changes": [{"key": "a", "value": "", "if_version": etag}]}),
+                       {"If-Match": etag})
+    response = connection.getresponse()
+    assert (response.status, response.getheader("Hearsay-Ignored")) == (200, "wait, a%0D%0Ab, If-Match")
+
+
 def test_the_checker_finds_answers_that_differ():
     assert not openapi.faults_of("GET", "/v1/ready", 503, {"ready": False, "why": "it has left"})
     for status, answer in (200, {}), (200, {"ready": 1}), (200, {"ready": True, "new": 1}), (201, {"ready": True}):

@@ -2,7 +2,7 @@
 import re
 import textwrap
 
-from support.openapi import description, operations
+from support.openapi import content_of, description, operations
 
 EXAMPLE = re.compile(r"^```\n(\$ curl .*?)^```$", re.M | re.S)
 BEGIN, END = "<!-- from src/api, by script/reference -->\n", "<!-- end -->\n"
@@ -46,7 +46,7 @@ def fields(title, schema):
 
 def route_text(operation):
     body = operation.get("requestBody", {})
-    answers = dict(operation["responses"]["200"]["content"])
+    answers = content_of(operation["responses"]["200"])
     events = {}
     for one in answers.pop("text/event-stream", {}).get("x-events", []):
         events.setdefault(one["event"], []).append(type_text(one["schema"]))

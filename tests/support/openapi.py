@@ -20,6 +20,10 @@ def operations():
     return {f"{method.upper()} {path}": one for path, methods in description()["paths"].items() for method, one in methods.items()}
 
 
+def content_of(response):
+    return response.get("content", {}) | response.get("x-stream-content", {})
+
+
 def route_of(method, target):
     """The key in operations(), or None."""
     path = target.partition("?")[0]
@@ -51,7 +55,7 @@ def outline(value):
 @functools.cache
 def faults_of_outline(route, status, event, text):
     responses = operations()[route or "GET /v1/version"]["responses"]
-    content = responses.get(str(status), {}).get("content", {})
+    content = content_of(responses.get(str(status), {}))
     if event:
         schemas = [one["schema"] for one in content.get("text/event-stream", {}).get("x-events", []) if one["event"] == event]
     else:

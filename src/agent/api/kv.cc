@@ -108,6 +108,7 @@ void write_kv(Cluster& cluster, const api::KvWrite& request, const ReplyWith<api
     auto value = api::bytes_of(one.content);
     if (!value) return reply.fail(value.error());
     changes.push_back({one.key, std::nullopt, std::chrono::milliseconds(one.ttl_ms), one.if_version, one.replaces});
+    if (one.if_version && one.if_version->size() > 2) changes.back().if_version = tag_of(*one.if_version);
     if (!one.delete_) changes.back().value = *std::move(value);
   }
   apply_kv_changes(cluster, std::move(changes), *wait, reply);

@@ -54,6 +54,8 @@ bool Router::read_and_admit(const api::AnyRoute& route, const http::Request& fro
     if (needs.empty()) needs.push_back({permission.mode, {permission.resource}});
     return needs;
   });
+  if (const auto unused = api::unused_parts(route, from); is_admitted && !unused.empty())
+    reply->add_field("Hearsay-Ignored", unused);
   if (is_admitted && error) reply.fail(*error);
   return is_admitted && !error;
 }
@@ -95,7 +97,8 @@ http::Response Router::no_route(const http::Request& request) const {
     response.fields.emplace_back("Allow", allowed);
     return response;
   }
-  const auto near = closest(request.path, paths);
+  auto near = closest(request.path, paths);
+  if (near.ends_with('/') && std::ranges::count(paths, near.substr(0, near.size() - 1)) > 0) near.remove_suffix(1);
   return http::error_response(
       404, "not_found", "there is nothing at " + in_quotes(request.path),
       near.empty() ? "/v1/openapi.json and docs/reference/http.md list all paths"

@@ -69,7 +69,7 @@ HEARSAY_STRUCT(KvQuery, "Selects keys.",
   (Text, after, "Only keys after this one, to continue where the previous answer ended.", kOmitEmpty),
   (Count, most, "At most this many. An answer never has more than 10,000.", kOmitEmpty, range(1, UINT32_MAX)),
   (Optional<bool>, values, "`false` leaves out the values.", kOmitEmpty),
-  (bool, watch, "Answer with a stream. It takes only `prefix` and `raw`.", kOmitEmpty),
+  (bool, watch, "Answer with a stream. `after`, `most` and `values` have no effect on it.", kOmitEmpty),
   (bool, raw, "With `watch`: send siblings and signatures, too.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvEntry, "A key with its value.",

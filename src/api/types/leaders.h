@@ -10,7 +10,7 @@ HEARSAY_STRUCT(LeaderName, "Selects one leader.",
 
 HEARSAY_STRUCT(LeaderPath, "Selects a path at a leader.",
   (Text, name, "What is led, such as `scheduler`.", kInPath),
-  (Text, path, "The path at the leader.", kInPath));
+  (Text, path, "The path at the leader. It is passed on as it is, so do not encode its slashes.", kInPath));
 
 HEARSAY_STRUCT(LeaderClaim, "The winner of an election that a program holds by itself.",
   (Text, name, "What is led, such as `scheduler`.", kInPath, kSubject),
