@@ -21,6 +21,7 @@
 #include "agent/member/first_answers.h"
 #include "agent/member/local_files.h"
 #include "agent/part.h"
+#include "agent/text.h"
 #include "runtime/host/persistence.h"
 #include "runtime/net/background_task.h"
 
@@ -119,7 +120,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
   FirstAnswers first_answers{true, {}};
-  std::uint64_t refusals = 0;
+  Refusals refusals{[this](const std::string& line) { log.info(printable(line)); }};
   std::vector<Part> parts;
 
   // What later parts need of earlier ones, which own it.

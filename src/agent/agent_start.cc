@@ -174,7 +174,9 @@ Result<Part> Agent::Impl::start_tokens() {
   tokens = made.get();
   for (const std::string& line : tokens->warnings(config.roles)) log.warning(line);
   Part part{made};
-  part.figures = [this] { return AccessFigures{tokens->entries().size(), refusals, tokens->fault().has_value()}; };
+  part.figures = [this] {
+    return AccessFigures{tokens->entries().size(), refusals.count(), tokens->fault().has_value()};
+  };
   return part;
 }
 

@@ -49,6 +49,8 @@ def test_commands_work_within_a_role_and_name_what_is_missing(cluster, monkeypat
     assert agent.json("token", "show") == {"change": False, "roles": ["app"], "read": [], "write": ["kv:app/*", "kv:one", "file:app/*"],
                                            "token_id": (folder / "token").read_text()[5:13]}
     assert 'the role app may not write "kv:db/a"' in agent.ask("kv", "put", "db/a", "1", check=False).stderr
+    wait_until("the log has it", lambda: 'may not write "kv:db/a"' in agent.log_text())
+    assert "it may read kv:app/*" in agent.ask("kv", "list", "app", check=False).stderr
     assert "file sync: the role" in agent.ask("file", "sync", f"{folder}/all", "--once", check=False).stderr
     assert "no token is sent" in agent.ask("token", "revoke", (folder / "token").read_text(), "--token-file", "/dev/null").stderr
     assert "revoked" in agent.ask("kv", "put", "app/a", "2", check=False).stderr, "not even root gets more by a revocation"
@@ -170,6 +172,11 @@ def test_a_file_that_cannot_be_used_stays_and_gives_no_access(cluster):
         assert not works(agent, token) and file.read_text() == text
 
 
+def test_doubtful_permissions_get_a_warning(cluster):
+    warnings = start(cluster, ROLE + 'read = ["kv:app/a", "kv:/db/*", "kv:web/*"]\n').ask("reload").stderr
+    assert "no exceptions" in warnings and '"kv:/db/*" is taken letter by letter' in warnings and "web" not in warnings
+
+
 def test_a_health_check_cannot_create_a_token(cluster):
     agent = start(cluster, '[[access_role]]\nname = "app"\nwrite = ["*"]\n')
     assert send(agent, create(agent), "/v1/tokens", method="POST", body='{"role":"app"}').getresponse().status == 403
@@ -177,6 +184,7 @@ def test_a_health_check_cannot_create_a_token(cluster):
 
 @pytest.mark.parametrize(("permission", "cause"), [
     ("services:web", "is not a permission"), ("kv", "has no name"), ("agent:n1", "takes no name"), ("members", "can only be read"),
+    ("service:web.service.consul", "matches no service"),
     ("kv:a/*/b", "only a * at the end"), ("kv:a, kv:b", "has a comma"), ("kv:_files/a", '"file:a"'), ("query:_serf*", "hearsay itself")])
 def test_a_permission_that_cannot_mean_what_it_says_is_refused(tmp_path, permission, cause):
     (tmp_path / "agent.toml").write_text(f'[[access_role]]\nname = "a"\nwrite = ["{permission}"]\n')

@@ -63,7 +63,7 @@ bool Access::is_token(std::string_view text) const {
 }
 
 Access Access::with_roles(std::vector<Role> roles, std::map<std::string, std::string> created,
-                          std::uint64_t& refusals) const {
+                          Refusals& refusals) const {
   Access out = *this;
   out.roles_ = std::move(roles);
   out.created_ = std::move(created);

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/access/refusals.h"
 #include "agent/access/role.h"
 #include "hearsay/result.h"
 #include "http/message.h"
@@ -29,8 +30,7 @@ class Access {
   static Result<Access> open_again(const AgentConfig& config);
 
   // `created`: the role of each created token, by its hash. `refusals` must outlive all copies.
-  Access with_roles(std::vector<Role> roles, std::map<std::string, std::string> created,
-                    std::uint64_t& refusals) const;
+  Access with_roles(std::vector<Role> roles, std::map<std::string, std::string> created, Refusals& refusals) const;
 
   // http::Exchange::user. It is only called if necessary.
   using FindUser = std::function<std::optional<unsigned>()>;
@@ -40,8 +40,8 @@ class Access {
   // None: the caller has all that is needed.
   std::optional<http::Response> refuses(const Needs& needs, const http::Request& request,
                                         const FindUser& find_user) const;
-  void count_refusal() const {
-    if (refusals_ != nullptr) ++*refusals_;
+  void note_refusal(const std::string& cause) const {
+    if (refusals_ != nullptr) refusals_->add(roles_.empty() ? "" : cause);
   }
 
   // Errors of both: refused, for a created token that is not valid. Its caller does not fall back to the rights of
@@ -61,7 +61,7 @@ class Access {
 
   std::vector<Role> roles_;
   std::map<std::string, std::string> created_;
-  std::uint64_t* refusals_ = nullptr;
+  Refusals* refusals_ = nullptr;
   std::string read_token_;  // empty: there is none
   std::string write_token_;
 };

@@ -82,6 +82,9 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   }
   if (name.find_first_of("*?{[|^$") != std::string::npos)
     return wrong("is not a name or a prefix", "only a * at the end stands for any text");
+  if (scope.resource == Resource::service &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos)
+    return wrong("matches no service", "their names have only letters, digits, - and _");
   if (const Scope behind = scopes_behind(mode, scope).front(); behind != scope)
     return wrong("is used by hearsay itself", "writing there needs \"" + scope_text(behind) + "\"");
   return scope;
@@ -115,12 +118,17 @@ std::optional<Error> Grants::refusal(const Needs& needs) const {
     };
     if (!missing || std::ranges::any_of(need.other_names, will_do)) continue;
     const std::string mode = name_of(need.mode);
+    std::vector<Scope> similar = write;
+    if (need.mode == Mode::read) similar.insert(similar.end(), read.begin(), read.end());
+    std::erase_if(similar, [&](const Scope& one) { return one.resource != missing->resource; });
+    const std::string instead =
+        similar.empty() ? "" : "it may " + mode + " " + base::listed(scope_texts(similar)) + "; for more, ";
     return Error{Errc::refused,
                  (roles.size() == 1 ? "the role " : "the roles ") + base::listed(roles) + " may not " + mode + " " +
                      base::in_quotes(scope_text(*missing)),
                  missing->resource == Resource::everything
                      ? "this needs the permission to " + mode + " everything, which root has on the agent's machine"
-                     : "add that to `" + mode + "` of its [[access_role]], and run `hearsay reload`"};
+                     : instead + "add that to `" + mode + "` of its [[access_role]], and run `hearsay reload`"};
   }
   return std::nullopt;
 }

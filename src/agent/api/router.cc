@@ -70,7 +70,7 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
   Needs needs = access.needs_of(route.permission.mode, head, user, in_detail);
   http::Guard guard = [this, needs = std::move(needs), head = std::move(head)](const auto& find_user) {
     auto refusal = access.refuses(needs, head, find_user);
-    if (refusal) access.count_refusal();
+    if (refusal) access.note_refusal(http::error_of(*refusal).cause);
     return refusal;
   };
   if (auto refusal = guard(user)) {

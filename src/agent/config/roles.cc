@@ -61,6 +61,24 @@ void read_token_files(Role& role, const settings::Input& in) {
   }
 }
 
+void warn_of_doubts(const Role& role, const settings::Input& in) {
+  const auto warn = [&](const Scope& scope, const char* what) {
+    in.warn("role " + role.name + ": " + settings::toml_text(scope_text(scope)) + what);
+  };
+  for (const Scope& scope : role.read) {
+    if (!Grants{.write = role.write}.refusal({Need{Mode::read, scope}}))
+      warn(scope, " in `read` has no effect: `write` covers it, and there are no exceptions");
+  }
+  for (const auto* scopes : {&role.read, &role.write}) {
+    for (const Scope& scope : *scopes) {
+      const std::string& name = scope.name;
+      if (name.starts_with('/') || name.ends_with("/.") || name.ends_with(":read") || name.ends_with(":write") ||
+          name.find_first_of(" +") != std::string::npos)
+        warn(scope, " is taken letter by letter, up to a * at its end; permissions look like kv:app/*");
+    }
+  }
+}
+
 struct RoleForm {
   static constexpr std::string_view kNoun = "role";
   Role role;
@@ -106,6 +124,7 @@ struct RoleForm {
         (mode == Mode::read ? role.read : role.write).push_back(*scope);
       }
     }
+    warn_of_doubts(role, in);
     find_users(role, in);
     read_token_files(role, in);
     roles.push_back(std::move(role));

@@ -91,6 +91,13 @@ void check_api_settings(Loaded& loaded, WallTime now) {
         "the tokens of HTTP do not guard serf_rpc, where every user of this machine can do everything: set "
         "serf_rpc_auth");
   }
+  for (const Role& role : config.roles) {
+    for (const std::string& file : {config.http_read_token_file, config.http_write_token_file}) {
+      if (std::ranges::count(role.token_files, file) > 0)
+        loaded.refuse("access_role", file + " is the read or write token, and cannot have the role " + role.name,
+                      "give the role a token of its own");
+    }
+  }
   const auto limits_reading = [](const Role& role) { return !role.read.empty() && role.read.front() != Scope{}; };
   if (config.http_read_token_file.empty() && std::ranges::any_of(config.roles, limits_reading)) {
     loaded.warnings.emplace_back(

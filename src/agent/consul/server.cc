@@ -183,11 +183,12 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply,
     const auto refusal = access.refuses(needs, head, find_user);
     if (!refusal) return std::nullopt;
     ++counted.denied;
-    access.count_refusal();
     Error error = http::error_of(*refusal);
+    access.note_refusal(error.cause);
     if (const auto grants = access.grants_of(head, find_user); grants && grants->roles.empty()) {
       error.cure = std::string("send the token of ") +
-                   (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") + " as X-Consul-Token";
+                   (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") +
+                   " as X-Consul-Token, or that of a role";
     }
     return text_answer(403, "Permission denied: " + error.cause + "; " + error.cure);
   };
