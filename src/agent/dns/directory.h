@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/dns/service_records.h"
+#include "agent/dns/instance_records.h"
 #include "dns/message.h"
 #include "hearsay/member.h"
 

@@ -153,9 +153,9 @@ bool Engine::on_connection(int fd, ByteView first) {
 
 void Engine::reconcile_soon() {
   is_stale_ = true;
-  if (std::exchange(looks_, true)) return;
-  look_timer_.expires_after(std::max(next_view_ - context_.now(), Duration{}));
-  look_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+  if (std::exchange(is_reconciling_, true)) return;
+  reconcile_timer_.expires_after(std::max(next_view_ - context_.now(), Duration{}));
+  reconcile_timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled) reconcile();
   });
 }
@@ -178,7 +178,7 @@ void Engine::reconcile() {
 
 void Engine::on_view(files::View view, engine::Secrets secrets) {
   const Time now = context_.now();
-  looks_ = false;
+  is_reconciling_ = false;
   next_view_ = now + kViewPause + kViewPausePerMember * std::ssize(view.members);
   if (is_stale_) reconcile_soon();
   if (std::ranges::none_of(view.members, [](const auto& one) { return one.member.is_self; })) return;

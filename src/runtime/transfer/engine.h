@@ -78,13 +78,13 @@ class Engine final : public host::Companion, public std::enable_shared_from_this
   asio::io_context loop_{1};
   Context context_{loop_};
   std::optional<Copies> copies_;
-  asio::steady_timer look_timer_{loop_};
+  asio::steady_timer reconcile_timer_{loop_};
   asio::steady_timer tick_timer_{loop_};
   Workers workers_;
   std::thread thread_;
   net::Fd stopping_;
   std::atomic<bool> has_files_ = false;
-  bool looks_ = false;
+  bool is_reconciling_ = false;
   bool is_stale_ = false;
   bool ticks_soon_ = false;
   Time next_view_{};

@@ -1,4 +1,4 @@
-#include "agent/dns/service_records.h"
+#include "agent/dns/instance_records.h"
 
 #include <algorithm>
 #include <map>
