@@ -45,6 +45,8 @@ def test_commands_work_within_a_role_and_name_what_is_missing(cluster, monkeypat
                     f"file put {folder}/large --as app/large --wait all", f"file sync {folder}/files --prefix app --once"):
         agent.ask(*command.split())
     assert (folder / "files/large").read_bytes() == (folder / "large").read_bytes()
+    assert "refused a request" not in agent.log_text()
+    assert "waiting: the role" in agent.ask("leader", "jobs", "--wait", "--timeout", "0s", check=False).stderr
     assert agent.json("kv", "get", "one")["value"] == "1"
     assert agent.json("token", "show") == {"change": False, "roles": ["app"], "read": [], "write": ["kv:app/*", "kv:one", "file:app/*"],
                                            "token_id": (folder / "token").read_text()[5:13]}

@@ -68,9 +68,10 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
   head.fields = request.fields;
   const auto user = [&] { return reply->user(); };
   Needs needs = access.needs_of(route.permission.mode, head, user, in_detail);
-  http::Guard guard = [this, needs = std::move(needs), head = std::move(head)](const auto& find_user) {
+  http::Guard guard = [this, &route, needs = std::move(needs), head = std::move(head)](const auto& find_user) {
     auto refusal = access.refuses(needs, head, find_user);
-    if (refusal) access.note_refusal(http::error_of(*refusal).cause);
+    if (refusal)
+      access.note_refusal(head.method + " " + std::string(route.path) + ": " + http::error_of(*refusal).cause);
     return refusal;
   };
   if (auto refusal = guard(user)) {

@@ -184,7 +184,7 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply,
     if (!refusal) return std::nullopt;
     ++counted.denied;
     Error error = http::error_of(*refusal);
-    access.note_refusal(error.cause);
+    access.note_refusal("Consul's API: " + error.cause);
     if (const auto grants = access.grants_of(head, find_user); grants && grants->roles.empty()) {
       error.cure = std::string("send the token of ") +
                    (head.method == "GET" ? "http_read_token_file" : "http_write_token_file") +

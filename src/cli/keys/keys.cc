@@ -227,7 +227,7 @@ void print_rotation(Terminal& terminal, const ApiClient& client, const api::Keys
 int rotate(const KeysOptions& options, const ApiClient& client, Terminal& terminal) {
   const auto before = list_keys(client);
   if (!before) return report(terminal, "keys", before.error());
-  if (!before->rotation_unfinished) {
+  if (!before->rotation_unfinished.has_value()) {
     return report(
         terminal, "keys rotate",
         {Errc::wrong_state, "this agent runs hearsay 0.3 or older, which leaves the steps to its own command",

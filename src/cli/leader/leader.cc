@@ -146,8 +146,11 @@ int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& 
     return wrong_usage(terminal, "leader", "\"" + options.timeout + "\" is not a valid timeout",
                        "write for example --timeout 30s");
   const auto end = steady_clock::now() + *timeout;
-  for (;;) {
+  for (bool was_refused = false;;) {
     const auto answer = client.call(api::kGetLeader, {options.name});
+    if (!answer && answer.error().code == Errc::refused && !std::exchange(was_refused, true) &&
+        (options.wait || !options.other_than.empty()))
+      terminal.err("waiting: " + printable(answer.error().cause) + "\n");
     const bool found = answer && answer->leads && answer->latest.address != options.other_than;
     if (found || !(options.wait || !options.other_than.empty()) || steady_clock::now() >= end) {
       if (answer && options.json) print_json(terminal, answer->json);

@@ -121,6 +121,10 @@ void DirSync::publish_refusal(const std::optional<std::string>& why) {
     is_refusal_known_ = true;
     change.set[key] = own + why->substr(0, 200);
   } else {
+    // A role that cannot have published it must not fill the log with refusals.
+    const auto access = client->call(api::kGetAccess);
+    const auto is_state = [](const std::string& scope) { return scope.starts_with("state:"); };
+    if (access && !access->change && std::ranges::none_of(access->write, is_state)) return;
     // It may be that of another directory on this machine.
     const auto published = client->call(api::kListStates, {{key}});
     const auto self = client->call(api::kGetInfo);

@@ -63,7 +63,7 @@ bool ClientRoles::admit(const rpc::Client& client, const rpc::Request& request, 
   const auto error =
       caller == callers_.end() ? std::nullopt : caller->second.grants.refusal(needs_of_command(request, streams));
   if (!error) return true;
-  access_.note_refusal(error->cause);
+  access_.note_refusal("Serf's RPC: " + error->cause);
   client->respond("Permission denied: " + describe(*error), empty_answer(request));
   return false;
 }
