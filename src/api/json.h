@@ -27,13 +27,13 @@ std::string serialize(const T& value) {
 }
 template <class T>
 T from_json(const boost::json::value& json) {
-  T value;
+  T value{};
   read_json(json, kShape<T>, &value);
   return value;
 }
 template <class T>
 T parse(std::string_view text) {
-  T value;
+  T value{};
   read_text(text, kShape<T>, &value);
   return value;
 }
