@@ -297,7 +297,7 @@ typedef enum hearsay_kind {
   // A member changed: `name` and `member`. `what` is "joined", "left", "failed", "suspected", "refuted", "updated",
   // "restarted" or another word of MemberChange::What (notice.h). `value` has the reason.
   HEARSAY_MEMBER = 1,
-  HEARSAY_EVENT = 2,  // `name`, and the payload in `value`
+  HEARSAY_EVENT = 2,  // `name`, and the payload in `value`; with identities, `what` is its sender
   HEARSAY_STATE = 4,  // the member `name` has changed its published values
   // The key `name` has this `value`; NULL: it was deleted. `what` is "present" for the entries that were there when
   // the watch was opened, then "put" or "deleted".

@@ -289,6 +289,8 @@ struct Config {
   // speaks with all members. Up to 32 letters, digits, '-', '_' and '.'. Only with the swim protocol.
   std::string zone{};
   ZonesConfig zones{};
+  // A node without an identity gets one with this invitation (identity.h), and hears nobody until then. "": none.
+  std::string invitation{};
 
   // The defaults of a profile. Name and advertise must still be set.
   static Config of(Profile profile);

@@ -83,6 +83,7 @@ struct UserEvent {
   bool late = false;  // a later event was delivered before; only with EventsConfig::order_window
   // Only in the answer to ReadEvents: it is older than this node's join, so the application did not get it.
   bool skipped = false;
+  std::string from{};  // the member that has signed it; only in a cluster with identities
   bool operator==(const UserEvent&) const = default;
 };
 

@@ -29,6 +29,8 @@
 #include "hearsay/config.h"
 #include "hearsay/counters.h"
 #include "hearsay/heartbeat.h"
+#include "hearsay/identity.h"
+#include "hearsay/identity_driver.h"
 #include "hearsay/ids.h"
 #include "hearsay/member.h"
 #include "hearsay/notice.h"
@@ -82,6 +84,10 @@ struct Resources {
   // that are not heard within CrashConfig::pause_max count as failed, unless a peer that was not restarted knows
   // better.
   std::span<const FormerMember> former{};
+  // Null: the node cannot have an identity. Otherwise the driver answers SaveIdentity, and passes `aead` and
+  // `nonces`. The node's private keys come from `nonces`.
+  const IdentityCrypto* identity = nullptr;
+  std::optional<Bytes> saved_identity{};
 };
 
 // Why a datagram or a connection did not arrive. When a process has ended, its kernel refuses. When the machine is

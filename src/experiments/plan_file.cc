@@ -34,6 +34,8 @@ const std::vector<Key>& keys() {
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.zoned); }},
       {"cluster.data_dirs", "true or false",
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.data_dirs); }},
+      {"cluster.identities", "true or false",
+       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.identities); }},
       {"cluster.disk_delay", kDurationKind,
        [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.disk_delay); }},
       {"cluster.voters", kCountKind,

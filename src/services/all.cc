@@ -4,6 +4,7 @@
 #include "services/catalogue/catalogue.h"
 #include "services/coordinates/coordinates.h"
 #include "services/events/events.h"
+#include "services/identity/service.h"
 #include "services/kv/service.h"
 #include "services/leader/leader.h"
 #include "services/queries/queries.h"
@@ -71,6 +72,10 @@ constexpr Entry kAll[] = {
         "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
+    entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,
+          JoinByInvitation, Certify, Revoke, WatchIdentityChange, ReadIdentities, ReadIdentityFile, IdentitySaved,
+          identity::UnknownDigest, identity::StartIdentities>(
+        "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
 };
 
 }  // namespace

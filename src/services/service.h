@@ -95,6 +95,8 @@ class Service {
   // A zone is cut off, or back (MemberTable::is_unreachable). There are no outcomes for its members.
   virtual void on_zone_changed(Context& /*context*/) {}
 
+  // Identities are required now, or a certificate or revocation has come (Context::keys).
+  virtual void on_identities_changed(Context& /*context*/) {}
   // As for every component (component/context.h).
   virtual void on_time(Context& /*context*/) {}
   virtual Time next_deadline() const { return kNever; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/component/subject.h"
+#include "services/identity/service.h"
 
 namespace hearsay::services {
 
@@ -154,6 +155,19 @@ void Services::compare_with(Context& context, MemberId peer) {
 void Services::on_zone_changed(Context& context) {
   for (std::size_t i = 0; i < slots_.size(); ++i)
     let(context, i, [&](Service& service) { service.on_zone_changed(context); });
+}
+
+trust::Keys* Services::open_identity(const Config& config, const Resources& resources) {
+  for (const Slot& slot : slots_) {
+    if (auto* service = dynamic_cast<identity::IdentityService*>(slot.service.get()))
+      return service->open(config, resources);
+  }
+  return nullptr;
+}
+
+void Services::on_identities_changed(Context& context) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.on_identities_changed(context); });
 }
 
 void Services::on_time(Context& context) {

@@ -44,6 +44,9 @@ class Services final : public ServiceRegistry {
   void on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how);
   void compare_with(Context& context, MemberId peer);
   void on_zone_changed(Context& context);
+  // Loads this node's identity. Null: it cannot have one.
+  trust::Keys* open_identity(const Config& config, const Resources& resources);
+  void on_identities_changed(Context& context);
   void on_outcome(Context& context, const component::Outcome& outcome);
   void on_probe(Context& context, const component::ProbeReport& report);
   component::AckPayload ack_payload() const { return in_acks_; }

@@ -12,7 +12,7 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
   for (Place place = 0; place < nodes_in_all(plan); ++place)
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
   for (const auto make : {removal_feature, reload_feature, query_feature, health_feature, election_feature,
-                          file_feature, key_feature, event_feature, kv_feature}) {
+                          file_feature, key_feature, event_feature, kv_feature, identity_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);
@@ -33,6 +33,8 @@ void Agents::before_start(Place place, Config& config, Resources& resources) {
   config.contact.seeds.insert(config.contact.seeds.end(), contacts.begin(), contacts.end());
   agent.config = config;
   resources.former = agent.keeper->former();
+  if (plan_.identities) resources.identity = &crypto_;
+  resources.saved_identity = directory.identity;
 }
 
 void Agents::after_start(Place place) {

@@ -15,6 +15,7 @@
 #include "sim/plan.h"
 #include "sim/simulated_cluster.h"
 #include "sim/simulated_disk.h"
+#include "sim/toy_identity.h"
 
 namespace hearsay::sim {
 
@@ -101,6 +102,7 @@ class Agents final : public SimulatedCluster::Driver {
   SimulatedCluster& cluster_;
   std::function<bool(Place)> runs_;
   base::Rng rng_;
+  ToyIdentity crypto_;
   std::optional<Duration> zero_;
   std::deque<Agent> agents_;  // by place
   std::vector<std::unique_ptr<Feature>> features_;

@@ -26,12 +26,17 @@ std::string zone_of(const ClusterPlan& plan, Place place) {
   return {};
 }
 
+bool can_have_identities(const ClusterPlan& plan) {
+  return plan.config.family == Family::swim && !plan.joined && !has_fault(plan, Fault::What::keys) &&
+         !has_fault(plan, Fault::What::join_storm);
+}
+
 bool has_fault(const ClusterPlan& plan, Fault::What what) {
   return std::ranges::find(plan.faults, what, &Fault::what) != plan.faults.end();
 }
 
 bool has_data_dirs(const ClusterPlan& plan) {
-  return plan.data_dirs || plan.voters > 0 || plan.services > 0 ||
+  return plan.data_dirs || plan.identities || plan.voters > 0 || plan.services > 0 ||
          std::ranges::any_of(plan.faults, needs_data_dirs, &Fault::what);
 }
 
@@ -60,6 +65,9 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
   if (plan.duration <= Duration{}) complain("cluster.for", "it is no time", "choose for example 60s");
   if (plan.settle_max <= Duration{}) complain("cluster.settle_max", "it is no time", "choose for example 2m");
   if (plan.patience < Duration{}) complain("cluster.patience", "it is negative", "choose for example 30s");
+  if (plan.identities && !can_have_identities(plan))
+    complain("cluster.identities", "identities need the swim family, and nodes that all join at the start",
+             "leave out joined, join storms and changes of keys");
   if (plan.voters == 2 || plan.voters > std::min(kVotersMax, plan.nodes)) {
     complain(
         "cluster.voters",

@@ -44,9 +44,12 @@ struct ClusterPlan {
   Duration disk_delay = std::chrono::milliseconds(5);  // the average time of a write to a data directory
   std::size_t voters = 0;                              // the first nodes elect one of themselves
   std::size_t services = 0;                            // the first nodes offer an instance of one service
+  bool identities = false;                             // the nodes adopt identities once all have joined
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);
+// Nobody invites later nodes, and there is no shared key to change.
+bool can_have_identities(const ClusterPlan& plan);
 // Config::zone of this node.
 std::string zone_of(const ClusterPlan& plan, Place place);
 // Some fault writes the shared configuration, so all nodes keep it on disk.

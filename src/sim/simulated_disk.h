@@ -24,6 +24,7 @@ struct DataDirectory {
   std::optional<saving::SavedKeys> keys;
   KvDisk kv;
   std::optional<KeptVote> vote;
+  std::optional<Bytes> identity;
 };
 
 class SimulatedDisk {

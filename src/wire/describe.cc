@@ -97,6 +97,10 @@ const char* word_of(Type type) {
       return "crc";
     case Type::error:
       return "error";
+    case Type::pair_sealed:
+      return "pair-sealed";
+    case Type::clear:
+      return "clear";
     case Type::label:
       return "label";
   }

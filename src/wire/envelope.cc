@@ -89,7 +89,16 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
   ByteView packet = datagram.subspan(label->bytes);
   if (packet.empty()) return Failure(Fault::truncated);
 
-  if (!envelope.keyring.empty()) {
+  if (envelope.pairs != nullptr && packet[0] == static_cast<std::uint8_t>(Type::pair_sealed)) {
+    const auto sealer = open_for_pair(*envelope.aead, *envelope.pairs, packet, out.plain);
+    if (!sealer) return Failure(sealer.error());
+    out.sealed = true;
+    out.key = 0;
+    out.sealer = *sealer;
+    packet = out.plain;
+  } else if (envelope.pairs_only) {
+    return Failure(Fault::not_opened);
+  } else if (!envelope.keyring.empty()) {
     const auto opened = open_sealed(envelope, packet, as_bytes(envelope.label), out.plain);
     if (opened) {
       out.sealed = true;
@@ -129,13 +138,16 @@ ByteView make_compound(std::span<const ByteView> messages, Bytes& out) {
 }  // namespace
 
 std::size_t Envelope::datagram_room(std::size_t packet_bytes) const {
-  const std::size_t taken = (label.empty() ? 0 : 2 + label.size()) + (seals() ? kSealBytes : 0);
+  const std::size_t taken = (label.empty() ? 0 : 2 + label.size()) + (pairs_only ? kPairSealBytes
+                                                                      : seals()  ? kSealBytes
+                                                                                 : 0);
   return packet_bytes - std::min(packet_bytes, taken);
 }
 
 Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedDatagram& out) {
   out.messages.clear();
   out.sealed = false;
+  out.sealer = {};
   out.faulty_parts = 0;
   out.inflated_used = 0;
   auto result = open_packet(envelope, datagram, out);
@@ -144,7 +156,8 @@ Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedD
 }
 
 bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages, bool compress, bool with_crc,
-                   SealScratch& scratch, Bytes& out) {
+                   SealScratch& scratch, Bytes& out, const Seal& seal) {
+  if (envelope.pairs_only && seal.pair_key.empty()) return false;
   CHECK(!messages.empty() && messages.size() <= kCompoundPartsMax);
   ByteView payload = messages.size() == 1 ? messages[0] : make_compound(messages, scratch.compound);
   if (compress) {
@@ -154,6 +167,7 @@ bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages,
 
   const std::size_t before = out.size();
   write_label(envelope, out);
+  if (!seal.pair_key.empty()) return seal_for_pair(*envelope.aead, *envelope.nonces, seal, payload, out);
   const std::size_t begin = out.size();
   if (envelope.seals()) begin_seal(envelope, out);
   ByteWriter writer(out);

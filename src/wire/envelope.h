@@ -48,6 +48,31 @@ class Keyring {
   std::vector<Bytes> keys_;
 };
 
+// With identities, a frame also has a hint at its sender and the digest of that one's records.
+inline constexpr std::size_t kPairSealBytes = kSealBytes + 8;
+
+// The keys that this node shares with single members.
+class PairKeys {
+ public:
+  virtual ~PairKeys() = default;
+  // The first member after this one whose ID begins with the hint, and the key of its frames. ID 0: none.
+  virtual std::pair<std::uint64_t, ByteView> next_sender(std::uint32_t hint, std::uint64_t after) = 0;
+};
+
+// How one frame is sealed. By default, with the keyring.
+struct Seal {
+  ByteView pair_key{};
+  std::uint32_t hint = 0;
+  std::uint32_t digest = 0;
+  bool clear = false;  // only on streams
+};
+
+// Who has sealed a frame with a pair key.
+struct Sealer {
+  std::uint64_t id = 0;  // 0: it is another kind of frame
+  std::uint32_t digest = 0;
+};
+
 // How this node encrypts and decrypts. It lives as long as the node.
 struct Envelope {
   std::string label;  // "" for none
@@ -61,6 +86,9 @@ struct Envelope {
   InflationBudget* inflation = nullptr;  // null: only the size of each message is bounded
   std::uint32_t stream_bytes_max = 20u << 20;
 
+  PairKeys* pairs = nullptr;
+  bool pairs_only = false;  // neither the keyring nor plaintext is used
+
   bool seals() const { return !keyring.empty() && verify_outgoing; }
   // What a datagram of `packet_bytes` can hold besides label and encryption.
   std::size_t datagram_room(std::size_t packet_bytes) const;
@@ -73,6 +101,7 @@ struct OpenedDatagram {
   std::vector<ByteView> messages;  // into the datagram or into `plain` / `inflated`
   bool sealed = false;             // it was encrypted and authentic
   std::size_t key = 0;             // ... with the key of this number
+  Sealer sealer;
   // Parts that could not be unwrapped while others could (a truncated compound).
   std::uint32_t faulty_parts = 0;
 
@@ -89,13 +118,13 @@ Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedD
 // Wraps messages into one datagram and appends it to `out`: as a compound if there is more than one, compressed if
 // `compress` and smaller, with a checksum if `with_crc` (the receiver's pmax >= 5), encrypted and labelled as the
 // envelope says. REQUIRES: 1 .. kCompoundPartsMax messages, each at most 65535 bytes. Returns false if encryption
-// failed; then `out` is unchanged.
+// failed.
 struct SealScratch {
   Bytes compound;
   Bytes packed;
 };
 bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages, bool compress, bool with_crc,
-                   SealScratch& scratch, Bytes& out);
+                   SealScratch& scratch, Bytes& out, const Seal& seal = {});
 
 // ---- streams ----
 
@@ -112,18 +141,23 @@ class StreamOpener {
   // A stream carries one message in each direction: the bytes after it are dropped. Errors are final.
   Decoded<ByteView> feed(const Envelope& envelope, ByteView arrived);
   bool sealed() const { return sealed_; }
+  bool is_clear() const { return clear_; }
+  const Sealer& sealer() const { return sealer_; }
   // The number of the key that opened it. REQUIRES: sealed()
   std::size_t key() const { return key_; }
   std::size_t buffered_bytes() const { return raw_.size() + plain_.size() + inflated_.size(); }
 
  private:
   Decoded<ByteView> advance(const Envelope& envelope);
+  Decoded<void> open(const Envelope& envelope, ByteView head, ByteView frame);
   Decoded<ByteView> whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max);
 
   bool from_dialer_;
   bool label_seen_ = false;
   bool sealed_ = false;
   bool done_ = false;
+  bool clear_ = false;
+  Sealer sealer_;
   std::size_t key_ = 0;
   std::optional<Fault> fault_;
   std::size_t label_bytes_ = 0;
@@ -136,6 +170,7 @@ class StreamOpener {
 // Wraps one inner message for a stream and appends it to `out`: compressed if the envelope says so and it
 // is not yet, and encrypted likewise. `to_acceptor`: we opened the stream, so the label header
 // comes first. Returns false if encryption failed.
-bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out);
+bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out,
+                 const Seal& seal = {});
 
 }  // namespace hearsay::wire

@@ -51,10 +51,11 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
   if (inner.empty()) return ByteView();
 
   if (inner[0] != static_cast<std::uint8_t>(Type::encrypted)) {
-    if (!envelope.keyring.empty() && envelope.verify_incoming) return Failure(Fault::plaintext);
+    if (envelope.pairs_only || (!envelope.keyring.empty() && envelope.verify_incoming))
+      return Failure(Fault::plaintext);
     return whole_message(envelope, inner, envelope.stream_bytes_max);
   }
-  if (envelope.keyring.empty()) return Failure(Fault::not_opened);
+  if (envelope.keyring.empty() && envelope.pairs == nullptr) return Failure(Fault::not_opened);
   base::ByteReader in(inner.subspan(1));
   const auto length = in.u32();
   if (!length) return ByteView();
@@ -62,15 +63,30 @@ Decoded<ByteView> StreamOpener::advance(const Envelope& envelope) {
   if (*length < kSealedBytesMin) return Failure(Fault::malformed);
   const auto frame = in.raw(*length);
   if (!frame) return ByteView();
-  const Bytes associated = associated_data(envelope, inner.first(kFrameHeadBytes));
-  const auto opened = open_sealed(envelope, *frame, associated, plain_);
-  if (!opened) return Failure(opened.error());
-  key_ = *opened;
-  sealed_ = true;
+  if (const auto opened = open(envelope, inner.first(kFrameHeadBytes), *frame); !opened)
+    return Failure(opened.error());
+  sealed_ = !clear_;
   raw_ = Bytes();
   auto message = whole_message(envelope, plain_, envelope.stream_bytes_max);
   if (message && message->empty()) return Failure(Fault::truncated);
   return message;
+}
+
+Decoded<void> StreamOpener::open(const Envelope& envelope, ByteView head, ByteView frame) {
+  const auto type = static_cast<Type>(frame[0]);
+  if (type == Type::clear && static_cast<Type>(frame[1]) == Type::user) {
+    clear_ = true;
+    plain_ = to_bytes(frame.subspan(1));
+    return {};
+  }
+  if (type == Type::pair_sealed && envelope.pairs != nullptr)
+    return open_for_pair(*envelope.aead, *envelope.pairs, frame, plain_).map([this](Sealer sealer) {
+      sealer_ = sealer;
+    });
+  if (envelope.pairs_only) return Failure(Fault::not_opened);
+  return open_sealed(envelope, frame, associated_data(envelope, head), plain_).map([this](std::size_t key) {
+    key_ = key;
+  });
 }
 
 Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView message, std::size_t bytes_max) {
@@ -93,15 +109,26 @@ Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView
   return message;
 }
 
-bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out) {
+bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out,
+                 const Seal& seal) {
+  if (envelope.pairs_only && seal.pair_key.empty() && !seal.clear) return false;
   ByteView payload = message;
-  if (envelope.compression && (message.empty() || message[0] != static_cast<std::uint8_t>(Type::compressed))) {
+  if (envelope.compression && !seal.clear &&
+      (message.empty() || message[0] != static_cast<std::uint8_t>(Type::compressed))) {
     payload = compress_message(message, scratch);
     if (payload.size() >= message.size()) payload = message;  // LZW makes compressed data a third larger
   }
   const std::size_t before = out.size();
   if (to_acceptor) write_label(envelope, out);
   ByteWriter writer(out);
+  if (seal.clear || !seal.pair_key.empty()) {
+    writer.u8(static_cast<std::uint8_t>(Type::encrypted));
+    writer.u32(static_cast<std::uint32_t>((seal.clear ? 1 : kPairSealBytes) + payload.size()));
+    if (!seal.clear) return seal_for_pair(*envelope.aead, *envelope.nonces, seal, payload, out);
+    writer.u8(static_cast<std::uint8_t>(Type::clear));
+    writer.raw(payload);
+    return true;
+  }
   if (!envelope.seals()) {
     writer.raw(payload);
     return true;

@@ -72,6 +72,7 @@ struct KvRecord {
 std::size_t encoded_bytes(const KvRecord& record);
 
 // 49: a rumor with one write. The time of its writer's last write u64 (0: this is the first), count u32, entries.
+// In clusters with identities, the proof of all this follows.
 struct KvNews {
   std::uint64_t before = 0;
   std::vector<KvRecord> records;

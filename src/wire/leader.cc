@@ -1,6 +1,7 @@
 #include "wire/leader.h"
 
 #include "wire/checked_reader.h"
+#include "wire/identity.h"
 
 namespace hearsay::wire {
 
@@ -8,6 +9,7 @@ namespace {
 
 constexpr std::uint8_t kResigned = 1;
 constexpr std::uint8_t kLapsed = 2;
+constexpr std::uint8_t kWithProof = 4;
 constexpr std::size_t kLeadBytesMin = 1 + 1 + 8 + 4 + 1 + 1 + 1 + 1 + 1;
 
 Lead read_lead(CheckedReader& in) {
@@ -20,6 +22,7 @@ Lead read_lead(CheckedReader& in) {
   lead.state = (flags & kLapsed) != 0 ? Lead::State::lapsed : Lead::State::leads;
   lead.address = as_text(in.raw(in.u8()));
   lead.member = in.name();
+  if ((flags & kWithProof) != 0) lead.proof = as_text(in.raw(kProofBytes));
   in.require(!fault_of_leader_name(lead.name) && !fault_of_leader_address(lead.address), Fault::malformed);
   in.require(lead.epoch > 0 && lead.epoch <= kEpochMax, Fault::malformed);
   in.require(lead.version <= Lead::kVersionMax, Fault::malformed);
@@ -41,10 +44,11 @@ void encode(ByteWriter& out, const LeaderNews& message) {
     write_name(out, lead.name);
     out.u64(lead.epoch);
     out.u32(lead.version);
-    out.u8(static_cast<std::uint8_t>((lead.resigned ? kResigned : 0) |
+    out.u8(static_cast<std::uint8_t>((lead.resigned ? kResigned : 0) | (lead.proof.empty() ? 0 : kWithProof) |
                                      (lead.state == Lead::State::lapsed ? kLapsed : 0)));
     write_name(out, lead.address);
     write_name(out, lead.member);
+    out.raw(lead.proof);
   }
 }
 

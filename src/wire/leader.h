@@ -24,6 +24,7 @@ struct Lead {
   std::string_view address{};
   std::string_view member{};  // the source of this information
   std::string_view name{};
+  std::string_view proof{};  // by `member`; only in clusters with identities
   auto operator<=>(const Lead&) const = default;
 };
 
@@ -36,7 +37,7 @@ struct LeaderView {
 
 // 42: a rumor about one leader; or, on a stream, all that the sender knows, answered with the same. count u16,
 // then for each: name (all texts have their length u8 first), epoch u64, version u32, flags u8 (1: resigned, 2:
-// lapsed), address, member.
+// lapsed, 4: with a proof), address, member, proof.
 struct LeaderNews {
   // Twice what a node accepts from its application, because two nodes may reach the limit at the same time.
   static constexpr std::size_t kLeadsMax = 2 * kLeadersMax;

@@ -37,6 +37,8 @@ enum class Type : std::uint8_t {
   // Our own, only in datagrams for nodes with the feature kReadsShortProbes.
   short_ping = 0xe1,
   short_ack = 0xe2,
+  pair_sealed = 0xe3,  // in place of an encryption version: sealed with the key of two members
+  clear = 0xe4,        // likewise, on streams: not sealed, because the two have no key yet
   label = 244,
 };
 
@@ -185,6 +187,7 @@ struct JoinIntent {
 struct SerfUserEvent {
   std::string_view name;
   ByteView payload;
+  ByteView proof{};  // as in UserEvent
 };
 struct SerfEvents {  // LTime, Events; `present` is false for the nil slots that Serf sends
   LamportTime time;
@@ -211,6 +214,7 @@ struct UserEvent {
   std::string_view name;
   ByteView payload;
   bool coalesce = false;
+  ByteView proof{};  // Proof: only in clusters with identities (identity.h)
 };
 
 // 4: a query. LTime, ID, Addr, Port, SourceNode, Filters, Flags, RelayFactor, Timeout, Name, Payload. Serf 0.8 has
@@ -227,6 +231,7 @@ struct Query {
   std::int64_t timeout_ns = 0;
   std::string_view name;
   ByteView payload;
+  ByteView proof{};  // as in UserEvent
 };
 inline constexpr std::uint32_t kDoNotTellOn = 2;  // the receiver does not gossip the query
 

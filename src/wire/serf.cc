@@ -13,6 +13,12 @@ void write_time(MsgpackWriter& map, std::string_view key, LamportTime time) {
   map.whole(time.value);
 }
 
+void write_proof(MsgpackWriter& map, ByteView proof) {
+  if (proof.empty()) return;
+  map.text("Proof");
+  map.bytes(proof);
+}
+
 // Counts what a message makes us keep, whatever it is, against one bound.
 class Entries {
  public:
@@ -41,7 +47,8 @@ void read_slot(MsgpackReader& in, Entries& entries, SerfEvents& slot) {
               slot.events.clear();
               for (std::uint64_t left = list.array(); left > 0 && list.ok(); --left) {
                 SerfUserEvent event;
-                list.record(field("Name", event.name), field("Payload", event.payload));
+                list.record(field("Name", event.name), field("Payload", event.payload),
+                            field("Proof", event.proof));
                 entries.add(list, slot.events, event);
               }
             }));
@@ -79,7 +86,8 @@ void read_fields(MsgpackReader& in, SerfPushPull& m) {
 }
 
 void read_fields(MsgpackReader& in, UserEvent& m) {
-  in.record(field("LTime", m.time), field("Name", m.name), field("Payload", m.payload), field("CC", m.coalesce));
+  in.record(field("LTime", m.time), field("Name", m.name), field("Payload", m.payload), field("CC", m.coalesce),
+            field("Proof", m.proof));
 }
 
 void read_fields(MsgpackReader& in, Query& m) {
@@ -94,8 +102,8 @@ void read_fields(MsgpackReader& in, Query& m) {
   };
   in.record(field("LTime", m.time), field("ID", m.id), field("Addr", m.addr), field("Port", m.port),
             field("SourceNode", m.source_node), field("Filters", filters), field("Flags", m.flags),
-            field("RelayFactor", m.relay_factor), field("Timeout", m.timeout_ns), field("Name", m.name),
-            field("Payload", m.payload));
+            field("RelayFactor", m.relay_factor), field("Timeout", m.timeout_ns), field("Proof", m.proof),
+            field("Name", m.name), field("Payload", m.payload));
 }
 
 void read_fields(MsgpackReader& in, QueryResponse& m) {
@@ -150,11 +158,12 @@ void encode(ByteWriter& out, const SerfPushPull& message) {
     map.text("Events");
     map.array(slot.events.size());
     for (const SerfUserEvent& event : slot.events) {
-      map.map(2);
+      map.map(event.proof.empty() ? 2 : 3);
       map.text("Name");
       map.text(event.name);
       map.text("Payload");
       map.bytes(event.payload);
+      write_proof(map, event.proof);
     }
     write_time(map, "LTime", slot.time);
   }
@@ -170,7 +179,7 @@ void encode(ByteWriter& out, const SerfPushPull& message) {
 
 void encode(ByteWriter& out, const UserEvent& message) {
   auto map = begin_message(out, SerfType::user_event);
-  map.map(4);
+  map.map(message.proof.empty() ? 4 : 5);
   map.text("CC");
   map.boolean(message.coalesce);
   write_time(map, "LTime", message.time);
@@ -178,11 +187,12 @@ void encode(ByteWriter& out, const UserEvent& message) {
   map.text(message.name);
   map.text("Payload");
   map.bytes(message.payload);
+  write_proof(map, message.proof);
 }
 
 void encode(ByteWriter& out, const Query& message) {
   auto map = begin_message(out, SerfType::query);
-  map.map(11);
+  map.map(message.proof.empty() ? 11 : 12);
   map.text("Addr");
   map.bytes(message.addr);
   map.text("Filters");
@@ -203,6 +213,7 @@ void encode(ByteWriter& out, const Query& message) {
   map.bytes(message.payload);
   map.text("Port");
   map.whole(message.port);
+  write_proof(map, message.proof);
   map.text("RelayFactor");
   map.whole(message.relay_factor);
   map.text("SourceNode");

@@ -103,7 +103,8 @@ Decoded<ZoneRelay> decode_zone_relay(ByteView body) {
   message.hops_left = in.u8();
   message.message = in.raw(in.left());
   const Type type = message.message.empty() ? Type::ping : static_cast<Type>(message.message[0]);
-  in.require(type == Type::user || type == Type::suspect || type == Type::dead, Fault::malformed);
+  in.require(type == Type::user || type == Type::suspect || type == Type::dead || type == Type::pair_sealed,
+             Fault::malformed);
   in.require(!is_of_zones(message.message), Fault::malformed);
   return in.result(message);
 }

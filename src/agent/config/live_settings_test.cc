@@ -175,6 +175,7 @@ std::optional<Loaded> with_other_value(const settings::Description& setting) {
                                            "[{ name = 'web', write = ['service:web'] }]",
                                            "[{ name = 'scheduler', etcd = 'http://127.0.0.1:1' }]",
                                            "'DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk='",
+                                           "'hs1-BAoAAAEfCg" + std::string(63, 'A') + "FrTOr_M'",
                                            "'" + keyring + "'"};
   const AgentConfig before = load_config_text("", "a.toml", {}).config;
   for (const auto& value : values) {

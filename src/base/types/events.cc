@@ -11,10 +11,12 @@ void UserEvent::fields(Fields& to) const {
   to.text("payload", payload);
   to.flag("coalesce", coalesce);
   if (late) to.flag("late", late);
+  if (!from.empty()) to.text("from", from);
 }
 
 std::string UserEvent::line() const {
-  return "event " + name + " time=" + std::to_string(time.value) + (payload.empty() ? "" : " payload=" + payload);
+  return "event " + name + " time=" + std::to_string(time.value) + (from.empty() ? "" : " from=" + from) +
+         (payload.empty() ? "" : " payload=" + payload);
 }
 
 EventId id_of(const UserEvent& event) {

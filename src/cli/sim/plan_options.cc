@@ -36,6 +36,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_switch("--zoned", "cluster.zoned", "the nodes know their zones, as agents with the setting zone do");
   add_switch("--data-dirs", "cluster.data_dirs",
              "the nodes keep data directories and handle events and queries, as agents do");
+  add_switch("--identities", "cluster.identities",
+             "the nodes adopt identities once all have joined; implies --data-dirs");
   add_key("--voters", "cluster.voters", "N", "the first N nodes elect a leader: 1, or 3 to 9; implies --data-dirs");
   add_key("--services", "cluster.services", "N",
           "the first N nodes offer an instance of a service; implies --data-dirs");

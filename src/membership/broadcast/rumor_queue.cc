@@ -136,6 +136,15 @@ void RumorQueue::forget_spent() {
   spent_.clear();
 }
 
+void RumorQueue::shrink_messages(std::size_t bytes_max) {
+  limits_.message_bytes_max = bytes_max;
+  for (const Tiers& tiers : queues_) {
+    for (const Tier& tier : tiers) {
+      while (!tier.empty() && tier.row().front().length > bytes_max) drop(tier.row().front().slot);
+    }
+  }
+}
+
 void RumorQueue::clear() {
   for (Tiers& tiers : queues_) {
     for (const Tier& tier : tiers) {

@@ -62,6 +62,8 @@ class RumorQueue {
     return find(rumor_class, interner_->find(subject)) != kNone;
   }
   void clear();
+  // Packets have less room from now on. Drops the rumors that no longer fit.
+  void shrink_messages(std::size_t bytes_max);
   // From now on, each new rumor is also appended there; null: no more.
   void copy_to(std::vector<Bytes>* copies) { copies_ = copies; }
 

@@ -26,6 +26,7 @@
 #include "membership/component/probe_report.h"
 #include "membership/component/zone_rules.h"
 #include "membership/table/member_table.h"
+#include "membership/trust/keys.h"
 
 namespace hearsay::component {
 
@@ -41,6 +42,10 @@ struct Origin {
   bool names_cluster = false;  // the datagram names our cluster
   Address at{};                // our address that the peer connected to, if the driver knows it; its streams only
 
+  const wire::Record* sender = nullptr;  // the certificate of the member that has sealed it with a pair key
+
+  // False if another member is proven to be the sender.
+  bool may_be_from(std::string_view name) const { return sender == nullptr || sender->name == name; }
   bool is_stream() const { return stream.value != 0; }
   // On a stream that we opened.
   bool answers_us() const { return is_stream() && stream.value % 2 == 0; }
@@ -92,6 +97,23 @@ struct Context {
   ByteView extension{};            // what our pings and acks of this input carry for other hearsay nodes
   Admission* admission = nullptr;  // null: all members are admitted, and refusals are not recorded
   AckPayload ack_payload{};
+  trust::Keys* keys = nullptr;  // null unless the cluster requires identities
+
+  // These two require `keys`.
+  wire::KeyId key_of(MemberId id) const { return keys->key_of(members.name(id), members.meta(id)); }
+  // Whether the member itself has signed these facts. Those that the table has were verified before.
+  bool is_proven(const Claim& claim, const table::AliveClaim& alive) const {
+    if (claim.is_from_last_run() && !claim.evidence.heard_from.valid())
+      return keys->key_of(alive.name, alive.meta) != 0;
+    const MemberId id = members.find(alive.name);
+    const Address address = Address::from_ip(alive.addr, alive.port);
+    if (id.valid() && members.row(id).incarnation > 0 && members.address(id) == address &&
+        same_bytes(members.meta(id), alive.meta))
+      return true;
+    // Others may hold our facts from before we signed them. We answer that with a higher incarnation.
+    if (members.is_self(id) && members.address(id) == address) return true;
+    return keys->proves_facts(alive.name, address, alive.meta);
+  }
 
   // Applies the claim at once. All components hear of the outcome after the present one has returned. Views in the
   // claim must point into the present input or into the interner. Above the bound, the claim is refused and
@@ -102,6 +124,8 @@ struct Context {
       return {};
     }
     const auto* alive = std::get_if<table::AliveClaim>(&claim.body);
+    if (keys != nullptr && alive != nullptr && claim.kind != Claim::Kind::own && !is_proven(claim, *alive))
+      return {};
     if (alive != nullptr && claim.kind != Claim::Kind::own && admission != nullptr) {
       if (auto reason = admission->refuses(config.admission, members, *alive)) {
         counters.add(Count::dropped_admission);
@@ -118,6 +142,8 @@ struct Context {
       }
     }
     Outcome outcome = members.zones().is_on() ? apply_in_zones(members, now, claim) : members.apply(now, claim);
+    if (keys != nullptr && alive != nullptr && outcome.accepted())
+      members.heard_extension(outcome.member, true, true);
     if (outcome.absurd) counters.add(Count::dropped_incarnation);
     if (alive != nullptr && !outcome.member.valid() && members.size() >= config.limits.members_max) {
       counters.add(Count::dropped_members_limit);
@@ -161,7 +187,9 @@ const Message* readable(Context& context, const wire::Decoded<Message>& message)
 // address.
 inline MemberId sender_of(Context& context, const Origin& origin, std::string_view name) {
   const MemberId id = context.members.find(name);
-  if (id.valid() && !context.members.is_self(id) && same_place(context.members.address(id), origin.from)) return id;
+  if (id.valid() && !context.members.is_self(id) && same_place(context.members.address(id), origin.from) &&
+      origin.may_be_from(name))
+    return id;
   context.counters.add(Count::dropped_unexpected);
   return {};
 }

@@ -98,6 +98,7 @@ class Outbox {
     Part message;
     Owner owner = kNode;  // who gets the answer
     Time first_byte = kNever;
+    bool clear = false;
   };
   struct Answer {
     StreamId stream;
@@ -175,6 +176,8 @@ class Outbox {
     put(Request{stream, to, deadline, encoded(message), owner_, first_byte});
     return stream;
   }
+  // The request that was just made has an encryption of its own, and is for a peer that shares no key with us.
+  void leave_request_clear() { std::get<Request>(memory_->items.back()).clear = true; }
   // Answers the request that came on this stream, and closes the stream.
   template <class Message>
   void answer(StreamId stream, const Message& message) {

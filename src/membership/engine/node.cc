@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "membership/engine/router.h"
+#include "services/identity/service.h"
 
 namespace hearsay {
 
@@ -24,6 +25,7 @@ Result<std::unique_ptr<Node>> Node::create(const Config& config, const Resources
     return fail(Errc::invalid_config, "keys are configured, but no encryption was passed in",
                 "pass Resources::aead and Resources::nonces");
   }
+  if (auto fault = services::identity::fault_at_start(config, resources)) return Failure(*std::move(fault));
   std::unique_ptr<Node> node(new Node);
   node->router_ = std::make_unique<engine::Router>(config, resources, now);
   return node;

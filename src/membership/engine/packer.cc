@@ -60,7 +60,8 @@ std::size_t rumor_bytes_max(const wire::Envelope& envelope, const Config& config
 }
 
 ByteView Packer::pack(const component::Outbox& out, const component::Outbox::Datagram& datagram, unsigned transmits,
-                      Scratch& scratch) {
+                      Scratch& scratch, const wire::Seal& seal) {
+  if (envelope_->pairs_only && seal.pair_key.empty()) return {};
   std::vector<ByteView>& parts = scratch.parts;
   parts.clear();
   const bool may_crc = datagram.peer.crc || datagram.peer.audience == broadcast::Audience::hearsay;
@@ -86,7 +87,7 @@ ByteView Packer::pack(const component::Outbox& out, const component::Outbox::Dat
   const bool compress = config_->compression && payload >= kCompressedMin;
   // Messages for hearsay nodes have a checksum even in a packet with a ping, which has none in memberlist.
   const bool crc = datagram.peer.crc || (may_crc && std::ranges::any_of(parts, is_ours));
-  if (!wire::seal_datagram(*envelope_, parts, compress, crc, scratch.seal, packet)) {
+  if (!wire::seal_datagram(*envelope_, parts, compress, crc, scratch.seal, packet, seal)) {
     counters_->add(Count::send_failures);
     return {};
   }

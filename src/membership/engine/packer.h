@@ -25,7 +25,7 @@ class Packer {
   // The packet for one datagram of the outbox; empty if there is nothing to send. `transmits` is how often a rumor
   // is sent. The view points into the scratch's buffers.
   ByteView pack(const component::Outbox& out, const component::Outbox::Datagram& datagram, unsigned transmits,
-                Scratch& scratch);
+                Scratch& scratch, const wire::Seal& seal = {});
 
   void count(ByteView message);
   const Sent& sent() const { return sent_; }

@@ -9,6 +9,7 @@
 #include "membership/engine/secrets.h"
 #include "membership/engine/swim_protocol.h"
 #include "membership/join/pause_guard.h"
+#include "services/identity/service.h"
 #include "wire/memberlist.h"
 #include "wire/serf.h"
 
@@ -81,11 +82,13 @@ Router::Router(const Config& config, const Resources& resources, Now now)
   members_.zones().remembers = !resources.former.empty();
   // Members that know each other from the start do not know each other's run.
   if (zones_ && resources.known.empty()) members_.zones().own_run = component::make_run(resources.seed, now.wall);
+  open_identity(resources, now);
   input(now, [&](Context& context) {
     if (zones_) zones_->warnings.start(context);
     protocol_->start(context);
     crash_->start(context);
     recall(context, resources.known);
+    if (links_) services_.on_command(context, Ask(CommandId{}, services::identity::StartIdentities{}));
   });
 }
 
@@ -96,19 +99,26 @@ void Router::input(Now now, Handle handle) {
   if (!defunct_.empty()) return;
   try {
     CHECK(now.steady >= latest_);
+    // After a pause, the packets that have waited come before the time does.
+    if (required_ != nullptr &&
+        join::pause_length(std::max(next_, latest_), now.steady, config_.contact.pause_min) > Duration{})
+      required_->doubt_records(now.steady, trust::kBacklogTime);
     latest_ = now.steady;
     inflation_.on_time(latest_);
     Context context{now,         config_,
                     members_,    rumors_,
                     out_,        outcomes_,
                     counters_,   protocol_->extension(),
-                    &admission_, services_.ack_payload()};
+                    &admission_, services_.ack_payload(),
+                    required_};
     handle(context);
     drain(context);
+    if (links_) apply_identities(context);
     if (out_.wants_joins()) reconnect(context);
     if (zones_) zones_->on_input_end(context, sender_);
     pack();
     sender_ = {};
+    if (links_) links_->set_sender({}, 0);
     protocol_->on_input_end(context);
     // A component may give any past time for "at once", which must not look like a pause of the process.
     next_ = std::max(std::min(next_, now.steady),
@@ -197,7 +207,7 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
     wire::OpenedDatagram& opened = scratch_->opened;
     if (const auto done = wire::open_datagram(envelope_, bytes, opened); !done) {
       counters_.add(wire::counter_of(done.error()));
-      unread_.on_unread(context, from, Unread::By::datagram, done.error());
+      if (!envelope_.pairs_only) unread_.on_unread(context, from, Unread::By::datagram, done.error());
       return;
     }
     if (opened.sealed) unread_.on_read(context, from, Unread::By::datagram, opened.key);
@@ -212,6 +222,11 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
       messages = messages.subspan(1);
     }
     Origin origin{from, {}, opened.sealed, {}, cluster && !config_.cluster.empty()};
+    if (opened.sealer.id != 0) {
+      origin.sender = identity_->records.certificate(opened.sealer.id);
+      if (!links_->fits_address(from, *origin.sender)) return counters_.add(Count::dropped_unexpected);
+      links_->set_sender(from, opened.sealer.id);
+    }
     for (const ByteView message : messages) {
       if (zones_ && wire::is_of_zones(message)) {
         zones_->on_message(context, origin, source, message);
@@ -219,7 +234,9 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
         protocol_->on_message(context, origin, message);
       }
       drain(context);
+      if (links_) apply_identities(context);
     }
+    if (opened.sealer.id != 0) compare_digest(context, from, opened.sealer);
     protocol_->on_packet(context, from);
   });
 }
@@ -228,10 +245,10 @@ void Router::on_stream(Now now, const StreamInput& input_) {
   input(now, [&](Context& context) {
     const auto event = streams_.on_input(now, input_, scratch_->actions);
     const auto by = [](bool ours) { return ours ? Unread::By::answer : Unread::By::stream; };
-    if (const auto unopened = streams_.take_unopened())
+    if (const auto unopened = streams_.take_unopened(); unopened && !envelope_.pairs_only)
       unread_.on_unread(context, unopened->from, by(unopened->with_port), unopened->fault);
     if (event && event->sealed) unread_.on_read(context, event->peer, by(event->stream.value % 2 == 0), event->key);
-    if (event) route_stream(context, *event);
+    if (event && passes_link(context, *event)) route_stream(context, *event);
   });
 }
 
@@ -263,6 +280,7 @@ void Router::guard_pause(Context& context) {
                  " s (stopped, swapped out, a blocked thread, or no processor free); others may " +
                  "have called it failed meanwhile"}});
   }
+
   streams_.on_pause(length);
   protocol_->on_pause(context, length);
   crash_->on_pause();
@@ -301,6 +319,7 @@ void Router::route_stream(Context& context, const Streams::Event& event) {
   if (event.ended) return end_stream(context, event, event.why, event.how);
   const bool ours = event.stream.value % 2 == 0;
   Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
+  if (event.sealer.id != 0) origin.sender = identity_->records.certificate(event.sealer.id);
   if (zones_ && !ours) origin.from = zones_->nat.stream_inward(event.peer);
   if (zones_) sender_ = origin.from;
   if (zones_ && ours) zones_->topology.on_stream(context, event.peer, true);
@@ -401,7 +420,8 @@ void Router::pack() {
   scratch_->actions.reserve(scratch_->actions.size() + out_.items().size());
   for (auto& item : scratch_->outbox.items) {
     if (const auto* datagram = std::get_if<component::Outbox::Datagram>(&item)) {
-      const ByteView packet = packer_.pack(out_, *datagram, transmits, *scratch_);
+      const ByteView packet = packer_.pack(out_, *datagram, transmits, *scratch_,
+                                           links_ ? links_->seal_for(datagram->peer.to) : wire::Seal{});
       if (!packet.empty())
         scratch_->actions.push_back(SendDatagram{outward(datagram->peer.to, packet.size()), packet});
     } else if (const auto* request = std::get_if<component::Outbox::Request>(&item)) {
@@ -435,13 +455,17 @@ void Router::pack_request(const component::Outbox::Request& request) {
     return;
   }
   Bytes& frame = scratch_->buffers.next();
-  if (!wire::seal_stream(envelope_, out_.message(request.message), true, scratch_->seal, frame)) {
+  Streams::Link link;
+  const ByteView message = out_.message(request.message);
+  if (links_ ? !links_->seal_request(request, message, link, frame)
+             : !wire::seal_stream(envelope_, message, true, scratch_->seal, frame)) {
     // Nothing was sent, so nobody will answer. The component hears of it with the next tick.
     streams_.open(request.stream, request.to, latest_, {}, request.owner);
     return;
   }
-  packer_.count(out_.message(request.message));
+  packer_.count(message);
   streams_.open(request.stream, request.to, request.deadline, frame, request.owner, request.first_byte);
+  if (links_) streams_.link(request.stream) = std::move(link);
   scratch_->actions.push_back(OpenStream{request.stream, outward(request.to, frame.size()),
                                          std::min(request.deadline, request.first_byte)});
 }
@@ -449,7 +473,8 @@ void Router::pack_request(const component::Outbox::Request& request) {
 void Router::pack_answer(const component::Outbox::Answer& answer) {
   if (!streams_.knows(answer.stream)) return;
   Bytes& frame = scratch_->buffers.next();
-  const bool sealed = wire::seal_stream(envelope_, out_.message(answer.message), false, scratch_->seal, frame);
+  const bool sealed = wire::seal_stream(envelope_, out_.message(answer.message), false, scratch_->seal, frame,
+                                        links_ ? links_->seal_for_answer(answer.stream) : wire::Seal{});
   if (sealed) {
     packer_.count(out_.message(answer.message));
     counters_.add(Count::stream_bytes_out, frame.size());
@@ -480,8 +505,7 @@ std::optional<Member> Router::member(std::string_view name) const {
 std::any Router::read(const std::any& question) const {
   if (question.type() == typeid(ReadZones))
     return zones_ ? zones_->topology.read(config_, members_, latest_) : ReadZones::Answer();
-  if (question.type() == typeid(ReadSecrets))
-    return Secrets{envelope_.keyring.keys(), envelope_.label, envelope_.verify_incoming, envelope_.verify_outgoing};
+  if (question.type() == typeid(ReadSecrets)) return secrets();
   const auto* asked = std::any_cast<ReadMember>(&question);
   if (asked == nullptr) return services_.read(question, latest_);
   const auto known = member(asked->member);
@@ -501,7 +525,7 @@ NodeInfo Router::info() const {
   info.streams_open = static_cast<std::uint32_t>(streams_.size());
   info.conflicts = notices_.conflicts(latest_);
   info.refusals = admission_.latest();
-  info.encrypted = !envelope_.keyring.empty();
+  info.encrypted = !envelope_.keyring.empty() || envelope_.pairs_only;
   info.has_left = !table::is_up(members_.self_row().verdict);
   info.defunct = !defunct_.empty();
   info.counters = counters_;
@@ -510,6 +534,7 @@ NodeInfo Router::info() const {
   info.cut_off = crash_.read().cut_off();
   services_.fill(info);
   protocol_->fill(info);
+  if (envelope_.pairs_only && identity_->own_certificate() == nullptr) info.is_seeking = true;
   KeyFigures keys = unread_.figures(latest_, members_, counters_);
   keys.rotation_unfinished = keys.held.size() > 1;
   info.services.emplace_back(std::move(keys));

@@ -16,8 +16,10 @@
 #include "membership/crash/detector.h"
 #include "membership/engine/notices.h"
 #include "membership/engine/packer.h"
+#include "membership/engine/pair_links.h"
 #include "membership/engine/protocol.h"
 #include "membership/engine/scratch.h"
+#include "membership/engine/secrets.h"
 #include "membership/engine/streams.h"
 #include "membership/engine/unread.h"
 #include "membership/engine/zone_layer.h"
@@ -102,6 +104,20 @@ class Router {
   std::optional<Error> reconfigure(Context& context, const Config& wanted);
   void forget_refused(Context& context);
 
+  // ---- identities (router_identity.cc) ----
+  void open_identity(const Resources& resources, Now now);
+  // Stops using the shared key.
+  void use_pair_keys_only();
+  // Applies new certificates and revocations to the members, the streams and the services.
+  void apply_identities(Context& context);
+  void remove_revoked(Context& context);
+  void compare_digest(Context& context, const Address& from, const wire::Sealer& sealer);
+  // False: the message is not for the components.
+  bool passes_link(Context& context, const Streams::Event& event);
+  // Why other members would refuse what this command sends.
+  std::optional<Error> fault_of_role(const Ask& ask) const;
+  Secrets secrets() const;
+
   Config config_;
   std::shared_ptr<base::Interner> interner_;
   std::shared_ptr<Scratch> scratch_;
@@ -124,8 +140,13 @@ class Router {
   component::Sleeper<crash::Detector> crash_;
   component::Sleeper<services::Inquiry> inquiry_;
   std::unique_ptr<MembershipProtocol> protocol_;
-  std::unique_ptr<ZoneLayer> zones_;  // null: this node has no zone
-  Address sender_;                    // of the present input, if it has one; only with zones
+  std::unique_ptr<ZoneLayer> zones_;    // null: this node has no zone
+  trust::Keys* identity_ = nullptr;     // null: this node cannot have one
+  trust::Keys* required_ = nullptr;     // the same, once the cluster requires identities
+  std::unique_ptr<PairLinks> links_;    // null as identity_
+  std::uint64_t identity_version_ = 0;  // the last one that was applied
+  wire::KeyId announced_key_ = 0;       // the one that has signed our facts
+  Address sender_;                      // of the present input, if it has one; only with zones
 
   std::vector<std::string> refused_;  // scratch
   std::string defunct_;               // why; empty: it works

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "hearsay/keys.h"
+#include "hearsay/leader.h"
 #include "hearsay/voting.h"
 #include "membership/engine/router.h"
 #include "services/service.h"
@@ -14,6 +15,11 @@ namespace hearsay::engine {
 namespace {
 
 Error gone(std::string cure) { return {Errc::wrong_state, "this node is leaving or has left", std::move(cure)}; }
+
+Error no_shared_key() {
+  return {Errc::wrong_state, "this cluster has identities, and no shared key",
+          "`hearsay revoke NAME` shuts a member out without a rotation"};
+}
 
 std::optional<Error> faults_of(const Config& config) {
   Error faults{Errc::invalid_config, {}, {}};
@@ -84,13 +90,25 @@ void Router::command(Context& context, const hearsay::ChangeTags& change) {
 
 void Router::command(Context& context, const hearsay::Ask& ask) {
   // A voter waits for the answer of its disk, and may join again.
-  const bool by_driver = ask.id == CommandId{} || ask.as<VoteKept>() != nullptr;
+  const bool by_driver =
+      ask.id == CommandId{} || ask.as<VoteKept>() != nullptr || ask.as<IdentitySaved>() != nullptr;
   if (is_gone() && !by_driver) {
     out_.notify({context.now, CommandDone{ask.id, 0, gone("join again first")}});
     return;
   }
   if (std::any answer = read(ask.what); answer.has_value())  // a question
     return context.out.notify({context.now, CommandDone{ask.id, 0, std::nullopt, std::move(answer)}});
+  if (envelope_.pairs_only) {
+    if (ask.as<TakeKeys>() != nullptr) return services::done<TakeKeys>(context, ask.id, {false});
+    auto fault = ask.as<RotateKeys>() != nullptr ? no_shared_key() : fault_of_role(ask);
+    if (fault) return services::refuse(context, ask.id, *std::move(fault));
+    // It is not refused, because the member is still to vote.
+    if (const auto* election = ask.as<JoinElection>(); election != nullptr && !election->address.empty()) {
+      if (const auto forbidden = fault_of_role(Ask({}, TakeLead{election->name, 1, election->address})))
+        out_.notify(
+            {context.now, Warning{"no voter will answer this candidate: " + hearsay::describe(*forbidden)}});
+    }
+  }
   if (const auto* take = ask.as<TakeKeys>()) return take_keys(context, ask.id, take->keys);
   if (const auto* rotate = ask.as<RotateKeys>()) return key_rounds_.on_command(context, ask.id, *rotate);
   services_.on_command(context, ask);
@@ -136,6 +154,7 @@ void Router::take_keys(Context& context, CommandId id, const std::vector<Bytes>&
 void Router::command(Context& context, const hearsay::Why& why) { protocol_->why(context, why); }
 
 void Router::command(Context& context, const hearsay::ManageKeys& manage_keys) {
+  if (envelope_.pairs_only) return services::refuse(context, manage_keys.id, no_shared_key());
   protocol_->manage_keys(context, manage_keys);
 }
 
@@ -163,7 +182,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
   take(next);
   if (auto faults = faults_of(next)) return faults;
   Bytes meta = component::own_meta(config_, members_, wanted.tags);
-  const bool other_tags = !same_bytes(meta, members_.meta(members_.self()));
+  const bool other_tags = !same_bytes(meta, wire::meta_without_proof(members_.meta(members_.self())));
   if (other_tags && is_gone()) {
     return Error{Errc::wrong_state, "this node is leaving or has left: its tags cannot change", "join again first"};
   }

@@ -72,6 +72,25 @@ void Streams::keep(StreamId stream) {
   found->second.kept = true;
   found->second.opener = wire::StreamOpener(false);
   found->second.request = {};
+  found->second.link.request = {};
+}
+
+void Streams::read_again(StreamId stream) {
+  Stream& state = streams_.at(stream);
+  state.opener = wire::StreamOpener(state.inbound);
+}
+
+std::vector<Streams::Event> Streams::close_if(const std::function<bool(const Link&, bool)>& closes,
+                                              std::vector<Action>& actions) {
+  std::vector<Event> ends;
+  for (auto next = streams_.begin(); next != streams_.end();) {
+    const Found found = next++;
+    if (!closes(found->second.link, found->second.kept)) continue;
+    actions.push_back(CloseStream{found->first});
+    if (auto event = end(found, "an identity is no longer valid", component::StreamEnd::closed))
+      ends.push_back(*std::move(event));
+  }
+  return ends;
 }
 
 std::optional<Streams::Event> Streams::end(Found found, std::string why, component::StreamEnd how) {
@@ -159,12 +178,21 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
     const bool inbound = stream.inbound;
     unopened_ = {stream.peer, !inbound, fault};
     counters_->add(fault == wire::Fault::too_large ? Count::dropped_stream_size : wire::counter_of(fault));
+    const bool lacks_key =
+        envelope_->pairs_only && (fault == wire::Fault::plaintext || fault == wire::Fault::not_opened);
+    if (inbound && lacks_key) {
+      Event event{data.stream, stream.peer, false, false, {}, {}};
+      event.unopened = true;
+      return event;
+    }
     if (inbound) {
       refuse(found, fault, actions);
       return std::nullopt;
     }
     actions.push_back(CloseStream{data.stream, true});
-    return end(found, "its answer cannot be read: " + why_unread(fault, envelope_->keyring.empty()),
+    return end(found,
+               lacks_key ? "it has no identity of this cluster"
+                         : "its answer cannot be read: " + why_unread(fault, envelope_->keyring.empty()),
                component::StreamEnd::closed);
   }
   if (stream.kept && stream.opener.buffered_bytes() > kKeptBytesMax) {
@@ -184,6 +212,8 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
   Event event{data.stream, stream.peer, stream.opener.sealed(), false, {}, *inner, stream.local};
   event.owner = stream.owner;
   event.key = stream.opener.key();
+  event.sealer = stream.opener.sealer();
+  event.clear = stream.opener.is_clear();
   return event;
 }
 

@@ -8,6 +8,7 @@
 // A stream that both sides keep open (crash/lifelines) takes no slot and has no deadline.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -51,6 +52,9 @@ class Streams {
     component::Owner owner = component::kNode;  // if we opened the stream
     std::size_t key = 0;                        // if it was sealed: the number of the key that opened it
     bool only_connects = false;                 // it was opened by connect()
+    wire::Sealer sealer{};
+    bool clear = false;     // it is not sealed, so it is either a hello or about an invitation
+    bool unopened = false;  // a request for which this node has no pair key; there is no message
   };
   // Handles one input; actions go to `actions`. `now` sets the deadline of inbound streams.
   std::optional<Event> on_input(Now now, const StreamInput& input, std::vector<Action>& actions);
@@ -71,6 +75,21 @@ class Streams {
     wire::Fault fault{};
   };
   std::optional<Unopened> take_unopened() { return std::exchange(unopened_, std::nullopt); }
+
+  // What a node with an identity keeps about a stream (pair_links.h).
+  struct Link {
+    std::uint64_t peer = 0;  // the key at the other end
+    Bytes request;           // ours, to be sealed again after a hello
+    bool clear = false;      // the request is not sealed, and neither is its answer
+    std::uint8_t hellos = 0;
+  };
+  // REQUIRES: knows(stream)
+  Link& link(StreamId stream) { return streams_.at(stream).link; }
+  // Reads one more message. The view of the last one becomes invalid.
+  void read_again(StreamId stream);
+  // Closes the streams for which this is true. Returns their ends.
+  std::vector<Event> close_if(const std::function<bool(const Link&, bool kept)>& closes,
+                              std::vector<Action>& actions);
 
   bool knows(StreamId stream) const { return streams_.contains(stream); }
   Time next_deadline() const { return deadlines_.next_deadline(); }
@@ -96,6 +115,7 @@ class Streams {
     bool stranger = false;       // no member is known at its address
     Time heard{};                // latest data; Time{} before the first
     wire::StreamOpener opener;
+    Link link;
     Bytes request;      // ours
     bool open = false;  // ... and it has been written
     Duration more{};    // ... and how much longer the answer may take once it has begun

@@ -1,4 +1,5 @@
 #include "membership/engine/zone_layer.h"
+#include "wire/sealing.h"
 
 namespace hearsay::engine {
 
@@ -10,8 +11,9 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
   const auto tell_topology = [&](const auto& decoded) {
     if (component::readable(context, decoded) == nullptr) return;
     const MemberId named = context.members.find(decoded->sender);
-    const MemberId sender =
-        nat.learn(named, source) ? named : component::sender_of(context, origin, decoded->sender);
+    const MemberId sender = origin.may_be_from(decoded->sender) && nat.learn(named, source)
+                                ? named
+                                : component::sender_of(context, origin, decoded->sender);
     if (context.members.zones().of(sender) != nullptr) {
       topology.on_message(context, sender, *decoded);
     } else if (type == wire::HearsayType::zone_ping) {
@@ -26,7 +28,12 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
   if (!sender.valid()) return;
   component::Origin first = origin;
   first.from = context.members.address(sender);
-  protocol_->on_message(context, first, relay->message);
+  if (context.keys == nullptr || static_cast<wire::Type>(relay->message[0]) != wire::Type::pair_sealed)
+    return protocol_->on_message(context, first, relay->message);
+  const auto sealer = wire::open_for_pair(context.keys->aead, *context.keys, relay->message, opened_);
+  if (component::readable(context, sealer) == nullptr) return;
+  first.sender = context.keys->records.certificate(sealer->id);
+  protocol_->on_message(context, first, opened_);
 }
 
 void ZoneLayer::on_outcome(Context& context, const component::Outcome& outcome) {

@@ -43,6 +43,7 @@ class ZoneLayer final : zones::Repairer {
   void on_zone_changed(Context& context) override { services_->on_zone_changed(context); }
 
   MembershipProtocol* protocol_;
+  Bytes opened_;  // the last relayed message that was sealed
   services::Services* services_;
 };
 

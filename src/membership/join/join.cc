@@ -28,6 +28,7 @@ bool was_reset(std::string_view failure) {
 // What helps against this failure of a peer to answer, and nothing else.
 const char* cure_of(std::string_view failure) {
   const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
+  if (says("identit")) return "run `hearsay invite` on an admitter, and the line that it prints on the new member";
   if (says("it is encrypted"))
     return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it again";
   if (says("it is not encrypted")) return "give that node the keyring of this one, and start it again";

@@ -55,6 +55,7 @@ bool Moves::was_told(const Context& context, std::string_view name) const {
 bool Moves::on_join(Context& context, const Origin& origin, const table::AliveClaim& newcomer) {
   const MemberId holder = context.members.find(newcomer.name);
   if (!holder.valid() || ruling(context, holder, newcomer) != AddressRuling::conflict) return false;
+  if (context.keys != nullptr && !context.is_proven({}, newcomer)) return false;
   // The membership protocol refuses newcomers that are not admitted.
   if (context.admission != nullptr &&
       context.admission->refuses(context.config.admission, context.members, newcomer))
@@ -107,7 +108,8 @@ void Moves::on_outcome(Context& context, const Outcome& outcome) {
     return;
   if (moves_.size() >= kMovesMax || find(alive.name) != moves_.end() || was_told(context, alive.name)) return;
   Move& move = begin(context, alive, outcome.member, outcome.claim->evidence.heard_from);
-  move.proven = context.config.crypto.verify_incoming && !context.config.crypto.keys.empty();
+  move.proven =
+      context.keys != nullptr || (context.config.crypto.verify_incoming && !context.config.crypto.keys.empty());
   // Once the cut is over, such news may be of a member that has changed its zone meanwhile.
   move.old_place.may_be_silent =
       context.members.is_unreachable(outcome.member) && is_held_afar(context, outcome.member, alive);

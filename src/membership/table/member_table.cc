@@ -146,7 +146,7 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   const Incarnation held_incarnation{known.valid() ? row(known).incarnation : 0};
   const bool valid = (alive.incarnation.value > 0 || is_former) && versions_fit(alive.vsn, ours_) &&
                      !alive.name.empty() && alive.name.size() <= kNameBytesMax &&
-                     Address::from_ip(alive.addr, alive.port).valid() && alive.meta.size() <= kMetaBytesMax;
+                     Address::from_ip(alive.addr, alive.port).valid() && alive.meta.size() <= meta_bytes_max_;
   if (!is_own && !believable(alive.incarnation, held_incarnation, claim.authority)) return absurd(claim, known);
   if (!valid) return outcome(Kind::refused, claim, known);
   CHECK(!about_self || is_own || known.valid());

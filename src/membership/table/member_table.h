@@ -43,6 +43,8 @@ class MemberTable {
   // swim.probe_interval, crash.
   void configure(const Config& config);
 
+  // Signed facts are longer than memberlist allows.
+  void allow_longer_meta(std::size_t by) { meta_bytes_max_ = kMetaBytesMax + by; }
   // Allocates memory for exactly this many rows.
   void reserve(std::size_t rows);
 
@@ -223,6 +225,7 @@ class MemberTable {
   Family family_;
   Versions ours_;
   std::uint32_t members_max_ = 0;
+  std::size_t meta_bytes_max_ = kMetaBytesMax;
   Duration reclaim_after_{};
   Duration probe_interval_{};
   Duration pause_max_{};

@@ -76,7 +76,12 @@ void Forwarding::relay_datagrams(Context& context) {
     // A gateway that needs a sibling may still get pings, but does not get out itself.
     if (is_heard && !topology_->needs_sibling(context, to)) continue;
     for (const Bytes& message : context.out.take_back(i)) {
-      const wire::ZoneRelay relay{context.config.name, context.members.name(to), kRelaysMax, message};
+      // Gateways read only accusations, which they may answer themselves.
+      const bool is_private = context.keys != nullptr && static_cast<wire::Type>(message[0]) == wire::Type::user;
+      const Bytes sealed = is_private ? context.keys->seal_message(context.key_of(to), message) : Bytes();
+      if (is_private && sealed.empty()) continue;
+      const wire::ZoneRelay relay{context.config.name, context.members.name(to), kRelaysMax,
+                                  is_private ? sealed : message};
       if (fits_a_packet(context, relay)) {
         pass_on(context, to, relay);
       } else {

@@ -34,7 +34,7 @@ void put_notice(Queue& queue, unsigned kinds, const Notice& notice) {
     if (const auto* zone = notice.as<ZoneChanged>()) queue.put(HEARSAY_MISSED, "", "", zone->line());
   }
   if (const auto* event = notice.as<UserEvent>(); event != nullptr && (kinds & HEARSAY_EVENT) != 0)
-    queue.put(HEARSAY_EVENT, "", event->name, event->payload);
+    queue.put(HEARSAY_EVENT, event->from, event->name, event->payload);
   if (const auto* state = notice.as<StateChanged>(); state != nullptr && (kinds & HEARSAY_STATE) != 0)
     queue.put(HEARSAY_STATE, "", state->member, "");
   if (const auto* service = notice.as<ServiceChanged>(); service != nullptr && (kinds & HEARSAY_SERVICE) != 0)

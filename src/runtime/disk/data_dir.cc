@@ -338,7 +338,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(std::string path, std::string set
 
 template <class Value>
 Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*decode)(std::string_view),
-                                           const char* cure) const {
+                                           const char* cure, std::int64_t bytes_max) const {
   const std::string file = path_ + "/" + name;
   const auto damaged = [&](const std::string& how) {
     return fail(Errc::invalid_argument, file + " is damaged: " + how, cure);
@@ -352,7 +352,7 @@ Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*dec
   }
   struct stat status {};
   if (::fstat(fd.get(), &status) != 0) return io_fault("cannot read " + file, errno, setting_);
-  if (!S_ISREG(status.st_mode) || status.st_size > kKeptBytesMax) return damaged("it is too large or not a file");
+  if (!S_ISREG(status.st_mode) || status.st_size > bytes_max) return damaged("it is too large or not a file");
   std::string text(static_cast<std::size_t>(status.st_size), '\0');
   std::size_t filled = 0;
   while (filled < text.size()) {
@@ -369,11 +369,21 @@ Result<std::optional<Value>> DataDir::load(const char* name, Result<Value> (*dec
 }
 
 Result<std::optional<SavedState>> DataDir::load() const {
-  return load(kFile, decode_state, "start the node: it puts the file aside and continues without it");
+  return load(kFile, decode_state, "start the node: it puts the file aside and continues without it",
+              kKeptBytesMax);
 }
 
 Result<std::optional<SavedKeys>> DataDir::load_keys() const {
-  return load(kKeysFile, decode_keys, "remove it to begin with the keys of the configuration");
+  return load(kKeysFile, decode_keys, "remove it to begin with the keys of the configuration", kKeptBytesMax);
+}
+
+Result<std::optional<Bytes>> DataDir::load_identity() const {
+  const auto copy = [](std::string_view file) -> Result<Bytes> { return to_bytes(as_bytes(file)); };
+  return load<Bytes>("identity", copy, "restore it from a backup", std::int64_t{256} << 20);
+}
+
+Result<void> DataDir::save_identity(ByteView file) const {
+  return replace_file_in(directory_.get(), path_ + "/identity", as_text(file), setting_);
 }
 
 Result<void> DataDir::save_keys(const SavedKeys& keys) const {

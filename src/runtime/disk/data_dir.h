@@ -55,6 +55,9 @@ class DataDir {
   // The same for keys, which have their own file.
   Result<std::optional<SavedKeys>> load_keys() const;
   Result<void> save_keys(const SavedKeys& keys) const;
+  // The same for the identity, which the node decodes.
+  Result<std::optional<Bytes>> load_identity() const;
+  Result<void> save_identity(ByteView file) const;
   const std::string& path() const { return path_; }
   // A warning for the log if others may write there, too; empty: nobody may.
   const std::string& warning() const { return warning_; }
@@ -69,8 +72,8 @@ class DataDir {
         lock_(std::move(lock)) {}
   // Reads a file and decodes it; none: there is no such file.
   template <class Value>
-  Result<std::optional<Value>> load(const char* name, Result<Value> (*decode)(std::string_view),
-                                    const char* cure) const;
+  Result<std::optional<Value>> load(const char* name, Result<Value> (*decode)(std::string_view), const char* cure,
+                                    std::int64_t bytes_max) const;
   std::string path_;
   std::string setting_;
   std::string warning_;

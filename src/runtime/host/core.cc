@@ -7,6 +7,7 @@
 
 #include "base/listed.h"
 #include "runtime/disk/keyring_file.h"
+#include "runtime/net/identity_crypto.h"
 #include "runtime/net/interfaces.h"
 #include "runtime/net/signature.h"
 
@@ -115,7 +116,11 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
     seeds_.insert(seeds_.end(), peers.begin(),
                   peers.begin() + static_cast<std::ptrdiff_t>(std::min(peers.size(), saving::kContactsJoined)));
   }
-  if (persistence_ != nullptr) node_options.former = persistence_->former();
+  if (persistence_ != nullptr) {
+    node_options.former = persistence_->former();
+    node_options.identity = &net::openssl_identity();
+    node_options.saved_identity = persistence_->take_identity();
+  }
   node_options.seed = options.seed != 0 ? options.seed : net::random_seed();
   if (keep_keys_) {
     node_options.save_keys = [this](std::vector<Bytes> keys, auto done) {
@@ -464,6 +469,7 @@ Core::Members Core::members() {
 
 void Core::on_notice(const Notice& notice) {
   if (stopping_) return;
+  if (notice.as<SaveIdentity>() != nullptr) return save_identity();
   if (const auto* warning = std::get_if<Warning>(&notice.body)) callbacks_->log(LogLevel::warning, warning->text);
   if (std::holds_alternative<Defunct>(notice.body)) {
     defunct_ = true;
@@ -529,6 +535,17 @@ void Core::save_kv(const SaveKv& save) {
                  core->pooled_->command(Ask(CommandId{}, answer));
                });
              });
+}
+
+void Core::save_identity() {
+  asio::post(disk_thread(), [self = weak_from_this(), &loop = loop_, dir = persistence_->dir(),
+                             file = pooled_->node().read(ReadIdentityFile{})] {
+    const auto saved = dir->save_identity(file);
+    asio::post(loop, [self, answer = IdentitySaved{saved ? std::string() : describe(saved.error())}] {
+      if (const auto core = self.lock(); core != nullptr && !core->stopping_)
+        core->pooled_->command(Ask(CommandId{}, answer));
+    });
+  });
 }
 
 void Core::deliver_notice(const Notice& notice) {

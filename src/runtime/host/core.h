@@ -123,6 +123,7 @@ class Core : public std::enable_shared_from_this<Core> {
   // Gives the node the saved shared configuration.
   void restore_kv();
   void save_kv(const SaveKv& save);
+  void save_identity();
   // Where what waits for the disk is done, one after the other.
   asio::thread_pool& disk_thread();
   void end_command(const CommandDone& end);

@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/words.h"
+#include "runtime/disk/file.h"
 #include "runtime/host/address_types.h"
 #include "settings/node_settings.h"
 #include "settings/types.h"
@@ -55,6 +56,36 @@ std::string show_encrypt(const MemberConfig& c) {
   return c.node.crypto.keys.empty() || !c.keyring_file.empty() ? "" : base::to_base64(c.node.crypto.keys.front());
 }
 
+settings::Read take_invitation(std::string text, MemberConfig& c) {
+  if (const auto fault = fault_of_invitation(text)) return settings::Complaint{fault->cause, fault->cure};
+  c.node.invitation = std::move(text);
+  return std::nullopt;
+}
+
+settings::Read read_invitation(const settings::Input& in, MemberConfig& c) {
+  std::string text;
+  if (auto wrong = settings::read_secret(in, text)) return wrong;
+  c.invitation_file.clear();
+  return take_invitation(std::move(text), c);
+}
+
+settings::Read read_invitation_file(const settings::Input& in, MemberConfig& c) {
+  if (auto wrong = settings::read_text(in, c.invitation_file)) return wrong;
+  auto text = disk::read_file(c.invitation_file);
+  if (text && !base::trim(*text).empty()) return take_invitation(*std::move(text), c);
+  // With a blank invitation, a node starts only if it has its identity.
+  in.warn((text ? c.invitation_file + " is empty" : text.error().cause) +
+          "; only a member that has its identity starts without it");
+  c.node.invitation = " ";
+  return std::nullopt;
+}
+
+std::string show_invitation(const MemberConfig& c) { return c.invitation_file.empty() ? c.node.invitation : ""; }
+
+std::string show_invitation_file(const MemberConfig& c) {
+  return c.invitation_file.empty() ? "" : settings::toml_text(c.invitation_file);
+}
+
 }  // namespace
 
 settings::Settings member_settings(MemberConfig& c) {
@@ -87,6 +118,11 @@ settings::Settings member_settings(MemberConfig& c) {
        "A JSON list of keys, as Serf keeps it: the first one encrypts, all decrypt. `hearsay keys` and `serf keys` "
        "change it: the agent replaces the file, so it needs permission to write to its directory. Not together "
        "with `encrypt`."},
+      {"invitation", field<read_invitation, show_invitation>(c, {Kind::secret, ""}),
+       "The text from `hearsay invite`. A member without an identity gets one with it, and hears nobody until "
+       "then. It needs `data_dir`. A flag shows in `ps`: prefer the variable, or `invitation_file`."},
+      {"invitation_file", field<read_invitation_file, show_invitation_file>(c, path(c.invitation_file).type),
+       "A file with that text, such as a secret of Kubernetes."},
       {"profile", choice<Profile::wan>(c.profile),
        "The distance between the nodes: it sets the defaults of the timings below.", kReloads},
       {"zones.advertise", address_or_off<kGossipPort>(c.node.zones.advertise),

@@ -20,6 +20,7 @@ struct MemberConfig {
   bool rejoin = true;
   bool kv_on_disk = true;
   std::string keyring_file;
+  std::string invitation_file;
 };
 
 // Includes the rows of settings/node_settings.

@@ -15,6 +15,9 @@ Result<std::shared_ptr<Persistence>> Persistence::open(HostOptions& options, std
   persistence->log_ = options.log ? options.log : [](LogLevel, std::string_view) {};
   if (const auto& warning = persistence->dir_->warning(); !warning.empty())
     persistence->log_(LogLevel::warning, warning);
+  auto identity = persistence->dir_->load_identity();
+  if (!identity) return Failure(identity.error());
+  persistence->identity_ = *std::move(identity);
   if (auto fault = persistence->read(options)) return Failure(*std::move(fault));
   if (auto fault = persistence->read_keys(options)) return Failure(*std::move(fault));
   if (options.kv_on_disk) {
@@ -61,7 +64,7 @@ std::optional<Error> Persistence::read_keys(HostOptions& options) {
   if (!options.keyring_file.empty()) return std::nullopt;
   const auto keys = dir_->load_keys();
   if (configured_keys_.empty()) {
-    if (!keys || *keys) {
+    if ((!keys || *keys) && !identity_) {
       log_(LogLevel::warning,
            "this node had keys, and now runs without: every machine that reaches it can join and read its data. "
            "Configure the key again; if this is meant, remove " +

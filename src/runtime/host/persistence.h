@@ -42,6 +42,9 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   // Its contents at the start.
   disk::KvFile::Pieces take_kv() { return std::exchange(kv_, {}); }
 
+  std::optional<Bytes> take_identity() { return std::exchange(identity_, {}); }
+  const std::shared_ptr<const disk::DataDir>& dir() const { return dir_; }
+
   // ---- on the loop's thread ----
 
   // Starts saving the state of `node`, until end(). Returns the commands to give it before it joins. `on_release`
@@ -85,6 +88,7 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   std::vector<Bytes> configured_keys_;
   std::shared_ptr<disk::KvFile> kv_file_;
   disk::KvFile::Pieces kv_;
+  std::optional<Bytes> identity_;
   std::string last_fault_;
   LogSink log_;
   std::function<void()> on_release_;

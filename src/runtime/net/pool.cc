@@ -212,6 +212,8 @@ Result<std::shared_ptr<PooledNode>> Pool::add(PooledNodeOptions options) {
   options.config.crypto.save_keys = options.save_keys != nullptr;
   Resources resources{options.seed, &aead_, &nonces_, interner_};
   resources.former = options.former;
+  resources.identity = options.identity;
+  resources.saved_identity = std::exchange(options.saved_identity, {});
   auto node = Node::create(options.config, resources, now());
   if (!node) return Failure(node.error());
 

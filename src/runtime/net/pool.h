@@ -51,6 +51,9 @@ struct PooledNodeOptions {
   std::function<void(const SaveKv&)> save_kv{};
   // Called when an input changed what members() answers, before its notices.
   std::function<void(std::uint64_t version)> on_members;
+  // As in Resources. on_notice gets SaveIdentity.
+  const IdentityCrypto* identity = nullptr;
+  std::optional<Bytes> saved_identity{};
 };
 
 // One node of a pool.

@@ -65,6 +65,16 @@ EVP_CIPHER_CTX* OpenSslAead::context_for(ByteView key, Direction direction) {
     return context.evp;
   }
 
+  const auto oldest = std::ranges::min_element(contexts_, {}, &Context::last_use);
+  // With a key for each peer, most packets need another one. That is cheap in a context that exists.
+  if (contexts_.size() == kContextsMax && oldest->key_bytes == key.size() &&
+      EVP_CipherInit_ex2(oldest->evp, nullptr, key.data(), nullptr, direction == Direction::seal ? 1 : 0,
+                         nullptr) == 1) {
+    std::ranges::copy(key, oldest->key.begin());
+    oldest->direction = direction;
+    oldest->last_use = uses_;
+    return oldest->evp;
+  }
   if (library_ == nullptr) library_ = OSSL_LIB_CTX_new();
   if (library_ != nullptr && provider_ == nullptr) provider_ = OSSL_PROVIDER_load(library_, "default");
   if (provider_ == nullptr) return nullptr;
@@ -84,8 +94,6 @@ EVP_CIPHER_CTX* OpenSslAead::context_for(ByteView key, Direction direction) {
   made.last_use = uses_;
 
   if (contexts_.size() < kContextsMax) return contexts_.emplace_back(std::move(made)).evp;
-  auto oldest = std::min_element(contexts_.begin(), contexts_.end(),
-                                 [](const Context& a, const Context& b) { return a.last_use < b.last_use; });
   *oldest = std::move(made);
   return oldest->evp;
 }

@@ -123,7 +123,7 @@ FileFigures Engine::figures() const {
 // ---- on the host's thread ----
 
 void Engine::on_notice(const Notice& notice) {
-  bool concerns_us = notice.as<KeysChanged>() != nullptr;
+  bool concerns_us = notice.as<KeysChanged>() != nullptr || notice.as<IdentityChanged>() != nullptr;
   if (const auto* kv = notice.as<KvChanged>()) {
     concerns_us = kv->count > kv->keys.size() || std::ranges::any_of(kv->keys, [](const std::string& key) {
                     return key.starts_with(kFileKeyPrefix);
@@ -183,7 +183,10 @@ void Engine::on_view(files::View view, engine::Secrets secrets) {
   if (is_stale_) reconcile_soon();
   if (std::ranges::none_of(view.members, [](const auto& one) { return one.member.is_self; })) return;
   const auto is_removed = [&](const Bytes& key) { return std::ranges::count(secrets.keys, key) == 0; };
-  const bool has_lost_a_key = std::ranges::any_of(context_.secrets.keys, is_removed);
+  const auto& before = context_.secrets.pairs;
+  const bool has_lost_a_key =
+      std::ranges::any_of(context_.secrets.keys, is_removed) ||
+      (secrets.pairs && (!before || !std::ranges::includes(secrets.pairs->peers, before->peers)));
   context_.view = std::move(view);
   context_.secrets = std::move(secrets);
   if (has_lost_a_key) copies_->close_connections();

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint8_t kLinkVersion = 1;
 constexpr std::size_t kPreambleBytes = 3 + sizeof(Framing::Salt);
 constexpr std::size_t kLengthBytes = 4;
+constexpr std::uint8_t kSealsForPair = 2;  // the ID of its key follows the salt
 
 wire::FileHash key_of_direction(ByteView cluster_key, const Framing::Salt& sender, const Framing::Salt& receiver) {
   Bytes text;
@@ -38,8 +39,9 @@ void Framing::write_preamble(Bytes& out) const {
   base::ByteWriter writer(out);
   writer.u8(wire::kFileLinkByte);
   writer.u8(kLinkVersion);
-  writer.u8(seals() ? 1 : 0);
+  writer.u8(secrets_.pairs ? kSealsForPair : seals() ? 1 : 0);
   writer.raw(salt_);
+  if (secrets_.pairs) writer.u64(secrets_.pairs->own);
 }
 
 void Framing::write(const wire::FileMessage& message, Bytes& out) {
@@ -63,11 +65,22 @@ wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
   // With our own salt, our messages could be sent back to us.
   if (arrived[0] != wire::kFileLinkByte || arrived[1] < kLinkVersion || salt == salt_)
     return Failure(wire::Fault::malformed);
+  if ((arrived[2] == kSealsForPair) != (secrets_.pairs != nullptr)) return Failure(wire::Fault::not_opened);
+  const std::size_t bytes = kPreambleBytes + (secrets_.pairs ? sizeof(std::uint64_t) : 0);
+  if (arrived.size() < bytes) return Taken{};
+  if (const auto& pairs = secrets_.pairs) {
+    const auto peer = pairs->peers.find(base::load_big<std::uint64_t>(arrived.data() + kPreambleBytes));
+    const auto agreed = peer == pairs->peers.end()
+                            ? std::nullopt
+                            : pairs->crypto->agree(pairs->secret, peer->second, pairs->cluster);
+    if (!agreed) return Failure(wire::Fault::not_opened);
+    secrets_.keys = {to_bytes(agreed->front())};
+  }
   peer_seals_ = arrived[2] != 0;
   if (!peer_seals_ && !secrets_.keys.empty() && secrets_.verify_incoming) return Failure(wire::Fault::plaintext);
   peer_salt_ = salt;
   if (seals()) send_key_ = key_of_direction(secrets_.keys.front(), salt_, salt);
-  return Taken{kPreambleBytes};
+  return Taken{bytes};
 }
 
 bool Framing::open(ByteView sealed) {

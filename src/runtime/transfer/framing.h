@@ -42,7 +42,7 @@ class Framing {
   wire::Decoded<Taken> read_preamble(ByteView arrived);
   bool open(ByteView sealed);
 
-  const engine::Secrets secrets_;
+  engine::Secrets secrets_;  // with identities, the preamble adds the key of this pair
   const Salt salt_;
   Aead& aead_;
   std::optional<Salt> peer_salt_;

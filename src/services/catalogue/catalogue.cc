@@ -152,6 +152,30 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
   review_absences(context);
 }
 
+// A forbidden instance stays among the published values, so it appears once the role allows it.
+void Catalogue::on_identities_changed(Context& context) {
+  if (context.keys == nullptr) return;
+  const auto& log = context.keys->records.log();
+  std::set<std::string> members;
+  for (; records_seen_ < log.size(); ++records_seen_) {
+    const wire::Record& record = log[records_seen_].record;
+    members.insert(record.name);
+    const auto subject = context.keys->records.holders().find(wire::key_id(record.subject.signing));
+    // The revocation of an admitter may take back the roles that it has given.
+    if (subject == context.keys->records.holders().end() || !subject->second.best->record.admits) continue;
+    for (const MemberId id : context.members.order()) members.emplace(context.members.name(id));
+  }
+  members.erase("");
+  for (const std::string& member : members) {
+    const auto state = answer_in<ReadState>(registry_->read(ReadState{member}, context.now.steady));
+    if (!state) continue;
+    std::vector<std::string> keys;
+    for (const StateItem& item : state->items) keys.push_back(item.key);
+    update(context, member, keys);
+  }
+  review_absences(context);
+}
+
 void Catalogue::on_first_values(Context& context, std::string_view member, MemberId peer) {
   const table::MemberTable& members = context.members;
   const MemberId id = members.find(member);
@@ -167,6 +191,8 @@ void Catalogue::on_first_values(Context& context, std::string_view member, Membe
 void Catalogue::update(Context& context, const std::string& member, const std::vector<std::string>& keys) {
   const MemberId id = context.members.find(member);
   if (!id.valid()) return;
+  const wire::Record* certificate =
+      context.keys != nullptr ? context.keys->records.certificate(context.key_of(id)) : nullptr;
   // Both keys of an instance are needed.
   std::set<std::string> ids;
   std::vector<std::string> wanted{std::string(state_keys::kHealth), std::string(state_keys::kDc),
@@ -190,7 +216,14 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     const std::string* health = state ? value_of(*state, health_key(one)) : nullptr;
     ServiceInstance instance;
     instance.id = one;
-    if (facts == nullptr || !catalogue::decode_facts(*facts, instance)) {
+    const bool is_valid = facts != nullptr && catalogue::decode_facts(*facts, instance);
+    const bool is_forbidden =
+        is_valid && certificate != nullptr && !context.keys->permits(*certificate, {"service:", instance.service});
+    if (is_forbidden && member == self_ && index_.find(self_, one) != nullptr)
+      context.out.notify(
+          {context.now, Warning{"the service " + instance.service + " is no longer listed: this member's role " +
+                                certificate->role.name + " may not write it"}});
+    if (!is_valid || is_forbidden) {
       index_.remove(context.now.wall, member, one);
       continue;
     }

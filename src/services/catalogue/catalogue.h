@@ -61,6 +61,7 @@ class Catalogue final : public Service {
   void on_zone_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_connect_end(Context& context, StreamId stream, component::StreamEnd how) override;
+  void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;
@@ -101,6 +102,7 @@ class Catalogue final : public Service {
   const std::string self_;
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
+  std::size_t records_seen_ = 0;  // of the certificates and revocations
   catalogue::Index index_;
   catalogue::Absences absences_{index_};
   std::map<std::string, Doubt, std::less<>> doubts_;  // by member

@@ -44,6 +44,13 @@ Duration compare_pause(const Context& context) {
   return std::min(kComparePause, 10 * context.config.swim.gossip_interval);
 }
 
+Bytes signed_part(const wire::UserEvent& event) {
+  Bytes bytes;
+  base::ByteWriter writer(bytes);
+  wire::encode(writer, wire::UserEvent{event.time, event.name, event.payload});
+  return bytes;
+}
+
 UserEvent notice_of(const wire::UserEvent& event) {
   return {event.time, std::string(event.name), std::string(as_text(event.payload)), event.coalesce};
 }
@@ -88,7 +95,10 @@ void Events::fire(Context& context, const Fire& fire) {
                    "wait a moment, or put several into one"});
   }
   ++fired_;
-  const wire::UserEvent event{clock_.tick(), wanted.name, as_bytes(wanted.payload), wanted.coalesce};
+  wire::UserEvent event{clock_.tick(), wanted.name, as_bytes(wanted.payload), wanted.coalesce};
+  const Bytes proof =
+      context.keys != nullptr ? context.keys->prove(trust::Purpose::event, signed_part(event)) : Bytes();
+  event.proof = proof;
   take(context, event);
   if (const Bytes packet = packet_of(context, event); !packet.empty()) {
     hand_over_.gossip(context, event.time, packet);
@@ -197,10 +207,37 @@ void Events::fire_waiting(Context& context) {
 
 // ---- events of others ----
 
+bool Events::is_permitted(Context& context, const wire::UserEvent& event) {
+  if (context.keys == nullptr) return true;
+  const std::pair id(event.time, hash_of(event));
+  if (seen_.knows(id.first, id.second, clock_.reading()) && !unsigned_.contains(id)) return true;
+  const wire::Record* author = context.keys->author(trust::Purpose::event, signed_part(event), event.proof);
+  if (author != nullptr && context.keys->permits(*author, {"event:", event.name}) &&
+      context.keys->is_confirmed(context.now.steady, *author))
+    return true;
+  look_again(context);  // its certificate may be on the way
+  return false;
+}
+
+// Others would refuse these events, so the lists would never become equal.
+void Events::on_identities_changed(Context& context) {
+  if (context.keys == nullptr) return;
+  recent_.retain([&](std::string_view name, ByteView proof) {
+    const wire::Record* author = context.keys->author(proof);
+    return author != nullptr && trust::allows(author->role, {"event:", name});
+  });
+}
+
 bool Events::take(Context& context, const wire::UserEvent& event) {
   const std::uint64_t hash = hash_of(event);
+  if (!event.proof.empty() && unsigned_.erase({event.time, hash}) > 0)
+    recent_.add(event, context.config.events.bytes_max);
   if (!seen_.is_new(event.time, hash, clock_.reading())) return false;
-  recent_.add(event, context.config.events.bytes_max);
+  if (context.keys == nullptr || !event.proof.empty()) {
+    recent_.add(event, context.config.events.bytes_max);
+  } else {
+    unsigned_.emplace(event.time, hash);
+  }
   if (!pace_.allows(context.now.steady, clock_.reading().value, clock_.reading().value, kEventsASecond))
     crowded_until_ = context.after(kCrowdedFor);
   wake(context);
@@ -218,7 +255,11 @@ bool Events::take(Context& context, const wire::UserEvent& event) {
 }
 
 void Events::tell(Context& context, const wire::UserEvent& event) {
-  if (event.time >= since_) delivery_.take(context, notice_of(event));
+  if (event.time < since_) return;
+  UserEvent notice = notice_of(event);
+  if (const wire::Record* author = context.keys != nullptr ? context.keys->author(event.proof) : nullptr)
+    notice.from = author->name;
+  delivery_.take(context, std::move(notice));
 }
 
 bool Events::on_message(Context& context, const Origin& origin, HearsayType type, ByteView body) {
@@ -247,7 +288,7 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
   if (const auto* event = std::get_if<wire::UserEvent>(&*decoded); event != nullptr) {
     if (!clock_.witness(context.now.steady, event->time)) {
       context.counters.add(Count::dropped_malformed);
-    } else if (take(context, *event)) {
+    } else if (is_permitted(context, *event) && take(context, *event)) {
       context.counters.add(Count::user_events);
       // An event from a stream was meant only for this node.
       if (!origin.verbatim.empty() && tells_on(context))
@@ -305,8 +346,9 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
     for (const auto& event : slot.events) {
       // Serf's list does not say which events allow coalescing.
       const wire::UserEvent one{slot.time, event.name, event.payload,
-                                delivery_.coalesces(context.now.steady, std::string(event.name))};
-      if (clock_.witness(context.now.steady, one.time) && take(context, one)) hear(context, one, from_afar);
+                                delivery_.coalesces(context.now.steady, std::string(event.name)), event.proof};
+      if (clock_.witness(context.now.steady, one.time) && is_permitted(context, one) && take(context, one))
+        hear(context, one, from_afar);
     }
   }
 }

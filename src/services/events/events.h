@@ -15,6 +15,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/pace.h"
@@ -85,6 +86,7 @@ class Events final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override {
     return first_of(tick_, clock_due_, fetch_due_, delivery_.next_deadline(), hand_over_.next_deadline());
@@ -111,6 +113,8 @@ class Events final : public Service {
   void fire_waiting(Context& context);
   // True for the first arrival of this event.
   bool take(Context& context, const wire::UserEvent& event);
+  // False: the cluster has identities, and the event is not signed by a member that may fire it.
+  bool is_permitted(Context& context, const wire::UserEvent& event);
   void tell(Context& context, const wire::UserEvent& event);
   // Handles an event from a list.
   void hear(Context& context, const wire::UserEvent& event, bool from_afar);
@@ -140,6 +144,8 @@ class Events final : public Service {
   component::Seen seen_;
   component::Seen skipped_;  // those of seen_ that came before since_
   RecentEvents recent_;
+  // Events of the last run that wait for a signed copy, which can be passed on.
+  std::set<std::pair<LamportTime, std::uint64_t>> unsigned_;
   Fetches fetches_;
   Delivery delivery_;
   HandOver hand_over_;

@@ -17,7 +17,7 @@ std::uint64_t hash_of(std::string_view name, ByteView payload) {
 void RecentEvents::add(const wire::UserEvent& event, std::size_t bytes_max) {
   if (event.name.size() + event.payload.size() > bytes_max) return;
   ++version_;
-  Event kept{std::string(event.name), to_bytes(event.payload)};
+  Event kept{std::string(event.name), to_bytes(event.payload), to_bytes(event.proof)};
   bytes_ += kept.bytes();
   hash_ += share_of(event.time, kept);
   ++size_;
@@ -34,6 +34,19 @@ std::uint64_t RecentEvents::share_of(LamportTime time, const Event& event) {
   share.add(event.name);
   share.add(event.payload);
   return share.value();
+}
+
+void RecentEvents::retain(const std::function<bool(std::string_view, ByteView)>& stays) {
+  for (auto& slot : events_) {
+    std::erase_if(slot.second, [&](const Event& event) {
+      if (stays(event.name, event.proof)) return false;
+      bytes_ -= event.bytes();
+      hash_ -= share_of(slot.first, event);
+      --size_;
+      return true;
+    });
+  }
+  std::erase_if(events_, [](const auto& slot) { return slot.second.empty(); });
 }
 
 // Drops an event with the oldest time. A single event always stays within the limits.
@@ -53,7 +66,8 @@ std::vector<wire::SerfEvents> RecentEvents::all(std::size_t bytes_max) const {
   for (const auto& [time, events] : events_) {
     wire::SerfEvents slot{time, {}};
     for (const Event& event : events) {
-      if (event.name.size() + event.payload.size() <= bytes_max) slot.events.push_back({event.name, event.payload});
+      if (event.name.size() + event.payload.size() <= bytes_max)
+        slot.events.push_back({event.name, event.payload, event.proof});
     }
     if (!slot.events.empty()) told.push_back(std::move(slot));
   }
@@ -64,7 +78,7 @@ std::vector<wire::SerfEvents> RecentEvents::find(LamportTime time, std::uint64_t
   const auto slot = events_.find(time);
   if (slot == events_.end()) return {};
   for (const Event& event : slot->second) {
-    if (hash_of(event.name, event.payload) == hash) return {{time, {{event.name, event.payload}}}};
+    if (hash_of(event.name, event.payload) == hash) return {{time, {{event.name, event.payload, event.proof}}}};
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ class RecentEvents {
   std::vector<wire::SerfEvents> all(std::size_t bytes_max = SIZE_MAX) const;
   // Only this event, in the same form; empty if it is not here.
   std::vector<wire::SerfEvents> find(LamportTime time, std::uint64_t hash) const;
+  // Drops the events for which this is false.
+  void retain(const std::function<bool(std::string_view name, ByteView proof)>& stays);
   // Grows with each event.
   std::uint64_t version() const { return version_; }
   // Equal for the same events, whatever their order of arrival.
@@ -46,6 +49,7 @@ class RecentEvents {
   struct Event {
     std::string name;
     Bytes payload;
+    Bytes proof;
     auto operator<=>(const Event&) const = default;
     std::size_t bytes() const { return name.size() + payload.size() + kEventExtraBytes; }
     template <class Archive>

@@ -1,4 +1,5 @@
 #include "services/kv/repair.h"
+#include "services/kv/authors.h"
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -134,6 +135,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   knows_theirs_ = false;
   gone_.clear();
   complete_ = true;
+  trusts_peer_ = true;
   not_signed_.clear();
   doubts_anew_ = false;
   again_ = 0;
@@ -211,7 +213,7 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   const Entry* entry = store.find(key);
   const Known::Writer writer = theirs_.find(store.known.name(entry->writer), store.known.life(entry->writer));
   // A signed entry needs a signed deletion. A peer's claim is not enough.
-  if (writer == Known::kNobody || !theirs_.has(writer, entry->time) || store.is_guarded(key)) {
+  if (writer == Known::kNobody || !theirs_.has(writer, entry->time) || store.is_guarded(key) || !trusts_peer_) {
     to_send_.insert(key);
     return;
   }
@@ -224,8 +226,10 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   // entry that has been in doubt for this long is old enough by any clock.
   const bool for_long = is_old && now.since - doubt->second.since >= context.config.kv.tombstone_age;
   const bool may_be_forgotten = store.may_be_forgotten(entry->time, now_ms_);
+  const bool is_only_witness =
+      context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   const bool is_sure =
-      for_long || (may_be_forgotten && (context.members.up() <= 2 || (is_old && doubt->second.peer != peer_)));
+      for_long || (may_be_forgotten && (is_only_witness || (is_old && doubt->second.peer != peer_)));
   if (is_sure) {
     if (doubt != doubts_.end()) doubts_.erase(doubt);
     return drop(store, key, changed);

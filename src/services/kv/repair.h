@@ -87,6 +87,9 @@ class Repair {
   void fields(Archive& archive) {
     archive(peer_, stream_, next_, began_);
   }
+  // The peer is no full writer (authors.h), so what it lacks is never taken for deleted.
+  void distrust_peer() { trusts_peer_ = false; }
+  bool trusts_peer() const { return trusts_peer_; }
 
  private:
   struct Part {
@@ -135,6 +138,7 @@ class Repair {
   bool theirs_is_exact_ = false;
   std::map<std::string, Doubt, std::less<>> gone_;  // dropped at the end, unless the other side has something later
   std::uint64_t now_ms_ = 0;                        // of the last answer
+  bool trusts_peer_ = true;
   bool complete_ = true;
   std::set<std::string, std::less<>> not_signed_;  // keys, because one may come twice
   std::map<std::string, Doubt> doubts_;            // by key

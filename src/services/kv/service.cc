@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "services/kv/authors.h"
 #include "services/kv/siblings.h"
 
 namespace hearsay::services::kv {
@@ -149,21 +150,34 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   std::vector<std::string> keys;
   if (type == HearsayType::kv_news) {
     const auto news = wire::decode_kv_news(body);
-    if (readable(context, news) == nullptr || !spreading_.on_news(context, origin, *news, keys)) return false;
+    if (readable(context, news) == nullptr) return false;
+    // Each rumor comes several times, and is verified once.
+    const wire::KvRecord& first = news->records.front();
+    if (context.keys != nullptr && replica_.store.knows(first.writer, first.life, first.time)) return false;
+    if (!is_permitted(context, body, *news) || !spreading_.on_news(context, origin, *news, keys)) return false;
     ++writes_;
     on_changed(context, keys);
     return false;
   }
   if (type == HearsayType::kv_ask) {
-    const auto ask = wire::decode_kv_ask(body);
+    auto ask = wire::decode_kv_ask(body);
+    if (ask) keep_permitted(context, origin, ask->records);
     if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, keys)) return false;
     writes_ += keys.size();
     if (!keys.empty()) on_changed(context, keys);
     return true;
   }
   if (!spreading_.repair().owns(origin.stream)) return false;
-  const auto answer = wire::decode_kv_answer(body);
+  auto answer = wire::decode_kv_answer(body);
   if (readable(context, answer) == nullptr) return false;
+  // Otherwise its writes would become known without having arrived.
+  if (context.keys != nullptr &&
+      (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender)))
+    answer->known.clear();
+  if (!keep_permitted(context, origin, answer->records)) {
+    spreading_.distrust_peer();
+    std::erase_if(answer->known, [&](const KnownKv& one) { return !origin.may_be_from(one.writer); });
+  }
   on_answer(context, *answer, body.size());
   return true;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "services/kv/authors.h"
 #include "services/service.h"
 
 namespace hearsay::services::kv {
@@ -33,6 +34,7 @@ void Spreading::tell(Context& context, std::uint64_t before, const std::vector<w
   if (bytes < context.rumors.message_bytes_max() && context.rumors.size() < context.config.limits.rumors_max / 8) {
     base::ByteWriter writer(message);
     encode(writer, wire::KvNews{before, write});
+    sign_news(context, message);
   }
   if (message.empty() || message.size() > context.rumors.message_bytes_max()) return hurry(context);
   context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, message);
@@ -116,10 +118,20 @@ void Spreading::compare(Context& context) {
   const bool is_behind = replica_->newcomer.is_behind();
   pick_hearsay_peers(context, replica_->rng, hurry ? kHurryPeers : 1, picked_);
   for (const MemberId peer : picked_) replica_->tell_view(context, peer, hurry, is_behind);
+  if (hurry && !is_full_writer(context, context.members.self()) && prefer_full_writer(context))
+    replica_->tell_view(context, picked_.front(), true, true);
   if (hurry && !(is_behind && picked_.empty())) --hurries_;
   // Our message only makes others ask. To learn that an entry was deleted, we must ask ourselves.
+  if (repair_.doubts()) prefer_full_writer(context);
   if (repair_.doubts() && !repair_.runs() && !picked_.empty())
     repair_.begin(context, replica_->store, pick_to_ask(context), {});
+}
+
+bool Spreading::prefer_full_writer(const Context& context) {
+  if (context.keys == nullptr) return false;
+  const auto writers = full_writers(context);
+  if (!writers.empty()) picked_ = {writers[replica_->rng.bounded(writers.size())]};
+  return !writers.empty();
 }
 
 MemberId Spreading::pick_to_ask(const Context& context) const {
@@ -145,6 +157,14 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
     return wake(context);
   }
   passed_over_ = 0;
+  if (!is_full_writer(context, sender)) {
+    // What it has from other writers must come from a full writer, and so must what it lacks.
+    if (prefer_full_writer(context)) replica_->tell_view(context, picked_.front(), false, true);
+    if (!is_full_writer(context, context.members.self())) return;
+    if (theirs.hash == ours &&
+        std::exchange(told_back_, context.now.steady) + context.config.state.sync_interval < context.now.steady)
+      replica_->tell_view(context, sender, false);
+  }
   repairs_with_newcomer_ = theirs.behind;
   replica_->newcomer.on_answer(context);
   const auto [fewer, more] = std::minmax({replica_->store.tree().all().count, theirs.entries});
@@ -187,6 +207,7 @@ Result<MemberId> Spreading::pick_for_repair(Context& context, const std::string&
                 "try again in a moment");
   }
   pick_hearsay_peers(context, replica_->rng, 2, picked_);
+  prefer_full_writer(context);
   const MemberId picked = peer.empty() ? pick_to_ask(context) : context.members.find(peer);
   if (!picked.valid() || context.members.is_self(picked) || !table::is_up(context.members.row(picked).verdict)) {
     return fail(Errc::not_found, peer.empty() ? "nobody else is there" : "no other member " + peer + " is up",
@@ -205,7 +226,7 @@ void Spreading::end_repair(const Context& context, bool answered) {
   const std::string& peer = repair_.found().peer;
   silent_ = answered ? "" : peer;
   if (repair_.differed()) ++repairs_;
-  if (const MemberId member = context.members.find(peer); answered && member.valid())
+  if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.trusts_peer())
     replica_->newcomer.on_equal(context, member, repairs_with_newcomer_);
 }
 

@@ -70,13 +70,17 @@ class Spreading {
   void fields(Archive& archive) {
     archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_, answers_);
   }
+  void distrust_peer() { repair_.distrust_peer(); }
 
  private:
+  // With identities: picks one full writer (authors.h), if there is any.
+  bool prefer_full_writer(const component::Context& context);
   void compare(component::Context& context);
   // One of the picked members. The one that last gave no answer is only chosen if there is no other.
   MemberId pick_to_ask(const component::Context& context) const;
 
   Replica* replica_;
+  Time told_back_{};    // when a member that is no full writer was last made to ask us
   Time tick_ = kNever;  // when to compare
   ComparePauses pauses_;
   unsigned hurries_ = 0;  // how many of the next comparisons are quick ones

@@ -14,7 +14,7 @@ namespace {
 
 template <class Known>
 Lead lead_of(std::string_view name, const Known& known) {
-  return {known.epoch, known.resigned, known.version, known.state, known.address, known.member, name};
+  return {known.epoch, known.resigned, known.version, known.state, known.address, known.member, name, known.proof};
 }
 
 // One entry as a message.
@@ -124,6 +124,10 @@ void Leaders::say(Context& context, std::string_view name, Lead next) {
     next.version = Lead::kVersionMax;
     next.resigned = true;
   }
+  next.proof = {};
+  const Bytes proof =
+      context.keys != nullptr ? context.keys->prove(trust::Purpose::leader, message_of(next)) : Bytes();
+  next.proof = as_text(proof);
   take(context, next, true);
   for (const MemberId member : context.members.order()) {
     if (!component::speaks_hearsay(context, member) && is_present(context, member))
@@ -193,6 +197,7 @@ void Leaders::take(Context& context, const Lead& news, bool rumor) {
     known.state = news.state;
     known.address = std::string(news.address);
     known.member = std::string(news.member);
+    known.proof = std::string(news.proof);
     known.present = is_present(context, context.members.find(known.member));
     const Bytes message = message_of(lead_of(line->first, known));
     hash_ += hash_of(message);
@@ -205,6 +210,36 @@ void Leaders::take(Context& context, const Lead& news, bool rumor) {
   known.rival = std::move(rival);
   uphold(context, line->first);
   tell_application(context, *line);
+}
+
+bool Leaders::is_permitted(Context& context, Lead news) const {
+  if (context.keys == nullptr) return true;
+  if (const auto line = known_.find(news.name); line != known_.end() && lead_of(line->first, line->second) == news)
+    return true;
+  const ByteView proof = as_bytes(std::exchange(news.proof, {}));
+  const wire::Record* author = context.keys->author(trust::Purpose::leader, message_of(news), proof, news.member);
+  return author != nullptr && context.keys->permits(*author, {"leader:", news.name});
+}
+
+// The entry of a revoked member is dropped with its epoch, which may be one that nobody can exceed.
+void Leaders::on_identities_changed(Context& context) {
+  if (context.keys == nullptr) return;
+  for (auto next = known_.begin(); next != known_.end();) {
+    const auto line = next++;
+    Known& known = line->second;
+    const wire::Record* author = known.proof.empty()
+                                     ? context.keys->records.certificate(context.keys->key_of(known.member, {}))
+                                     : context.keys->author(as_bytes(known.proof));
+    if (author == nullptr || !trust::allows(author->role, {"leader:", line->first})) {
+      own_.erase(line->first);
+      known.present = false;
+      tell_application(context, *line);
+      hash_ -= hash_of(message_of(lead_of(line->first, known)));
+      known_.erase(line);
+    } else if (known.proof.empty() && known.member == self_) {
+      say(context, line->first, lead_of(line->first, known));
+    }
+  }
 }
 
 void Leaders::tell_application(Context& context, Line& line) {
@@ -232,7 +267,9 @@ bool Leaders::on_message(Context& context, const Origin& origin, HearsayType typ
   if (readable(context, news) == nullptr) return false;
   const bool answers = origin.answers_us();
   if (answers && !end_exchange(origin.stream)) return false;
-  for (const Lead& lead : news->leads) take(context, lead, !origin.is_stream());
+  for (const Lead& lead : news->leads) {
+    if (is_permitted(context, lead)) take(context, lead, !origin.is_stream());
+  }
   if (origin.is_stream() && !answers) {
     context.out.answer(origin.stream, wire::OnStream{lines()});
   }

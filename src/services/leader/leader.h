@@ -49,6 +49,7 @@ class Leaders final : public Service {
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
   void on_zone_changed(Context& context) override;
+  void on_identities_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
@@ -65,6 +66,7 @@ class Leaders final : public Service {
     std::string member;
     bool present = false;  // whether that member is present
     std::string rival;
+    std::string proof;
     Leader told{};  // last reported to the application
 
     bool leads() const { return !resigned && state == wire::Lead::State::leads && present; }
@@ -89,6 +91,8 @@ class Leaders final : public Service {
   std::optional<Error> fault_of(const Context& context, const TakeLead& lead) const;
   // Handles an entry from any node. `rumor`: others may not have received it.
   void take(Context& context, const wire::Lead& news, bool rumor);
+  // False: the cluster has identities, and the entry is not signed by a member that may lead this name.
+  bool is_permitted(Context& context, wire::Lead news) const;
   // Sends the next entry of this epoch in our own name.
   void say(Context& context, std::string_view name, wire::Lead next);
   // Compares the known entry with what our application has declared, and answers if they differ.

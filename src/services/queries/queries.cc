@@ -17,6 +17,22 @@ constexpr unsigned kQueryTimeoutMult = 16;  // Serf's QueryTimeoutMult
 bool is_serfs_own(std::string_view name) { return name.starts_with("_serf_"); }
 bool is_hearsays_own(std::string_view name) { return name.starts_with(component::kOwnQueries); }
 
+Bytes signed_part(wire::Query query) {
+  query.proof = {};
+  Bytes bytes;
+  base::ByteWriter writer(bytes);
+  wire::encode(writer, query);
+  return bytes;
+}
+
+// REQUIRES: the cluster has identities.
+bool may_ask(const component::Context& context, const wire::Record* author, const wire::Query& query) {
+  if (author == nullptr || author->name != query.source_node) return false;
+  return trust::is_query_for_all(query.name) ||
+         (!is_serfs_own(query.name) && context.keys->permits(*author, {"query:", query.name}) &&
+          context.keys->is_confirmed(context.now.steady, *author));
+}
+
 // The heartbeat protocol sends news in rounds, and a few of them follow each other quickly.
 Duration gossip_interval(const Config& config) {
   return config.family == Family::heartbeat ? config.heartbeat.interval / 4 : config.swim.gossip_interval;
@@ -36,6 +52,11 @@ bool Queries::on_message(Context& context, const Origin& origin, HearsayType typ
   const auto* query = std::get_if<wire::Query>(&*decoded);
   const auto* response = std::get_if<wire::QueryResponse>(&*decoded);
   const auto* relayed = std::get_if<wire::RelayedMessage>(&*decoded);
+  if ((response != nullptr && !origin.may_be_from(response->from)) ||
+      (relayed != nullptr && context.keys != nullptr)) {
+    context.counters.add(Count::dropped_unexpected);
+    return false;
+  }
   const bool on_stream = origin.is_stream() && component::vouches(context, origin);
   // Members of other zones ask by datagram, through gateways.
   const bool relayed_ask = context.members.zones().is_on() && component::vouches(context, origin);
@@ -71,6 +92,9 @@ void Queries::on_query(Context& context, const Origin& origin, const wire::Query
   if (!is_serfs_own(query.name) && !component::vouches(context, origin))
     return context.counters.add(Count::dropped_unexpected);
   if (!clock_.witness(context.now.steady, query.time)) return context.counters.add(Count::dropped_malformed);
+  if (context.keys != nullptr && !seen_.knows(query.time, query.id, clock_.reading()) &&
+      !may_ask(context, context.keys->author(trust::Purpose::query, signed_part(query), query.proof), query))
+    return;
   if (!seen_.is_new(query.time, query.id, clock_.reading())) return tell_time(context, query);
   context.counters.add(Count::queries);
   // A query from a stream was meant only for this node.
@@ -91,6 +115,7 @@ void Queries::on_query(Context& context, const Origin& origin, const wire::Query
 }
 
 bool Queries::on_ask(Context& context, const Origin& origin, const wire::Query& query) {
+  if (context.keys != nullptr && !may_ask(context, origin.sender, query)) return false;
   if (!clock_.witness(context.now.steady, query.time)) {
     context.counters.add(Count::dropped_malformed);
     return false;
@@ -270,9 +295,13 @@ Bytes Queries::begin(Context& context, wire::Query& query) {
     query.timeout_ns = query_timeout(gossip_interval(context.config), context.members.up()).count();
   query.time = clock_.tick();
   seen_.is_new(query.time, query.id, clock_.reading());
+  const Bytes proof =
+      context.keys != nullptr ? context.keys->prove(trust::Purpose::query, signed_part(query)) : Bytes();
+  wire::Query sent = query;
+  sent.proof = proof;
   Bytes message;
   base::ByteWriter writer(message);
-  wire::encode(writer, query);
+  wire::encode(writer, sent);
   return message;
 }
 

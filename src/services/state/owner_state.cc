@@ -88,7 +88,7 @@ void OwnerState::begin_again(Epoch epoch, Time now) {
   wipe(changed);
   epoch_ = epoch;
   for (auto& [version, entry] : before) {
-    if (entry.is_alive(now)) put(entry.key, entry.value, entry.since, entry.expires);
+    if (entry.is_alive(now) && entry.key != kProofKey) put(entry.key, entry.value, entry.since, entry.expires);
   }
   say_something();
 }
@@ -143,7 +143,7 @@ bool OwnerState::make_delta(std::string_view owner, const wire::StateDigest& the
     const Entry& entry = at->second;
     const wire::StateEntry told{entry.key, entry.value, entry.version, entry.deleted, left_ms(now, entry.expires)};
     bytes += wire::encoded_bytes(told);
-    if (bytes > bytes_max) return out.to > out.from && out.to >= floor_;
+    if (bytes > bytes_max) return out.to > out.from && out.to >= floor_ && proof().empty();
     out.entries.push_back(told);
     out.to = entry.version;
   }

@@ -54,6 +54,9 @@ enum class Applied : std::uint8_t {
   absurd  // its generation is absurdly high
 };
 
+// The entry with the owner's signature (proof.h). Applications do not see it.
+inline constexpr std::string_view kProofKey = "_hearsay.proof";
+
 class OwnerState {
  public:
   Epoch epoch() const { return epoch_; }
@@ -66,6 +69,12 @@ class OwnerState {
   // The latest write of a key, deletions included; null: none is known.
   const Entry* find(std::string_view key) const;
   const std::map<std::uint64_t, Entry>& entries() const { return entries_; }
+
+  // Empty: this version is not signed.
+  ByteView proof() const {
+    const Entry* entry = find(kProofKey);
+    return entry != nullptr && entry->version == version_ ? as_bytes(entry->value) : ByteView();
+  }
 
   // ---- for the owner ----
   void start(Epoch epoch) { epoch_ = epoch; }

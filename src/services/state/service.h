@@ -29,6 +29,7 @@ class StateService final : public Service {
   void on_outcome(Context& context, const component::Outcome& outcome) override {
     sync_.on_outcome(context, outcome);
   }
+  void on_identities_changed(Context& context) override { sync_.on_identities_changed(context); }
   void on_time(Context& context) override { sync_.on_time(context); }
   Time next_deadline() const override { return sync_.next_deadline(); }
 

@@ -47,6 +47,8 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urg
   std::set<std::string_view> keys;
   for (const StateWrite& write : writes) {
     if (auto fault = fault_of(write)) return Failure(*std::move(fault));
+    if (write.key == kProofKey)
+      return fail(Errc::invalid_argument, write.key + " is reserved", "choose another key");
     if (!keys.insert(write.key).second) {
       return fail(Errc::invalid_argument, "the key \"" + write.key + "\" is written twice",
                   "name each key once in a batch");
@@ -93,6 +95,10 @@ Result<void> Store::write(Time now, std::span<const StateWrite> writes, bool urg
     }
   });
   return {};
+}
+
+void Store::put_proof(Time now, ByteView proof) {
+  update(owners_.find(self_), [&](Owner& own) { own.state.put(kProofKey, as_text(proof), now, kNever); });
 }
 
 bool Store::expire(Time now) {
@@ -202,7 +208,7 @@ const Store::Owner* Store::find(std::string_view name) const {
 NodeState Store::read(const Owner& owner, Time now, std::span<const std::string> keys) const {
   NodeState state{owner.name, owner.state.epoch().generation, owner.state.version(), {}, owner.state.epoch().life};
   const auto add = [&](const Entry* entry) {
-    if (entry == nullptr || !entry->is_alive(now)) return;
+    if (entry == nullptr || !entry->is_alive(now) || entry->key == kProofKey) return;
     state.items.push_back({entry->key, entry->value, entry->version,
                            entry->expires == kNever ? Duration::zero() : entry->expires - now, now - entry->since});
   };

@@ -54,6 +54,7 @@ class Store {
   // (all values together, unless they become smaller), not_found (deletion of a missing key), wrong_state (the
   // version is not the expected one).
   Result<void> write(Time now, std::span<const StateWrite> writes, bool urgent = false);
+  void put_proof(Time now, ByteView proof);
   // Deletes values that have expired. True if there were any.
   bool expire(Time now);
   // Forgets tombstones that are older than `age`, some younger ones, and those above kTombstonesMax. True if the

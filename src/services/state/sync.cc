@@ -4,6 +4,7 @@
 
 #include "membership/broadcast/peer_picker.h"
 #include "services/service.h"
+#include "services/state/proof.h"
 #include "wire/state.h"
 
 namespace hearsay::services {
@@ -24,6 +25,8 @@ constexpr Duration kRetryPause = std::chrono::seconds(1);
 // Pauses between two refusals that we send to owners, and between two warnings that our own values are refused.
 constexpr Duration kRefusalPause = std::chrono::seconds(1);
 constexpr Duration kWarningPause = std::chrono::minutes(1);
+// Each member hashes all of our values for each signature, so large ones are signed less often.
+constexpr Duration kSignPausePerByte = std::chrono::nanoseconds(200);
 constexpr std::size_t kHeadBytes = 3;  // of a user message: memberlist's type and ours
 
 state::Limits limits_of(const Config& config) {
@@ -64,8 +67,33 @@ void StateSync::spread(Context& context, std::uint64_t since) {
   const auto& own = store_.own();
   keys_.clear();
   for (auto at = own.entries().upper_bound(since); at != own.entries().end(); ++at) keys_.push_back(at->second.key);
+  std::erase(keys_, state::kProofKey);
   note(context, self_name(context), keys_);
   wake(context);
+  if (context.keys == nullptr) return gossip(context, since);
+  unsigned_since_ = std::min(since, unsigned_since_.value_or(since));
+  if (context.now.steady >= sign_at_) sign(context);
+}
+
+void StateSync::sign(Context& context) {
+  if (!unsigned_since_) return;
+  const auto& own = store_.own();
+  store_.put_proof(
+      context.now.steady,
+      context.keys->prove(trust::Purpose::state, state::signed_part(*context.keys, own, own.version() + 1)));
+  sign_at_ = context.after(kSignPausePerByte * static_cast<std::int64_t>(own.bytes()));
+  gossip(context, *std::exchange(unsigned_since_, std::nullopt));
+}
+
+void StateSync::on_identities_changed(Context& context) {
+  if (context.keys == nullptr || context.keys->own_certificate() == nullptr) return;
+  const auto& own = store_.own();
+  if (!own.empty() && context.keys->author(own.proof()) != context.keys->own_certificate())
+    spread(context, own.version());
+}
+
+void StateSync::gossip(Context& context, std::uint64_t since) {
+  const auto& own = store_.own();
   std::size_t bytes = 0;
   for (auto at = own.entries().rbegin(); at != own.entries().rend(); ++at) {
     bytes += bytes_of(at->second);
@@ -134,6 +162,7 @@ void StateSync::on_time(Context& context) {
     if (store_.expire(now)) spread(context, before);
     store_.collect(now, age_);
   }
+  if (now >= sign_at_) sign(context);
   if (now >= notice_) tell_application(context);
   watch_.on_time(context, store_);
   greetings_.on_time(context, [&](MemberId member) {
@@ -149,8 +178,8 @@ void StateSync::on_time(Context& context) {
 }
 
 Time StateSync::next_deadline() const {
-  return first_of(tick_, notice_, piece_, greetings_.next_deadline(), store_.next_deadline(age_),
-                  watch_.next_deadline());
+  return first_of(tick_, notice_, unsigned_since_ ? sign_at_ : kNever, piece_, greetings_.next_deadline(),
+                  store_.next_deadline(age_), watch_.next_deadline());
 }
 
 void StateSync::compare(Context& context) {
@@ -248,6 +277,7 @@ void StateSync::on_message(Context& context, MemberId sender, const wire::StateD
     watch_.on_held(context, store_, sender, digest.epoch, digest.version);
     outbid(context, digest);
   }
+  sign(context);
   std::vector<wire::StateDigest> lacking;
   wire::StateDigests wanted{self_name(context), theirs.first, theirs.last, false, {}};
   each_pair(theirs, [&](const state::Store::Owner* owner, const wire::StateDigest& mine,
@@ -312,6 +342,14 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
     outbid(context, {store_.self(), delta.epoch, delta.to, delta.floor});
     return false;
   }
+  if (context.keys != nullptr) {
+    const auto* owner = store_.find(delta.owner);
+    const state::OwnerState none;
+    const state::OwnerState& known = owner == nullptr ? none : owner->state;
+    if (known.judge(delta) == state::Applied::news &&
+        !state::is_proven(*context.keys, context.now.steady, known, delta))
+      return false;
+  }
   keys_.clear();
   const bool up = table::is_up(context.members.row(member).verdict);
   switch (store_.apply(context.now.steady, delta, up, keys_)) {
@@ -333,6 +371,7 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
   }
   context.counters.add(Count::state_news);
   wake(context);
+  std::erase(keys_, state::kProofKey);
   note(context, delta.owner, keys_);
   watch_.on_news(context, store_, delta.owner);
   return true;
@@ -462,6 +501,7 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
     return false;
   }
   const MemberId peer = context.members.find(theirs.sender);
+  sign(context);
   wire::StateDeltas answer;
   const std::size_t bytes_max = std::min<std::size_t>(kBulkBytesMax, context.config.limits.stream_bytes_max / 2);
   std::size_t used = 0;

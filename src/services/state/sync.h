@@ -75,6 +75,7 @@ class StateSync {
   void on_stream_end(component::Context& context, StreamId stream);
   void compare_with(component::Context& context, MemberId peer) { tell_hash(context, peer); }
   void on_outcome(component::Context& context, const component::Outcome& outcome);
+  void on_identities_changed(component::Context& context);
   void on_time(component::Context& context);
   Time next_deadline() const;
 
@@ -98,6 +99,9 @@ class StateSync {
   Duration next_pause(const component::Context& context);
   // Our own values have changed since this version.
   void spread(component::Context& context, std::uint64_t since);
+  void gossip(component::Context& context, std::uint64_t since);
+  // Signs our changed values, and gossips them.
+  void sign(component::Context& context);
   void compare(component::Context& context);
   void tell_hash(component::Context& context, MemberId peer);
   bool may_answer(component::Context& context);
@@ -130,6 +134,8 @@ class StateSync {
   ServiceRegistry* registry_ = nullptr;
   state::Store store_;
   StateWatch watch_;
+  std::optional<std::uint64_t> unsigned_since_;  // changes after this version wait for their signature
+  Time sign_at_{};
   Time tick_ = kNever;  // when to compare with a peer
   base::Rng greeting_rng_;
   Greetings greetings_;

@@ -64,6 +64,8 @@ std::unique_ptr<Feature> election_feature(Agents& agents);
 std::unique_ptr<Feature> file_feature(Agents& agents);
 // Changes of the encryption keys.
 std::unique_ptr<Feature> key_feature(Agents& agents);
+// Members have keys of their own (ClusterPlan::identities).
+std::unique_ptr<Feature> identity_feature(Agents& agents);
 // Events and their handlers.
 std::unique_ptr<Feature> event_feature(Agents& agents);
 // Writes of the shared configuration.

@@ -1,0 +1,145 @@
+// What the router does in a cluster with identities.
+#include "hearsay/catalogue.h"
+#include "hearsay/kv.h"
+#include "hearsay/leader.h"
+#include "membership/engine/router.h"
+#include "services/identity/service.h"
+
+namespace hearsay::engine {
+namespace {
+
+std::vector<trust::Subject> subjects_of(const Ask& ask) {
+  std::vector<trust::Subject> subjects;
+  if (const auto* write = ask.as<WriteKv>()) {
+    for (const KvChange& change : write->changes) subjects.push_back(trust::kv_subject(change.key));
+  }
+  if (const auto* event = ask.as<FireEvent>()) subjects.push_back({"event:", event->name});
+  if (const auto* query = ask.as<Query>(); query != nullptr && !trust::is_query_for_all(query->name))
+    subjects.push_back({"query:", query->name});
+  if (const auto* lead = ask.as<TakeLead>()) subjects.push_back({"leader:", lead->name});
+  return subjects;
+}
+
+}  // namespace
+
+void Router::open_identity(const Resources& resources, Now now) {
+  identity_ = services_.open_identity(config_, resources);
+  if (identity_ == nullptr) return;
+  links_ = std::make_unique<PairLinks>(*identity_, members_, envelope_, streams_, *scratch_);
+  envelope_.pairs = identity_;
+  if (identity_->is_required() || !config_.invitation.empty()) use_pair_keys_only();
+  if (!identity_->is_required()) return;
+  required_ = identity_;
+  announced_key_ = identity_->own_id();
+  identity_->doubt_records(now.steady);
+}
+
+void Router::use_pair_keys_only() {
+  envelope_.pairs_only = true;
+  envelope_.keyring = {};
+  unread_ = Unread(envelope_.keyring);
+  rumors_.shrink_messages(rumor_bytes_max(envelope_, config_));
+  members_.allow_longer_meta(wire::kFactsMark.size() + wire::kProofBytes);
+  for (const MemberId id : members_.order()) members_.heard_extension(id, true, true);
+}
+
+void Router::apply_identities(Context& context) {
+  if (std::exchange(identity_version_, identity_->version()) == identity_->version()) return;
+  if (identity_->is_required()) {
+    if (required_ == nullptr) use_pair_keys_only();
+    context.keys = required_ = identity_;
+    const bool has_new_key = identity_->own_certificate() != nullptr &&
+                             std::exchange(announced_key_, identity_->own_id()) != identity_->own_id();
+    if (has_new_key && !is_gone()) protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
+    drain(context);
+    remove_revoked(context);
+  }
+  services_.on_identities_changed(context);
+  drain(context);
+}
+
+void Router::remove_revoked(Context& context) {
+  std::vector<std::string> names;
+  for (const MemberId id : members_.order()) {
+    if (!members_.is_self(id) && context.key_of(id) == 0) names.emplace_back(members_.name(id));
+  }
+  Evidence evidence;
+  evidence.source = Evidence::Source::command;
+  for (const std::string& name : names) {
+    const MemberId id = members_.find(name);
+    if (!id.valid()) continue;
+    // It leaves first, so that whatever acts on a member's end hears of it.
+    context.submit({table::DeadClaim{name, Incarnation{members_.row(id).incarnation}, name}, evidence,
+                    table::Claim::Kind::known});
+    drain(context);
+    context.submit({table::ForgetClaim{name}, evidence});
+    drain(context);
+  }
+  const auto is_void = [this](const Streams::Link& link, bool kept) {
+    return link.peer == 0 ? kept : identity_->records.certificate(link.peer) == nullptr;
+  };
+  for (const Streams::Event& end : streams_.close_if(is_void, scratch_->actions))
+    end_stream(context, end, end.why, end.how);
+}
+
+void Router::compare_digest(Context& context, const Address& from, const wire::Sealer& sealer) {
+  if (identity_->records.has_had(sealer.digest)) return identity_->confirm_records(context.now.steady, sealer.id);
+  if (from.valid())
+    services_.on_command(context, Ask(CommandId{}, services::identity::UnknownDigest{from, sealer}));
+}
+
+bool Router::passes_link(Context& context, const Streams::Event& event) {
+  if (event.ended || (!links_ && !event.clear)) return true;
+  using Step = PairLinks::Step;
+  const Step step = links_ ? links_->on_event(context.now.steady, event)
+                           : Step{Step::close, "it requires an identity, and this node has none"};
+  const bool ours = event.stream.value % 2 == 0;
+  if (step.what == Step::close) {
+    close_answered(event.stream);
+    if (ours) end_stream(context, event, step.why);
+  } else if (step.what == Step::deliver && event.sealer.id != 0) {
+    const MemberId sender = members_.find(identity_->records.certificate(event.sealer.id)->name);
+    compare_digest(context,
+                   ours             ? event.peer
+                   : sender.valid() ? members_.address(sender)
+                                    : Address{},
+                   event.sealer);
+  }
+  return step.what == Step::deliver;
+}
+
+std::optional<Error> Router::fault_of_role(const Ask& ask) const {
+  if (const auto* query = ask.as<Query>(); query != nullptr && query->relays > 0)
+    return Error{Errc::invalid_argument, "with identities, answers do not go through other members",
+                 "ask without relays; silent members are asked again anyway"};
+  const wire::Record* own = identity_->own_certificate();
+  auto subjects = subjects_of(ask);
+  if (own == nullptr) {
+    if (subjects.empty()) return std::nullopt;
+    return Error{Errc::wrong_state, "this member is revoked, or has no identity yet",
+                 "it needs an invitation from `hearsay invite`"};
+  }
+  if (const auto* service = ask.as<RegisterService>()) subjects.push_back({"service:", service->instance.service});
+  for (const trust::Subject& subject : subjects) {
+    if (trust::allows(own->role, subject)) continue;
+    return Error{
+        Errc::wrong_state,
+        "the member " + own->name + " has the role " + own->role.name + ", which may not write \"" +
+            std::string(subject.kind) + std::string(subject.name) + "\"",
+        "use another member, or run `hearsay identity certify " + own->name + " --role ROLE` on an admitter"};
+  }
+  return std::nullopt;
+}
+
+Secrets Router::secrets() const {
+  if (!envelope_.pairs_only)
+    return {envelope_.keyring.keys(), envelope_.label, envelope_.verify_incoming, envelope_.verify_outgoing};
+  PairSecrets pairs{&identity_->crypto, identity_->records.cluster(), identity_->own_id(),
+                    identity_->secrets().exchange};
+  for (const auto& [key, holder] : identity_->records.holders()) {
+    if (holder.is_valid()) pairs.peers.emplace_hint(pairs.peers.end(), key, holder.best->record.subject.exchange);
+  }
+  return {{}, envelope_.label, true, true, std::make_shared<const PairSecrets>(std::move(pairs))};
+}
+
+}  // namespace hearsay::engine

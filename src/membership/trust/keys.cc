@@ -1,0 +1,162 @@
+#include "membership/trust/keys.h"
+
+#include "wire/sealing.h"
+
+namespace hearsay::trust {
+namespace {
+
+Bytes facts_of(const Address& address, ByteView meta) {
+  Bytes facts;
+  base::ByteWriter out(facts);
+  wire::write_block(out, address.ip_view());
+  out.u16(address.port);
+  out.raw(meta);
+  return facts;
+}
+
+}  // namespace
+
+void Keys::make_own() {
+  SecretKeys made;
+  random.fill(made.signing);
+  random.fill(made.exchange);
+  set_own(made);
+}
+
+void Keys::set_own(const SecretKeys& secrets) {
+  secrets_ = secrets;
+  own_ = {crypto.signing_key(secrets.signing), crypto.exchange_key(secrets.exchange)};
+  pairs_.clear();
+  ++resets_;
+}
+
+void Keys::set_root(ByteView root) {
+  if (same_bytes(root, records.root())) return;
+  records = Records(crypto, root);
+  pairs_.clear();
+  ++resets_;
+}
+
+Bytes Keys::with_signature(Purpose purpose, const IdentityKey& cluster, Bytes bytes) const {
+  const Signature signature = crypto.sign(secrets_.signing, text_for(purpose, cluster, bytes));
+  base::ByteWriter(bytes).raw(signature);
+  return bytes;
+}
+
+const Records::Entry* Keys::issue(Record record) {
+  record.issuer = own_.signing;
+  const Bytes bytes = with_signature(Purpose::record, records.cluster(), wire::unsigned_bytes(record));
+  return records.add(bytes, true) == Records::Added::added ? &records.log().back() : nullptr;
+}
+
+Bytes Keys::application(const std::string& name) const {
+  return with_signature(Purpose::application, {}, wire::unsigned_bytes(wire::Application{name, own_}));
+}
+
+std::optional<wire::Application> Keys::read_application(ByteView bytes) const {
+  const auto read = wire::decode_application(bytes);
+  if (!read) return std::nullopt;
+  const Bytes text = text_for(Purpose::application, {}, bytes.first(bytes.size() - sizeof(Signature)));
+  return crypto.verify(read->keys.signing, text, bytes.last(sizeof(Signature))) ? std::optional(*read)
+                                                                                : std::nullopt;
+}
+
+const IdentityCrypto::Agreed* Keys::pair_with(KeyId peer) {
+  const Record* certificate = records.certificate(peer);
+  if (certificate == nullptr || peer == own_id() || own_certificate() == nullptr) return nullptr;
+  Pair& pair = pairs_[peer];
+  if (std::exchange(pair.certificate, certificate) != certificate) {
+    const bool is_first = own_id() < peer;
+    Bytes both = to_bytes(is_first ? own_.signing : certificate->subject.signing);
+    base::ByteWriter(both).raw(is_first ? certificate->subject.signing : own_.signing);
+    pair.keys = crypto.agree(secrets_.exchange, certificate->subject.exchange,
+                             text_for(Purpose::pair, records.cluster(), both));
+    if (pair.keys && !is_first) std::swap(pair.keys->front(), pair.keys->back());
+  }
+  return pair.keys ? &*pair.keys : nullptr;
+}
+
+std::pair<KeyId, ByteView> Keys::next_sender(std::uint32_t hint, KeyId after) {
+  const auto& all = records.holders();
+  for (auto at = after == 0 ? all.lower_bound(KeyId{hint} << 32) : all.upper_bound(after);
+       at != all.end() && at->first >> 32 == hint; ++at) {
+    if (const auto* pair = pair_with(at->first)) return {at->first, pair->back()};
+  }
+  return {};
+}
+
+wire::Seal Keys::seal_for(KeyId peer) {
+  const auto* pair = pair_with(peer);
+  if (pair == nullptr) return {};
+  return {pair->front(), static_cast<std::uint32_t>(own_id() >> 32), records.digest()};
+}
+
+Bytes Keys::seal_message(KeyId peer, ByteView message) {
+  Bytes sealed;
+  const wire::Seal seal = seal_for(peer);
+  if (seal.pair_key.empty() || !wire::seal_for_pair(aead, random, seal, message, sealed)) sealed.clear();
+  return sealed;
+}
+
+KeyId Keys::key_of(std::string_view name, ByteView meta) const {
+  if (const ByteView proof = wire::proof_in_meta(meta); !proof.empty()) {
+    const Record* signer = author(proof);
+    return signer != nullptr && signer->name == name ? wire::key_id(signer->subject.signing) : 0;
+  }
+  const auto all = records.keys_of(name);
+  return all.empty() ? 0 : all.front();
+}
+
+Bytes Keys::prove(Purpose purpose, ByteView bytes) const {
+  Bytes proof;
+  base::ByteWriter out(proof);
+  out.u64(own_id());
+  out.raw(crypto.sign(secrets_.signing, text_for(purpose, records.cluster(), bytes)));
+  return proof;
+}
+
+const Record* Keys::author(ByteView proof) const {
+  return proof.size() == wire::kProofBytes ? records.certificate(base::load_big<KeyId>(proof.data())) : nullptr;
+}
+
+const Record* Keys::author(Purpose purpose, ByteView bytes, ByteView proof, std::optional<std::string_view> name) {
+  const Record* signer = author(proof);
+  if (signer != nullptr && (!name || signer->name == *name) &&
+      crypto.verify(signer->subject.signing, text_for(purpose, records.cluster(), bytes),
+                    proof.last(sizeof(Signature))))
+    return signer;
+  ++unproven;
+  return nullptr;
+}
+
+bool Keys::permits(const Record& author, const Subject& subject) {
+  const bool is_allowed = allows(author.role, subject);
+  if (!is_allowed) ++forbidden;
+  return is_allowed;
+}
+
+Bytes Keys::signed_meta(const Address& address, ByteView meta) const {
+  Bytes bytes = to_bytes(meta);
+  base::ByteWriter out(bytes);
+  out.raw(wire::kFactsMark);
+  out.raw(prove(Purpose::facts, facts_of(address, meta)));
+  return bytes;
+}
+
+bool Keys::proves_facts(std::string_view name, const Address& address, ByteView meta) {
+  return author(Purpose::facts, facts_of(address, wire::meta_without_proof(meta)), wire::proof_in_meta(meta),
+                name) != nullptr;
+}
+
+void Keys::confirm_records(Time now, KeyId by) {
+  if (now < fresh_from_) return;
+  if (confirmer_ != 0 && confirmer_ != by) doubt_until_ = {};
+  confirmer_ = by;
+}
+
+bool Keys::is_confirmed(Time now, const Record& author) const {
+  return now >= doubt_until_ || records.holders().size() <= 2 ||
+         (confirmer_ != 0 && confirmer_ != wire::key_id(author.subject.signing));
+}
+
+}  // namespace hearsay::trust

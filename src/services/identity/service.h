@@ -1,0 +1,108 @@
+// Identities (hearsay/identity.h). This class passes commands and messages to the parts beside it, and reports
+// changes. The keys and records themselves are in membership/trust, because every component checks against them.
+#pragma once
+
+#include <memory>
+
+#include "hearsay/node.h"
+#include "services/identity/adoption.h"
+#include "services/identity/invitations.h"
+#include "services/identity/joining.h"
+#include "services/identity/signing.h"
+
+namespace hearsay::services::identity {
+
+// Why a node cannot start with this saved identity or invitation.
+std::optional<Error> fault_at_start(const Config& config, const Resources& resources);
+
+// The engine's report that a packet had a digest which this node has never had.
+struct UnknownDigest {
+  struct Answer {};
+  Address from;
+  wire::Sealer sealer;
+};
+struct StartIdentities {
+  struct Answer {};
+};
+
+class IdentityService final : public Service {
+ public:
+  IdentityService(const Config& /*config*/, base::Rng rng) : rng_(rng) {}
+  // Null: this node cannot have an identity. REQUIRES: no fault_at_start.
+  trust::Keys* open(const Config& config, const Resources& resources);
+
+  template <class Command>
+  void on_command(Context& context, CommandId id, const Command& command) {
+    wall_offset_ = context.now.wall.time_since_epoch() - context.now.steady.time_since_epoch();
+    parts_ ? run(context, id, command) : refuse(context, id, unable(context.config));
+  }
+  Identities read(const ReadIdentities& question, Time now) const;
+  Bytes read(const ReadIdentityFile& question, Time now) const;
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
+                                      std::string_view name, ByteView payload) override;
+  bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
+  void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void on_identities_changed(Context& context) override;
+  void on_time(Context& context) override;
+  Time next_deadline() const override;
+  void fill(NodeInfo& info) const override;
+  void hash(component::HashArchive& archive) override;
+
+  static Error unable(const Config& config);
+
+ private:
+  struct Parts {
+    trust::Keys keys;
+    base::Rng rng;
+    Saving saving{};
+    Spreading spreading{keys, rng};
+    Invitations invitations{keys, saving, spreading};
+    Joining joining{keys, saving};
+    Adoption adoption{keys, saving, spreading};
+  };
+
+  // InitIdentities, Certify and Revoke.
+  template <class Command>
+  void run(Context& context, CommandId id, const Command& command) {
+    publish(context, id, sign(parts_->keys, context.config.name, command));
+  }
+  void run(Context& context, CommandId id, const Invite& invite) {
+    parts_->invitations.on_command(context, id, invite);
+  }
+  void run(Context& context, CommandId id, const CancelInvitation& cancel) {
+    parts_->invitations.on_command(context, id, cancel);
+  }
+  void run(Context& context, CommandId id, const JoinByInvitation& join) {
+    parts_->joining.on_command(context, id, join.invitation);
+  }
+  void run(Context& context, CommandId id, const AdoptMembers&) {
+    parts_->adoption.on_command(context, id, Adoption::Round::collect);
+  }
+  void run(Context& context, CommandId id, const RequireIdentities&) {
+    parts_->adoption.on_command(context, id, Adoption::Round::require);
+  }
+  void run(Context& context, CommandId, const UnknownDigest& seen) {
+    parts_->spreading.on_digest(context, seen.from, seen.sealer);
+  }
+  void run(Context& context, CommandId, const StartIdentities&) { parts_->joining.start(context); }
+  void run(Context& context, CommandId id, const WatchIdentityChange& watch);
+  void run(Context& context, CommandId id, const IdentitySaved& saved);
+  void publish(Context& context, CommandId id, const Result<Signed>& made);
+  void report(Context& context, const wire::Record& record) const;
+
+  base::Rng rng_;
+  ServiceRegistry* registry_ = nullptr;
+  std::unique_ptr<Parts> parts_;
+  Duration wall_offset_{};
+  bool is_invited_ = false;
+  bool was_shut_out_ = false;
+  std::uint64_t version_ = 0;
+  IdentityKey reported_cluster_{};
+  std::size_t reported_ = 0;                                      // how many records
+  std::size_t written_ = 0;                                       // ... are in the last write
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> watches_;  // of other members: the record, and the ticket
+};
+
+}  // namespace hearsay::services::identity

@@ -1,0 +1,24 @@
+// Whose writes count in a cluster with identities (docs/decisions/0070).
+//
+// A rumor is signed by its writer, so any member can pass it on. A comparison carries no signatures, and its claims
+// can delete entries. So there a peer is believed only about its own permitted writes, unless it is a full writer:
+// one that may write every key anyway. Without identities, all members are full writers.
+#pragma once
+
+#include "membership/component/context.h"
+#include "wire/kv.h"
+
+namespace hearsay::services::kv {
+
+bool is_full_writer(const component::Context& context, MemberId member);
+// The other full writers that are up: those of this node's zone, if it has any.
+std::vector<MemberId> full_writers(const component::Context& context);
+
+// Appends the proof to a whole KvNews message.
+void sign_news(const component::Context& context, Bytes& message);
+bool is_permitted(const component::Context& context, ByteView body, const wire::KvNews& news);
+// Removes the writes that the sender cannot vouch for. Returns whether it is a full writer.
+bool keep_permitted(const component::Context& context, const component::Origin& origin,
+                    std::vector<wire::KvRecord>& records);
+
+}  // namespace hearsay::services::kv

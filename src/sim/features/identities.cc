@@ -1,0 +1,73 @@
+// Once all nodes have joined, the first one moves the cluster to identities. All other features then run on them.
+#include <algorithm>
+
+#include "base/base64.h"
+#include "sim/agents.h"
+#include "sim/features/feature.h"
+#include "sim/toy_identity.h"
+
+namespace hearsay::sim {
+namespace {
+
+class Adopted final : public Feature {
+ public:
+  using Feature::Feature;
+
+  void configure(Place, Config& config) override {
+    if (agents_.plan().identities) config.crypto.keys = {Bytes(16, 1)};
+  }
+
+  void on_notice(Place place, const Notice& notice) override {
+    if (notice.as<SaveIdentity>() != nullptr) {
+      const auto store = [this, place, file = agents_.node(place).read(ReadIdentityFile{})] {
+        agents_.disk(place).directory.identity = file;
+      };
+      agents_.disk(place).write("identity", store, [this, place] { agents_.ask(place, IdentitySaved{}); });
+    }
+    if (place == 0 && agents_.plan().identities && !has_begun_ && notice.as<MemberChange>() != nullptr &&
+        agents_.node(0).members().size() == agents_.plan().nodes) {
+      has_begun_ = true;
+      init({});
+    }
+  }
+
+  // An operator would invite it again. Here it keeps its key, so that the other features can be judged as usual.
+  void on_ended(Place place, bool) override { files_[place] = agents_.disk(place).directory.identity; }
+  void on_directory_replaced(Place place, bool) override { agents_.disk(place).directory.identity = files_[place]; }
+
+  std::string disagreement(const std::vector<Place>& together) override {
+    const auto is_closed = [this](Place place) { return agents_.node(place).read(ReadIdentities{}).required; };
+    const bool agree = std::ranges::all_of(together, is_closed) || std::ranges::none_of(together, is_closed);
+    return agree ? "" : "only some members require identities";
+  }
+
+ private:
+  void init(Bytes signature) {
+    const ToyIdentity crypto;
+    const IdentityKey owner{1};
+    agents_.ask(0, InitIdentities{{base::to_base64(crypto.signing_key(owner)), std::move(signature)}},
+                [this, crypto, owner](const CommandDone& done) {
+                  const Bytes text = answer_in<InitIdentities>(done.answer).to_sign;
+                  text.empty() ? adopt() : init(to_bytes(crypto.sign(owner, text)));
+                });
+  }
+
+  // Repeated only until the faults begin.
+  void adopt() {
+    agents_.ask(0, AdoptMembers{}, [this](const CommandDone&) {
+      if (agents_.clock() > Duration{}) return;
+      agents_.ask(0, RequireIdentities{}, [this](const CommandDone& done) {
+        if (done.error) agents_.later(0, std::chrono::milliseconds(100), [this] { adopt(); });
+      });
+    });
+  }
+
+  bool has_begun_ = false;
+  std::map<Place, std::optional<Bytes>> files_;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> identity_feature(Agents& agents) { return std::make_unique<Adopted>(agents); }
+
+}  // namespace hearsay::sim

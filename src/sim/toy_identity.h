@@ -1,0 +1,45 @@
+// Signatures and key agreement for the simulator. They are not secure: a public key is its secret with all bits
+// flipped. They only decide what fits which key, at little cost.
+#pragma once
+
+#include "base/hash.h"
+#include "base/rng.h"
+#include "hearsay/identity_driver.h"
+
+namespace hearsay::sim {
+
+class ToyIdentity final : public IdentityCrypto {
+ public:
+  IdentityKey signing_key(const IdentityKey& secret) const override {
+    IdentityKey key = secret;
+    for (std::uint8_t& byte : key) byte = static_cast<std::uint8_t>(~byte);
+    return key;
+  }
+  IdentityKey exchange_key(const IdentityKey& secret) const override { return signing_key(secret); }
+  Signature sign(const IdentityKey& secret, ByteView text) const override {
+    return mix<Signature>(signing_key(secret), text);
+  }
+  bool verify(const IdentityKey& key, ByteView text, ByteView signature) const override {
+    return same_bytes(mix<Signature>(key, text), signature);
+  }
+  std::optional<Agreed> agree(const IdentityKey& secret, const IdentityKey& key, ByteView info) const override {
+    IdentityKey shared = secret;
+    for (std::size_t i = 0; i < shared.size(); ++i) shared[i] ^= key[i];
+    return Agreed{mix<IdentityKey>(shared, info), mix<IdentityKey>(info, shared)};
+  }
+  IdentityKey hash(ByteView bytes) const override { return mix<IdentityKey>({}, bytes); }
+
+ private:
+  template <class Out>
+  static Out mix(ByteView one, ByteView other) {
+    base::Hasher hasher;
+    hasher.add(one);
+    hasher.add(other);
+    base::Rng stream(hasher.value());
+    Out out{};
+    for (std::uint8_t& byte : out) byte = static_cast<std::uint8_t>(stream.next());
+    return out;
+  }
+};
+
+}  // namespace hearsay::sim
