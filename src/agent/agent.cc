@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cmath>
+#include <filesystem>
 #include <utility>
 
 #include "agent/agent_parts.h"
@@ -270,7 +271,15 @@ std::string Agent::banner() const {
   std::string out = "hearsay " + std::string(version()) + ", agent \"" + config.node.name + "\"\n";
   out += "  gossip     " + bound + (bound == advertised ? "" : ", advertised as " + advertised) + "\n";
   for (const Part& part : impl_->parts) out += part.banner;
-  out += "  encrypted  " + std::string(config.node.crypto.keys.empty() ? "no" : "yes") + "\n";
+  std::error_code ignored;
+  const bool has_identity =
+      !config.node.invitation.empty() ||
+      (!config.data_dir.empty() && std::filesystem::exists(config.data_dir + "/identity", ignored));
+  out += "  encrypted  " +
+         std::string(!config.node.crypto.keys.empty() ? "yes"
+                     : has_identity                   ? "see `hearsay identity list`"
+                                                      : "no") +
+         "\n";
   if (!config.node.zone.empty()) out += "  zone       " + config.node.zone + "\n";
   if (!config.node.label.empty()) out += "  label      " + config.node.label + "\n";
   out += "  data       " +

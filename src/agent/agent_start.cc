@@ -4,6 +4,7 @@
 #include "agent/agent_parts.h"
 #include "agent/api/all.h"
 #include "agent/api/files.h"
+#include "agent/api/identity.h"
 #include "agent/api/monitor.h"
 #include "agent/api/services.h"
 #include "agent/api/tokens.h"
@@ -206,6 +207,7 @@ Result<Part> Agent::Impl::start_api() {
   router = made.get();
   router->access = access();
   add_token_routes(*router, *tokens, config, log);
+  add_identity_routes(*router, *cluster, config);
   add_self_routes(*router, *about);
   add_cluster_routes(*router, *cluster);
   add_instance_routes(*router, *cluster, *services);

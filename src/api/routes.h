@@ -9,6 +9,7 @@
 #include "api/types/events.h"
 #include "api/types/evidence.h"
 #include "api/types/files.h"
+#include "api/types/identity.h"
 #include "api/types/info.h"
 #include "api/types/keys.h"
 #include "api/types/kv.h"

@@ -65,6 +65,27 @@ ROUTE(CreateToken, "POST", "/v1/tokens", write, everything, TokenRequest, TokenC
 ROUTE(RevokeToken, "DELETE", "/v1/tokens/{id}", write, everything, TokenId, Deleted,
       "Revoke a token, and end its streams.")
 
+// ---- Identities ----
+
+ROUTE(ListIdentities, "GET", "/v1/identity", read, members, Nothing, IdentityList,
+      "List the identities of all members, and this agent's invitations.")
+ROUTE(InitIdentities, "POST", "/v1/identity/init", write, everything, IdentityInit, IdentityChange,
+      "Name the owners, and make this agent the first admitter.")
+ROUTE(AdoptMembers, "POST", "/v1/identity/adopt", write, everything, Nothing, Adopted,
+      "Give an identity to each member that has the shared key.")
+ROUTE(RequireIdentities, "POST", "/v1/identity/require", write, everything, WaitFor, IdentityChange,
+      "End the use of the shared key for good.")
+ROUTE(Certify, "POST", "/v1/identity/certify", write, everything, CertifyRequest, IdentityChange,
+      "Give a member another role, or make it an admitter.")
+ROUTE(Revoke, "POST", "/v1/identity/revoke", write, everything, RevokeRequest, IdentityChange,
+      "Shut a member out.")
+ROUTE(JoinByInvitation, "POST", "/v1/identity/join", write, everything, InvitedJoin, Identity,
+      "Get an identity with an invitation, and join the cluster.")
+ROUTE(Invite, "POST", "/v1/invitations", write, everything, InviteRequest, Invitation,
+      "Make an invitation.")
+ROUTE(CancelInvitation, "DELETE", "/v1/invitations/{id}", write, everything, InvitationId, Deleted,
+      "Cancel an invitation.")
+
 // ---- Overview ----
 ROUTE(GetSummary, "GET", "/v1/summary", read, members, SummaryQuery, Summary,
       "Summarize the cluster in one sentence.")

@@ -57,6 +57,14 @@ namespace hearsay::cli {
   X(ring_status)            \
   X(leader)                 \
   X(keys)                   \
+  X(invite)                 \
+  X(revoke)                 \
+  X(identity_init)          \
+  X(identity_adopt)         \
+  X(identity_require)       \
+  X(identity_list)          \
+  X(identity_certify)       \
+  X(identity_cancel)        \
   X(token_create)           \
   X(token_list)             \
   X(token_revoke)           \
@@ -108,6 +116,7 @@ std::vector<Group> all_groups() {
            {"ls", "rm", "cp", "add", "remove"},
            "`hearsay file list` shows files, `put` and `get` copy them, `delete` removes them"},
           {"service", "Register services of this agent, and report their health"},
+          {"identity", "Give each member a key of its own"},
           {"token", "Give a program only the permissions that it needs"},
           {"ring", "Find out who owns which key"},
           {"sim", "Try a cluster before you deploy it"}};

@@ -142,8 +142,13 @@ void explain_member(Cluster& cluster, const api::MemberName& request, const Repl
     }
     cluster.info([&cluster, reply, told = *told](const NodeInfo& info, const SocketCounters&, Now) {
       cluster.members([&cluster, reply, told, cut_off = info.cut_off](const Cluster::Members& members, Now now) {
-        cluster.history([reply, told, cut_off, members, now](const std::vector<Notice>& history) {
-          reply.send(why_view(*members, history, told, cut_off, now));
+        cluster.history([&cluster, reply, told, cut_off, members, now](const std::vector<Notice>& history) {
+          auto out = why_view(*members, history, told, cut_off, now);
+          const auto all = cluster.read(ReadIdentities{}).members;  // of one name, valid ones come first
+          const auto identity = std::ranges::find(all, told.member, &Identity::name);
+          if (identity != all.end() && identity->revoked)
+            out.cause = told.member + " is revoked; only a new invitation brings it back";
+          reply.send(out);
         });
       });
     });

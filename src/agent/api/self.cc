@@ -137,6 +137,7 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
         self.has_left_before && !knows_others && self.live.config().join.empty() && self.live.config().rejoin;
     if (info.defunct) return done("it is defunct");
     if (info.has_left) return done("it has left");
+    if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
     if (info.is_seeking) return done("none of the peers to join has answered yet");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
     done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");

@@ -56,9 +56,11 @@ Environment self_environment(const std::string& name, const Tags& tags) {
 }
 
 Environment environment_of(const UserEvent& event) {
-  return {{"SERF_EVENT", "user"},
-          {"SERF_USER_EVENT", event.name},
-          {"SERF_USER_LTIME", std::to_string(event.time.value)}};
+  Environment all{{"SERF_EVENT", "user"},
+                  {"SERF_USER_EVENT", event.name},
+                  {"SERF_USER_LTIME", std::to_string(event.time.value)}};
+  if (!event.from.empty()) all.insert(all.end(), Environment::value_type{"HEARSAY_FROM", event.from});
+  return all;
 }
 
 Environment environment_of(const QueryAsked& query) {

@@ -12,6 +12,7 @@
 #include "agent/handlers/notices.h"
 #include "agent/text.h"
 #include "hearsay/files.h"
+#include "hearsay/identity.h"
 #include "hearsay/leader.h"
 #include "hearsay/zones.h"
 #include "http/json.h"
@@ -136,6 +137,8 @@ LogLevel level_of(const Notice& notice) {
   if (const auto* ended = notice.as<HandlerEnded>())
     return ended->ended.well() ? LogLevel::info : LogLevel::warning;
   if (notice.as<FileArrived>() != nullptr) return LogLevel::info;
+  if (const auto* changed = notice.as<IdentityChanged>())
+    return changed->identity.revoked ? LogLevel::warning : LogLevel::info;
   if (notice.as<HandlerWarning>() != nullptr) return LogLevel::warning;
   if (const auto* zone = notice.as<ZoneChanged>()) return zone->cut_off ? LogLevel::warning : LogLevel::info;
   if (const auto* leader = notice.as<LeaderChanged>())

@@ -116,7 +116,7 @@ std::size_t Troubles::accusers_of(const Names& suspects) const {
 
 api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
                           const Survey* survey, const std::vector<ServiceSummary>& services,
-                          bool rotation_unfinished) {
+                          bool rotation_unfinished, bool shut_out) {
   using Level = Sentence::Level;
   std::map<Status, Names> with;
   Names unreachable;
@@ -139,7 +139,9 @@ api::Summary summary_view(const std::vector<Member>& members, const Troubles& tr
   sentence.add_count("failed", Level::bad, with[Status::failed], "failed");
   sentence.add_count("leaving", Level::good, with[Status::leaving], "leaving");
   sentence.add_count("unreachable", Level::bad, unreachable, "unreachable");
-  if (cut_off) sentence.add("cut_off", Level::bad, 1, "this agent may be cut off", {self});
+  if (cut_off || shut_out)
+    sentence.add("cut_off", Level::bad, 1,
+                 shut_out ? "this agent is revoked or not admitted" : "this agent may be cut off", {self});
   const auto down = static_cast<std::size_t>(
       std::ranges::count_if(services, [](const ServiceSummary& one) { return one.passing + one.warning == 0; }));
   if (down > 0) {

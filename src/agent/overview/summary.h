@@ -33,6 +33,6 @@ class Troubles {
 // Without a survey, the parts about lines and stores are missing.
 api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
                           const Survey* survey, const std::vector<ServiceSummary>& services = {},
-                          bool rotation_unfinished = false);
+                          bool rotation_unfinished = false, bool shut_out = false);
 
 }  // namespace hearsay::agent::overview

@@ -27,7 +27,8 @@ HEARSAY_STRUCT(UserEvent, "A user event.",
   (Text, payload, "Its payload."),
   (Text, payload_base64, "The payload, if it is not valid UTF-8.", kOmitEmpty),
   (bool, coalesce, "Whether a later event of this name may take its place."),
-  (bool, late, "Whether events of a later time were delivered before it.", kOmitEmpty));
+  (bool, late, "Whether events of a later time were delivered before it.", kOmitEmpty),
+  (Text, from, "In a notice, with identities: the member that has signed it.", kOmitEmpty));
 
 HEARSAY_STRUCT(EventList, "Recent user events.",
   (List<UserEvent>, events, "Ordered by their times."));

@@ -73,6 +73,16 @@ HEARSAY_STRUCT(ZoneNotice, "A zone is cut off, or no longer.",
   (Count, since_unix_ms, "Its last sign of life before the cut."),
   (Count, members, "How many members it has."));
 
+HEARSAY_STRUCT(IdentityNotice, "A member has got an identity or another role, or was revoked.",
+  (Text, kind, "Its kind.", one_of("identity")),
+  (NoticeHead, head, "", kInline),
+  (Text, name, "The member."),
+  (Text, key, "Its key."),
+  (Text, role, "Its role."),
+  (bool, admitter, "Whether it can invite and revoke."),
+  (bool, revoked, "Whether it is shut out."),
+  (Text, by, "The admitter that has done it. Empty: an owner."));
+
 HEARSAY_STRUCT(LeaderNotice, "Somebody leads, or does not any more.",
   (Text, kind, "Its kind.", one_of("leader")),
   (NoticeHead, head, "", kInline),

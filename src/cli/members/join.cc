@@ -2,9 +2,11 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "api/bytes.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "cli/options.h"
+#include "hearsay/identity.h"
 #include "runtime/host/address_types.h"
 
 namespace hearsay::cli {
@@ -12,14 +14,36 @@ namespace {
 
 struct JoinOptions : ClientOptions {
   std::vector<std::string> peers;
+  std::optional<std::string> invitation;
 };
 
 void declare_join(CLI::App& app, JoinOptions& options) {
   add_client_options(app, options);
-  add_words(app, "PEER", options.peers, "HOST[:PORT] of a member of the cluster; more may follow")->required();
+  app.add_option("--invitation", options.invitation,
+                 "in place of PEER: from `hearsay invite`; - reads it from standard input")
+      ->type_name("TEXT");
+  add_words(app, "PEER", options.peers, "HOST[:PORT] of a member of the cluster; more may follow");
+}
+
+int join_by_invitation(const ApiClient& client, const JoinOptions& options, Terminal& terminal) {
+  if (!options.peers.empty())
+    return wrong_usage(terminal, "join", "an invitation names its own peer",
+                       "give only the invitation, without spaces");
+  const auto text = api::bytes_of(read_payload(*options.invitation));
+  if (!text) return report(terminal, "join", text.error());
+  const auto answer = client.call(api::kJoinByInvitation, {*text}, kLong);
+  if (!answer || options.json) return error_or_json(terminal, "join", answer);
+  terminal.out(printable("joined as " + answer->name + ", with the role " + answer->role) + "\n");
+  return kDone;
 }
 
 int run_join(const ApiClient& client, const JoinOptions& options, Terminal& terminal) {
+  if (options.invitation) return join_by_invitation(client, options, terminal);
+  if (options.peers.empty())
+    return wrong_usage(terminal, "join", "PEER is required",
+                       "name a member, or give --invitation; see `hearsay join --help`");
+  if (!fault_of_invitation(options.peers.front()))
+    return wrong_usage(terminal, "join", "this is an invitation, not a peer", "put --invitation before it");
   settings::Texts names;
   settings::Texts warnings;
   if (const auto wrong = host::read_peers({{"PEER", "warning", options.peers}, host::kPeers, warnings}, names))

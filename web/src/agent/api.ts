@@ -15,6 +15,9 @@ export interface AddressFigures {
   unseen: number;
   line?: string;
 }
+export interface Adopted {
+  missing: string[];
+}
 export interface AgentFacts {
   version: string;
   gossip_addr: string;
@@ -75,6 +78,15 @@ export interface CatchUp {
   bytes_total?: number;
   took_ms: number;
   line: string;
+}
+export interface CertifyRequest {
+  member: string;
+  role?: string;
+  admitter?: boolean;
+  owner?: string;
+  signature?: string;
+  wait?: string;
+  timeout_ms?: number;
 }
 export interface CheckDefinition {
   id?: string;
@@ -196,6 +208,7 @@ export interface EventNotice {
   payload_base64?: string;
   coalesce: boolean;
   late?: boolean;
+  from?: string;
 }
 export interface EventRequest {
   name: string;
@@ -340,6 +353,44 @@ export interface HttpFigures {
   connections_open: number;
   streams_open: number;
 }
+export interface Identity {
+  name: string;
+  key: string;
+  role: string;
+  write: string[];
+  admitter: boolean;
+  revoked: boolean;
+  issuer: string;
+  invitation: string;
+}
+export interface IdentityChange {
+  to_sign?: string;
+  wait?: WaitResult;
+}
+export interface IdentityInit {
+  owner?: string;
+  signature?: string;
+  other_owners?: string[];
+}
+export interface IdentityList {
+  required: boolean;
+  own_key: string;
+  owners: string[];
+  members: Identity[];
+  invitations: Invitation[];
+  warnings: string[];
+}
+export interface IdentityNotice {
+  kind: "identity";
+  at: string;
+  line: string;
+  name: string;
+  key: string;
+  role: string;
+  admitter: boolean;
+  revoked: boolean;
+  by: string;
+}
 export interface Info {
   self: Member;
   agent: AgentFacts;
@@ -383,6 +434,26 @@ export interface InstanceList {
 }
 export interface InstanceMaintenance {
   maintenance: string | null;
+}
+export interface Invitation {
+  id: string;
+  name: string;
+  role: string;
+  write: string[];
+  uses_left: number;
+  expires: string;
+  invitation?: string;
+}
+export interface InviteRequest {
+  name: string;
+  role: string;
+  uses?: number;
+  ttl_ms?: number;
+  replace?: boolean;
+  address?: string;
+}
+export interface InvitedJoin {
+  invitation: string;
 }
 export interface JoinRequest {
   peers: string[];
@@ -836,6 +907,13 @@ export interface Reloaded {
 export interface Resigned {
   resigned: boolean;
 }
+export interface RevokeRequest {
+  member: string;
+  owner?: string;
+  signature?: string;
+  wait?: string;
+  timeout_ms?: number;
+}
 export interface RingShare {
   name: string;
   addr: string;
@@ -1121,6 +1199,7 @@ export interface UserEvent {
   payload_base64?: string;
   coalesce: boolean;
   late?: boolean;
+  from?: string;
 }
 export interface Version {
   version: string;
@@ -1134,6 +1213,10 @@ export interface View {
   members: Member[];
   more: boolean;
   differences: Difference[];
+}
+export interface WaitFor {
+  wait?: string;
+  timeout_ms?: number;
 }
 export interface WaitResult {
   needed?: number;

@@ -1,5 +1,5 @@
-// Who leads what, how the zones are connected, and who owns how much of the ring.
-import type { ElectionList, LeaderList, RingStatus, ZoneList } from "../agent/answers";
+// Who leads what, who may write what, how the zones are connected, and who owns how much of the ring.
+import type { ElectionList, IdentityList, LeaderList, RingStatus, ZoneList } from "../agent/answers";
 import { changed } from "../agent/live";
 import { useAnswer } from "../agent/use_answer";
 import { Bar, Card, Empty, Loaded, Marked, MemberLink, Table } from "../parts/basics";
@@ -37,6 +37,20 @@ function Zones() {
   );
 }
 
+function Identities() {
+  const all = useAnswer<IdentityList>("/v1/identity", { on: [changed.members], everyMs: 10_000 }).data;
+  if (!all?.members.length) return null;
+  return (
+    <Card title="Identities" command={["identity", "list"]}>
+      {all.warnings.map((warning) => <p class="note warn">{warning}</p>)}
+      <Table heads={["member", "state", "role", "may write", "key"]} items={all.members} cells={(one) => [
+        one.name, one.revoked ? <Marked as="failed">revoked</Marked> : <Marked as="good">{one.admitter ? "admitter" : "valid"}</Marked>,
+        one.role, one.write.join(", "), one.key,
+      ]} />
+    </Card>
+  );
+}
+
 function Ring() {
   const answer = useAnswer<RingStatus>("/v1/ring/status", { on: [changed.members], pauseMs: 5000 });
   return (
@@ -54,4 +68,4 @@ function Ring() {
   );
 }
 
-export const RolesView = () => <div class="pair even"><div><Leaders /><Zones /></div><Ring /></div>;
+export const RolesView = () => <div class="pair even"><div><Leaders /><Zones /><Identities /></div><Ring /></div>;

@@ -1,0 +1,142 @@
+"""Identities with real agents: invitations, roles, revocation, and the move from a shared key."""
+import os
+import shutil
+import signal
+
+from support.cluster import wait_until
+
+KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
+
+
+def agent(cluster, name, *flags, **options):
+    config = cluster.directory / "roles.toml"
+    config.write_text('[[access_role]]\nname = "web"\nwrite = ["service:web*", "kv:web/*", "agent"]\n'
+                      f'[[on]]\nevent = "go"\nrun = ["/bin/sh", "-c", "echo $HEARSAY_FROM >> {cluster.directory}/senders"]\n')
+    data = cluster.directory / f"data{len(cluster.agents)}"
+    one = cluster.hearsay(name, "--data-dir", data, "--config", config, *flags, **options)
+    one.data, one.owner = data, f"--key {cluster.directory}/owner.pem"
+    return one.start()
+
+
+def run(one, line):
+    return one.ask(*line.split()).stdout
+
+
+def refusal(one, line):
+    done = one.ask(*line.split(), check=False)
+    assert done.returncode != 0, done.stdout
+    return done.stderr
+
+
+def invite(admitter, name, more="--role full"):
+    return run(admitter, f"invite --name {name} {more}").removeprefix("hearsay ").strip()
+
+
+def closed_cluster(cluster, *roles):
+    first = agent(cluster, "n1")
+    run(first, f"identity init {first.owner}")
+    run(first, "identity require")
+    for number, role in enumerate(roles, 2):
+        run(agent(cluster, f"n{number}"), invite(first, f"n{number}", f"--role {role}"))
+    cluster.agree({one.name: "alive" for one in cluster.agents})
+    return list(cluster.agents)
+
+
+def test_members_work_within_their_roles(cluster):
+    n1, n2, n3 = closed_cluster(cluster, "web", "web")
+    (cluster.directory / "large").write_bytes(os.urandom(3 << 20))
+    for line in ("kv put db/a 1", "event go", f"file put {cluster.directory}/large"):
+        assert "has the role web, which may not write" in refusal(n2, line)
+        run(n1, line + " --wait all")
+    wait_until("the handlers know the sender", lambda: (cluster.directory / "senders").read_text().split() == ["n1"] * 3)
+    for value in ("1", "x" * 5000):
+        run(n2, f"kv put web/a {value} --wait all")
+    assert "service:db" in refusal(n2, "service register db --port 1")
+    run(n1, "identity certify n2 --role full --wait all")
+    run(n2, "service register db --port 1")
+    wait_until("the service arrives", lambda: "db" in run(n3, "services"))
+    run(n1, "identity certify n2 --role web --wait all")
+    assert "db" not in run(n3, "services")
+    wait_until("its log says why", lambda: "db is no longer listed" in n2.log_text())
+    assert "do this on n1" in refusal(n2, "revoke n3")
+    assert "no shared key" in refusal(n1, "keys rotate")
+    assert (n1.data / "identity").stat().st_mode & 0o077 == 0
+
+
+def test_a_wrong_invitation_gets_its_error_and_changes_nothing(cluster):
+    n1, = closed_cluster(cluster)
+    n2, twin = agent(cluster, "n2", encrypt=KEY), agent(cluster, "n2")
+    short, cancelled = invite(n1, "n2", "--role full --ttl 1s"), n1.json("invite", "--name", "n2", "--role", "web")
+    run(n1, f"identity cancel {cancelled['id']}")
+    wait_until("it has expired", lambda: not n1.json("identity", "list")["invitations"])
+    good = invite(n1, "n2")
+    for line, error in [(short, "expired"), (good[:-3], "mistyped"), (invite(n1, "n9"), "is for n9"),
+                        (f"join --invitation {cancelled['invitation']}", "cancelled"), (f"join {n1.address}", "requires an identity")]:
+        assert error in refusal(n2, line)
+    assert len(n1.json("identity", "list")["members"]) == 1 and not n2.json("identity", "list")["required"]
+    run(n2, good)
+    run(n2, good)
+    assert "used already" in refusal(twin, good)
+    assert "--replace" in refusal(n1, "invite --name n2 --role full")
+    run(twin, invite(n1, "n2", "--role web --replace"))
+    wait_until("the old one is told", lambda: "this member is revoked" in n2.log_text())
+    assert twin.ip in str(n1.members()["n2"])
+
+
+def test_a_revoked_admitter_stays_out_and_its_members_stay_in(cluster):
+    n1, n2, n3, n4 = closed_cluster(cluster, "full", "full", "full")
+    n4.kill()
+    wait_until("it has failed", lambda: n2.status_of("n4") == "failed")
+    assert "shut out: 2 of 2 members" in run(n2, f"revoke n1 {n2.owner} --wait all")
+    n4.start()
+    cluster.agree(dict.fromkeys(["n2", "n3", "n4"], "alive"), [n2, n3, n4])
+    run(n2, "kv put secret 1 --wait all")
+    wait_until("it is told", lambda: "this member is revoked" in n1.log_text())
+    assert "revoked" in n1.ask("summary", check=False).stdout and "n1 is revoked" in run(n2, "why n1")
+    assert "secret" not in n1.ask("kv", "list", check=False).stdout
+    run(n3, f"identity certify n3 --admitter {n3.owner}")
+    run(n1, invite(n3, "n1"))
+    cluster.agree({one.name: "alive" for one in cluster.agents})
+
+
+def test_machines_join_by_a_file_and_a_copied_or_damaged_identity_does_not_start(cluster):
+    n1, = closed_cluster(cluster)
+    run(n1, "kv put a 1")
+    file = cluster.directory / "invitation"
+    file.write_text(invite(n1, "web-*", "--role web --uses 2") + "\r\n", encoding="utf-16")
+    machines = [agent(cluster, f"web-{i}", "--set", f"invitation_file={file}") for i in (1, 2)]
+    cluster.agree({one.name: "alive" for one in cluster.agents})
+    wait_until("the keys arrive", lambda: all(one.json("kv", "get", "a")["value"] == "1" for one in machines))
+    late = agent(cluster, "web-3", "--set", f"invitation_file={file}")
+    wait_until("it says why", lambda: "used already" in late.log_text())
+    late.end(signal.SIGTERM)
+    file.unlink()
+    assert "its file cannot be read" in refusal(late, " ".join(late.command()[1:]))
+    machines[1].kill()
+    machines[1].start()
+    shutil.copy(machines[0].data / "identity", late.data)
+    assert "has the identity of web-1" in refusal(late, " ".join(late.command()[1:]))
+    (late.data / "identity").write_bytes(b"")
+    assert "is damaged" in refusal(late, " ".join(late.command()[1:]))
+
+
+def test_a_running_cluster_adopts_identities_without_a_failure(cluster):
+    n1, n2, n3 = (agent(cluster, f"n{i}", encrypt=KEY, profile="lan") for i in (1, 2, 3))
+    diskless = cluster.hearsay("n4", encrypt=KEY).start()
+    n1.join(n2, n3, diskless)
+    cluster.agree({one.name: "alive" for one in cluster.agents})
+    run(n2, "service register web --port 1")
+    run(n1, f"identity init {n1.owner}")
+    assert "has owners already" in refusal(n1, f"identity init {n1.owner}2")
+    assert "n4 (it has no data directory" in refusal(n1, "identity adopt")
+    assert "would shut out n4" in refusal(n1, "identity require")
+    diskless.leave()
+    wait_until("it has left", lambda: n1.status_of("n4") == "left")
+    assert "3 of 3 members" in run(n1, "identity require --wait all")
+    n5 = agent(cluster, "n5", encrypt=KEY)
+    assert "requires an identity" in refusal(n5, f"join {n3.address}")
+    run(n5, invite(n1, "n5"))
+    wait_until("the newcomer has the service", lambda: "web" in run(n5, "services"))
+    for one in (n1, n2, n3):
+        changes = {change["kind"] for change in one.api("GET", "/v1/history")["history"]}
+        assert "joined" in changes and "failed" not in changes
