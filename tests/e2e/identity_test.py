@@ -2,6 +2,9 @@
 import os
 import shutil
 import signal
+from urllib.error import HTTPError
+
+import pytest
 
 from support.cluster import wait_until
 
@@ -128,6 +131,8 @@ def test_a_running_cluster_adopts_identities_without_a_failure(cluster):
     run(n2, "service register web --port 1")
     run(n1, f"identity init {n1.owner}")
     assert "has owners already" in refusal(n1, f"identity init {n1.owner}2")
+    with pytest.raises(HTTPError, match="409"):
+        n1.api("POST", "/v1/identity/init", {"owner": KEY})
     assert "n4 (it has no data directory" in refusal(n1, "identity adopt")
     assert "would shut out n4" in refusal(n1, "identity require")
     diskless.leave()

@@ -338,3 +338,11 @@ def test_a_simulated_run_is_played_back(tmp_path: Path, browser: Browser) -> Non
     assert len(browser.texts(NAMES)) < 60
     browser.run("document.querySelector('.rows').scrollTop = 1e6")
     browser.shows(NAMES, "n119")
+
+
+def test_identities_are_listed_with_their_warnings(cluster: Cluster, browser: Browser) -> None:
+    agent = cluster.hearsay("ada", "--data-dir", cluster.directory / "data").start()
+    agent.ask("identity", "init", "--key", str(cluster.directory / "owner.pem"))
+    browser.open(page_of(agent, "view=roles"))
+    browser.shows("main", "admitter", "the shared key is still in use")
+    browser.keep_screenshot("identities")
