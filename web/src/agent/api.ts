@@ -371,6 +371,7 @@ export interface IdentityInit {
   owner?: string;
   signature?: string;
   other_owners?: string[];
+  replace?: boolean;
 }
 export interface IdentityList {
   required: boolean;
