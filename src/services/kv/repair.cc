@@ -226,10 +226,8 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   // entry that has been in doubt for this long is old enough by any clock.
   const bool for_long = is_old && now.since - doubt->second.since >= context.config.kv.tombstone_age;
   const bool may_be_forgotten = store.may_be_forgotten(entry->time, now_ms_);
-  const bool is_only_witness =
-      context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   const bool is_sure =
-      for_long || (may_be_forgotten && (is_only_witness || (is_old && doubt->second.peer != peer_)));
+      for_long || (may_be_forgotten && (is_only_witness_ || (is_old && doubt->second.peer != peer_)));
   if (is_sure) {
     if (doubt != doubts_.end()) doubts_.erase(doubt);
     return drop(store, key, changed);
@@ -303,6 +301,7 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
                        std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed) {
   stream_ = {};
   now_ms_ = now_ms;
+  is_only_witness_ = context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   look_at_known(answer, latest);
   if (bytes >= kPieceBytesAim) gone_.clear();  // later values may have been left out
   for (const wire::KvRecord& record : answer.records) {

@@ -89,6 +89,11 @@ class Repair {
   }
   // The peer is no full writer (authors.h), so what it lacks is never taken for deleted.
   void distrust_peer() { trusts_peer_ = false; }
+  // The entries of an answer were dropped, so this comparison neither makes writes known nor finds them deleted.
+  void miss_answer() {
+    complete_ = false;
+    gone_.clear();
+  }
   bool trusts_peer() const { return trusts_peer_; }
 
  private:
@@ -139,6 +144,7 @@ class Repair {
   std::map<std::string, Doubt, std::less<>> gone_;  // dropped at the end, unless the other side has something later
   std::uint64_t now_ms_ = 0;                        // of the last answer
   bool trusts_peer_ = true;
+  bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;
   std::set<std::string, std::less<>> not_signed_;  // keys, because one may come twice
   std::map<std::string, Doubt> doubts_;            // by key

@@ -172,8 +172,10 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (readable(context, answer) == nullptr) return false;
   // Otherwise its writes would become known without having arrived.
   if (context.keys != nullptr &&
-      (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender)))
+      (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender))) {
     answer->known.clear();
+    spreading_.miss_answer();
+  }
   if (!keep_permitted(context, origin, answer->records)) {
     spreading_.distrust_peer();
     std::erase_if(answer->known, [&](const KnownKv& one) { return !origin.may_be_from(one.writer); });

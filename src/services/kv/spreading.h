@@ -71,6 +71,7 @@ class Spreading {
     archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_, answers_);
   }
   void distrust_peer() { repair_.distrust_peer(); }
+  void miss_answer() { repair_.miss_answer(); }
 
  private:
   // With identities: picks one full writer (authors.h), if there is any.
