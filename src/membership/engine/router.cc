@@ -124,7 +124,7 @@ void Router::input(Now now, Handle handle) {
     next_ = std::max(std::min(next_, now.steady),
                      first_of(streams_.next_deadline(), protocol_->next_deadline(), services_.next_deadline(),
                               key_rounds_.next_deadline(), crash_.next_deadline(), inquiry_.next_deadline(),
-                              zones_ ? zones_->next_deadline() : kNever));
+                              held_tables_.next_deadline(), zones_ ? zones_->next_deadline() : kNever));
     if (const auto why = protocol_->must_stop(); !why.empty()) turn_defunct(now, std::string(why));
   } catch (const base::CheckFailed& fault) {
     turn_defunct(now, std::string(fault.expression) + " at " + fault.file + ":" + std::to_string(fault.line));
@@ -259,6 +259,7 @@ void Router::on_time(Now now) {
       end_stream(context, *event, event->why, event->how);
     protocol_->on_time(context, [&] { drain(context); });
     services_.on_time(context);
+    if (required_ != nullptr) merge_held_table(context);
     if (now.steady >= key_rounds_.next_deadline()) key_rounds_.on_time(context);
     if (now.steady >= crash_.next_deadline()) crash_->on_time(context);
     if (now.steady >= inquiry_.next_deadline()) inquiry_->on_time(context);
@@ -315,7 +316,7 @@ void Router::on_send_failed(Now now, const Address& to, NetFault fault) {
 
 // ---- streams ----
 
-void Router::route_stream(Context& context, const Streams::Event& event) {
+void Router::route_stream(Context& context, const Streams::Event& event, bool was_held) {
   if (event.ended) return end_stream(context, event, event.why, event.how);
   const bool ours = event.stream.value % 2 == 0;
   Origin origin{event.peer, event.stream, event.sealed, {}, false, event.local};
@@ -333,6 +334,11 @@ void Router::route_stream(Context& context, const Streams::Event& event) {
     if (ours) {
       end_stream(context, event, std::string("its answer cannot be read: ") + wire::name_of(decoded.error()));
     }
+    return;
+  }
+  if (const auto* table = std::get_if<wire::PushPull>(&**decoded);
+      table != nullptr && required_ != nullptr && !was_held && held_tables_.hold(context, event, *table)) {
+    if (ours) close_answered(event.stream);
     return;
   }
   counters_.add(Count::messages_in);
@@ -408,8 +414,7 @@ void Router::end_stream(Context& context, const Streams::Event& event, const std
 }
 
 void Router::close_answered(StreamId stream) {
-  scratch_->actions.push_back(CloseStream{stream});
-  streams_.finish(stream);
+  if (streams_.finish(stream)) scratch_->actions.push_back(CloseStream{stream});
 }
 
 // ---- actions ----

@@ -14,6 +14,7 @@
 #include "membership/component/context.h"
 #include "membership/component/sleeper.h"
 #include "membership/crash/detector.h"
+#include "membership/engine/held_tables.h"
 #include "membership/engine/notices.h"
 #include "membership/engine/packer.h"
 #include "membership/engine/pair_links.h"
@@ -75,7 +76,7 @@ class Router {
   void pack_request(const component::Outbox::Request& request);
   void pack_answer(const component::Outbox::Answer& answer);
 
-  void route_stream(Context& context, const Streams::Event& event);
+  void route_stream(Context& context, const Streams::Event& event, bool was_held = false);
   void close_answered(StreamId stream);
   // Handles a message of the crash detector. Its streams may stay open.
   void route_crash(Context& context, const Streams::Event& event, const Origin& origin, ByteView payload);
@@ -112,6 +113,7 @@ class Router {
   void apply_identities(Context& context);
   void remove_revoked(Context& context);
   void compare_digest(Context& context, const Address& from, const wire::Sealer& sealer);
+  void merge_held_table(Context& context);
   // False: the message is not for the components.
   bool passes_link(Context& context, const Streams::Event& event);
   // Why other members would refuse what this command sends.
@@ -147,6 +149,9 @@ class Router {
   std::uint64_t identity_version_ = 0;  // the last one that was applied
   wire::KeyId announced_key_ = 0;       // the one that has signed our facts
   Address sender_;                      // of the present input, if it has one; only with zones
+
+  HeldTables held_tables_;
+  std::size_t checked_records_ = 0;  // remove_revoked has seen so many
 
   std::vector<std::string> refused_;  // scratch
   std::string defunct_;               // why; empty: it works

@@ -52,7 +52,13 @@ void Router::apply_identities(Context& context) {
                              std::exchange(announced_key_, identity_->own_id()) != identity_->own_id();
     if (has_new_key && !is_gone()) protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
     drain(context);
-    remove_revoked(context);
+    // Most records are first certificates, which shut nobody out.
+    const auto& log = identity_->records.log();
+    const bool is_next = std::exchange(checked_records_, log.size()) + 1 == log.size();
+    const wire::Record& last = log.back().record;
+    if (!is_next || last.kind != wire::Record::Kind::certificate ||
+        identity_->records.holders().at(wire::key_id(last.subject.signing)).certificates.size() > 1)
+      remove_revoked(context);
   }
   services_.on_identities_changed(context);
   drain(context);
@@ -86,6 +92,14 @@ void Router::compare_digest(Context& context, const Address& from, const wire::S
   if (identity_->records.has_had(sealer.digest)) return identity_->confirm_records(context.now.steady, sealer.id);
   if (from.valid())
     services_.on_command(context, Ask(CommandId{}, services::identity::UnknownDigest{from, sealer}));
+}
+
+void Router::merge_held_table(Context& context) {
+  const auto held = held_tables_.on_time(context);
+  if (!held) return;
+  if (identity_->records.certificate(held->event.sealer.id) != nullptr)
+    return route_stream(context, held->event, true);
+  if (held->event.stream.value % 2 == 0) end_stream(context, held->event, "it was revoked meanwhile");
 }
 
 bool Router::passes_link(Context& context, const Streams::Event& event) {

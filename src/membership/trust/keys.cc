@@ -143,7 +143,15 @@ Bytes Keys::signed_meta(const Address& address, ByteView meta) const {
   return bytes;
 }
 
+bool Keys::prepare_facts(std::string_view name, const Address& address, ByteView meta) {
+  std::string facts(as_text(facts_of(address, meta)));
+  if (prepared_.contains(facts)) return false;
+  if (proves_facts(name, address, meta)) prepared_.insert(std::move(facts));
+  return true;
+}
+
 bool Keys::proves_facts(std::string_view name, const Address& address, ByteView meta) {
+  if (prepared_.contains(as_text(facts_of(address, meta)))) return key_of(name, meta) != 0;
   return author(Purpose::facts, facts_of(address, wire::meta_without_proof(meta)), wire::proof_in_meta(meta),
                 name) != nullptr;
 }

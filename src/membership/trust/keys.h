@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "hearsay/aead.h"
 #include "membership/trust/permissions.h"
@@ -15,6 +16,9 @@ inline constexpr Duration kConfirmationWait = std::chrono::seconds(5);
 
 // The time to read what has waited in the sockets during a pause.
 inline constexpr Duration kBacklogTime = std::chrono::milliseconds(200);
+
+// How many signatures one input may verify, so that probes are answered in time. They take about 6 ms.
+inline constexpr std::size_t kVerifiedAtOnce = 32;
 
 struct SecretKeys {
   IdentityKey signing{};
@@ -63,6 +67,9 @@ class Keys final : public wire::PairKeys {
   bool permits(const Record& author, const Subject& subject);
   Bytes signed_meta(const Address& address, ByteView meta) const;
   bool proves_facts(std::string_view name, const Address& address, ByteView meta);
+  // Verifies them ahead of their use. False: that was done before.
+  bool prepare_facts(std::string_view name, const Address& address, ByteView meta);
+  void forget_prepared() { prepared_.clear(); }
 
   // ---- after an absence ----
   // This node may have missed a revocation. The packets that it reads within `stale` may be from before that.
@@ -96,6 +103,7 @@ class Keys final : public wire::PairKeys {
     std::optional<IdentityCrypto::Agreed> keys;
   };
   std::map<KeyId, Pair> pairs_;
+  std::set<std::string, std::less<>> prepared_;
   Time doubt_until_{};
   Time fresh_from_{};
   KeyId confirmer_ = 0;

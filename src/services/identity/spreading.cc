@@ -11,7 +11,6 @@ namespace {
 constexpr std::size_t kToldAtOnce = 6;
 constexpr std::size_t kPullsMax = 4;
 constexpr Duration kPullPause = std::chrono::milliseconds(500);
-constexpr int kVerifiedAtOnce = 32;  // about 6 ms
 
 }  // namespace
 
@@ -91,7 +90,8 @@ void Spreading::on_time(Context& context) {
   if (context.now.steady < due_) return;
   Batch batch = std::move(batches_.front());
   batches_.erase(batches_.begin());
-  for (int verified = 0; verified < kVerifiedAtOnce && !batch.records.empty(); batch.records.pop_front()) {
+  for (std::size_t verified = 0; verified < trust::kVerifiedAtOnce && !batch.records.empty();
+       batch.records.pop_front()) {
     if (keys_.records.add(batch.records.front()) != trust::Records::Added::known) ++verified;
   }
   if (batch.records.empty()) {

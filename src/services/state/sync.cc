@@ -504,12 +504,13 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
   sign(context);
   wire::StateDeltas answer;
   const std::size_t bytes_max = std::min<std::size_t>(kBulkBytesMax, context.config.limits.stream_bytes_max / 2);
+  const std::size_t owners_max = context.keys != nullptr ? trust::kVerifiedAtOnce : UINT16_MAX;
   std::size_t used = 0;
   each_pair(theirs, [&](const state::Store::Owner* owner, const wire::StateDigest& mine,
                         const wire::StateDigest& known) {
     if (owner == nullptr || !owner->counted || owner->state.empty() || !is_newer(mine, known)) return;
     wire::StateDelta delta;
-    const bool fit = used < kPieceBytesAim && answer.deltas.size() < UINT16_MAX &&
+    const bool fit = used < kPieceBytesAim && answer.deltas.size() < owners_max &&
                      owner->state.make_delta(owner->name, known, context.now.steady, bytes_max - used, delta);
     if (!fit || delta.to < owner->state.version()) {
       answer.more = true;
