@@ -12,7 +12,7 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
   for (Place place = 0; place < nodes_in_all(plan); ++place)
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
   for (const auto make : {removal_feature, reload_feature, query_feature, health_feature, election_feature,
-                          file_feature, key_feature, event_feature, kv_feature, identity_feature}) {
+                          file_feature, key_feature, event_feature, kv_feature, identity_feature, theft_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);
@@ -170,6 +170,10 @@ void Agents::pass_on(Place place, const Notice& notice) {
 void Agents::on_input(Place place) {
   plan_save(place);
   for (const auto& feature : features_) feature->on_input(place);
+}
+
+void Agents::on_datagram(Place from, Place to, ByteView bytes) {
+  for (const auto& feature : features_) feature->on_datagram(from, to, bytes);
 }
 
 void Agents::each_second() {

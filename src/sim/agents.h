@@ -68,6 +68,7 @@ class Agents final : public SimulatedCluster::Driver {
   bool act(const Fault& fault, const base::Rng& rng);
   void on_notice(Place place, const Notice& notice);
   void on_input(Place place);
+  void on_datagram(Place from, Place to, ByteView bytes);
   void each_second();
   std::string disagreement(const std::vector<Place>& together);
   void fill(ClusterReport& report);

@@ -70,6 +70,7 @@ class Run {
       trace_.add(nanoseconds(cluster_.elapsed()));
       trace_.add(from << 33 | to << 1 | (lost ? 1 : 0));
       trace_.add(base::quick_hash(bytes));
+      if (agents_ != nullptr) agents_->on_datagram(from, to, bytes);
       if (watch_.datagram) watch_.datagram(injector_.clock(), joining_, from, to, bytes, lost);
     };
   }

@@ -65,6 +65,8 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
   if (plan.duration <= Duration{}) complain("cluster.for", "it is no time", "choose for example 60s");
   if (plan.settle_max <= Duration{}) complain("cluster.settle_max", "it is no time", "choose for example 2m");
   if (plan.patience < Duration{}) complain("cluster.patience", "it is negative", "choose for example 30s");
+  if (plan.thief && !plan.identities)
+    complain("cluster.thief", "there is no identity to steal", "switch identities on");
   if (plan.identities && !can_have_identities(plan))
     complain("cluster.identities", "identities need the swim family, and nodes that all join at the start",
              "leave out joined, join storms and changes of keys");

@@ -45,6 +45,7 @@ struct ClusterPlan {
   std::size_t voters = 0;                              // the first nodes elect one of themselves
   std::size_t services = 0;                            // the first nodes offer an instance of one service
   bool identities = false;                             // the nodes adopt identities once all have joined
+  bool thief = false;                                  // ... and somebody lies with a stolen one
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

@@ -373,6 +373,7 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   for (const Fault& fault : plan.faults) chaos = std::max(chaos, fault.at + fault.lasts + fault.amount);
   if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
   plan.identities = can_have_identities(plan) && base::Rng(seed).fork("identities").chance(0.5);
+  plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
   // The run ends as soon as all agree, which takes a fraction of the time that they may need.
   plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
   plan.patience = quiet_time(plan.config, nodes_in_all(plan));

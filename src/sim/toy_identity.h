@@ -8,7 +8,10 @@
 
 namespace hearsay::sim {
 
-class ToyIdentity final : public IdentityCrypto {
+// The secret of the owner of simulated clusters.
+inline constexpr IdentityKey kToyOwner{1};
+
+class ToyIdentity : public IdentityCrypto {
  public:
   IdentityKey signing_key(const IdentityKey& secret) const override {
     IdentityKey key = secret;

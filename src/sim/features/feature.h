@@ -39,6 +39,7 @@ class Feature {
   virtual void on_notice(Place, const Notice&) {}
   // After each input of a node. It must be quick.
   virtual void on_input(Place) {}
+  virtual void on_datagram(Place /*from*/, Place /*to*/, ByteView) {}
   virtual void each_second() {}
 
   // After the faults have ended: what these running nodes, which can all reach each other, do not agree on; empty:
@@ -66,6 +67,8 @@ std::unique_ptr<Feature> file_feature(Agents& agents);
 std::unique_ptr<Feature> key_feature(Agents& agents);
 // Members have keys of their own (ClusterPlan::identities).
 std::unique_ptr<Feature> identity_feature(Agents& agents);
+// Somebody lies with a stolen key (ClusterPlan::thief).
+std::unique_ptr<Feature> theft_feature(Agents& agents);
 // Events and their handlers.
 std::unique_ptr<Feature> event_feature(Agents& agents);
 // Writes of the shared configuration.

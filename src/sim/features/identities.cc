@@ -44,11 +44,10 @@ class Adopted final : public Feature {
  private:
   void init(Bytes signature) {
     const ToyIdentity crypto;
-    const IdentityKey owner{1};
-    agents_.ask(0, InitIdentities{{base::to_base64(crypto.signing_key(owner)), std::move(signature)}},
-                [this, crypto, owner](const CommandDone& done) {
+    agents_.ask(0, InitIdentities{{base::to_base64(crypto.signing_key(kToyOwner)), std::move(signature)}},
+                [this, crypto](const CommandDone& done) {
                   const Bytes text = answer_in<InitIdentities>(done.answer).to_sign;
-                  text.empty() ? adopt() : init(to_bytes(crypto.sign(owner, text)));
+                  text.empty() ? adopt() : init(to_bytes(crypto.sign(kToyOwner, text)));
                 });
   }
 

@@ -5,31 +5,28 @@
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
+#include "hearsay/state.h"
 #include "services/identity/file.h"
-#include "services/state/proof.h"
+#include "sim/forgery/thief.h"
 #include "sim/simulated_cluster.h"
 #include "sim/toy_identity.h"
-#include "wire/kv.h"
-#include "wire/leader.h"
-#include "wire/memberlist.h"
-#include "wire/serf.h"
 
 namespace hearsay::stolen_member_test {
 
 using namespace std::chrono_literals;
 using sim::Place;
-using trust::Purpose;
 
 constexpr Place kNodes = 6;
 constexpr Place kThief = 5;
 
-template <class Message>
-Bytes bytes_of(const Message& message) {
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  wire::encode(out, message);
-  return bytes;
-}
+// Counts the verified signatures.
+struct CountingIdentity final : sim::ToyIdentity {
+  bool verify(const IdentityKey& key, ByteView text, ByteView signature) const override {
+    ++verified;
+    return ToyIdentity::verify(key, text, signature);
+  }
+  mutable std::size_t verified = 0;
+};
 
 // n0 is the admitter. n5 may write the names that begin with "own".
 class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::SimulatedCluster::Driver {
@@ -49,7 +46,7 @@ class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::Simulate
     }
     cluster.run_for(10s);
     ASSERT_EQ(cluster.node(1).members().size(), kNodes);
-    ASSERT_TRUE(services::identity::read_file(*files[kThief], stolen));
+    thief.emplace(crypto, aead, nonces, *files[kThief]);
   }
 
   template <class T>
@@ -67,69 +64,21 @@ class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::Simulate
     ask(place, command);
   }
 
-  void send(Place to, ByteView message) {
-    wire::Envelope envelope;
-    envelope.aead = &aead;
-    envelope.nonces = &nonces;
-    wire::SealScratch scratch;
-    Bytes packet;
-    wire::seal_datagram(envelope, {&message, 1}, false, false, scratch, packet,
-                        stolen.seal_for(stolen.key_of(sim::name_of(to), {})));
-    cluster.intrude(to, sim::address_of(kThief), packet);
+  void send(Place to, const sim::Thief::Messages& messages) {
+    for (const Bytes& one : messages)
+      cluster.intrude(to, sim::address_of(kThief), thief->seal(sim::name_of(to), one));
   }
-
-  // An event, a query, a kv write and a leader with this name, all signed with the stolen key.
   void write_everything(Place to, Place author, const std::string& name) {
-    const std::string member = sim::name_of(author);
-    const Address address = sim::address_of(author);
-    wire::UserEvent event{LamportTime{++number}, name, {}};
-    const Bytes event_proof = stolen.prove(Purpose::event, bytes_of(event));
-    event.proof = event_proof;
-    send(to, bytes_of(wire::User{bytes_of(event)}));
-    wire::Query query{event.time, number, address.ip_view(), address.port, member, {},
-                      0,          0,      1'000'000'000,     name,         {}};
-    const Bytes query_proof = stolen.prove(Purpose::query, bytes_of(query));
-    query.proof = query_proof;
-    send(to, bytes_of(wire::User{bytes_of(query)}));
-    const auto ms = static_cast<std::uint64_t>(cluster.now().wall.time_since_epoch() / 1ms);
-    Bytes news = bytes_of(wire::KvNews{0, {{name, "1", false, false, 0, member, number, ms << 16}}});
-    base::ByteWriter(news).raw(stolen.prove(Purpose::kv, ByteView(news).subspan(3)));
-    send(to, news);
-    wire::LeaderNews leader{{{.epoch = kEpochMax, .address = "10.0.0.9:1", .member = member, .name = name}}};
-    const Bytes leader_proof = stolen.prove(Purpose::leader, bytes_of(leader));
-    leader.leads[0].proof = as_text(leader_proof);
-    send(to, bytes_of(leader));
+    send(to, thief->writes({sim::name_of(author), sim::address_of(author)}, name, cluster.now().wall));
   }
   std::string accepted(Place place, const std::string& name) {
     return heard[{place, name}] + (cluster.node(place).read(ReadKv{name}) ? "kv " : "") +
            (cluster.node(place).read(ReadLeader{name}) ? "leader " : "");
   }
 
-  // Tags and two services of this member.
   void describe_member(Place to, const std::string& name, Place at) {
-    const Address address = sim::address_of(at);
-    const Bytes meta = stolen.signed_meta(address, wire::encode_tags({{"forged", "1"}}));
-    send(to, bytes_of(wire::Alive{Incarnation{50}, name, address.ip_view(), address.port, meta,
-                                  Versions{1, 5, 2, 2, 5, 5}}));
-    state::OwnerState values;
-    values.start({50, 1});
-    for (const std::string service : {"own", "db"})
-      values.put("service:" + service, "service " + service + "\nport 1\n", {}, kNever);
-    values.put(state::kProofKey, as_text(stolen.prove(Purpose::state, state::signed_part(stolen, values, 3))), {},
-               kNever);
-    wire::StateDeltas deltas{false, {{}}};
-    values.make_delta(name, {}, {}, 1000, deltas.deltas[0]);
-    send(to, bytes_of(deltas));
+    send(to, thief->facts({name, sim::address_of(at)}));
     cluster.run_for(1us);
-  }
-
-  // A record that the stolen key signs.
-  void issue(Place to, wire::Record record) {
-    record.issuer = stolen.own().signing;
-    Bytes bytes = wire::unsigned_bytes(record);
-    const Bytes proof = stolen.prove(Purpose::record, bytes);
-    base::ByteWriter(bytes).raw(ByteView(proof).last(sizeof(Signature)));
-    send(to, bytes_of(wire::User{wire::payload_of(wire::HearsayType::identity_news, {.records = {bytes}})}));
   }
   std::string valid_at(Place place) {
     std::string names;
@@ -139,15 +88,14 @@ class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::Simulate
   }
 
   const MemberRole limited{"own", {"event:own*", "query:own*", "kv:own*", "leader:own*", "service:own*"}};
-  sim::ToyIdentity crypto;
+  CountingIdentity crypto;
   sim::ToyAead aead;
   sim::SeededNonces nonces{base::Rng(1)};
-  trust::Keys stolen{crypto, aead, nonces};
+  std::optional<sim::Thief> thief;
   sim::SimulatedCluster cluster{{GetParam(), {}}};
   std::map<Place, std::optional<Bytes>> files;
   std::map<std::pair<Place, std::string>, std::string> heard;
   CommandDone last;
-  std::uint32_t number = 1;
 
  private:
   void on_notice(Place place, const Notice& notice) {
@@ -189,8 +137,7 @@ TEST_P(StolenMember, it_writes_only_within_its_role_and_under_its_name) {
 TEST_P(StolenMember, it_describes_only_itself_and_certifies_nobody) {
   describe_member(1, "n2", 2);
   describe_member(1, "invented", 9);
-  issue(1, {.subject = {{7}, {7}}, .name = "invented"});
-  issue(1, stolen.records.revocation_for(stolen.records.certificate(stolen.key_of("n2", {}))->subject.signing));
+  send(1, {thief->certificate({{7}, {7}}, "invented"), thief->revocation("n2")});
   describe_member(1, "n5", kThief);
   const Node& node = cluster.node(1);
   EXPECT_EQ(node.member("n5")->tags.size(), 1u);
@@ -205,6 +152,7 @@ TEST_P(StolenMember, it_describes_only_itself_and_certifies_nobody) {
 TEST_P(StolenMember, a_comparison_brings_no_forbidden_write) {
   ask(0, WriteKv{{"other", "honest"}});
   cluster.crash(kThief);
+  trust::Keys& stolen = thief->keys;
   wire::Record wider = *stolen.own_certificate();
   wider.role = {};
   ++wider.serial;
@@ -245,7 +193,7 @@ TEST_P(StolenMember, a_revoked_admitter_stays_out_through_partitions_crashes_and
   for (std::uint32_t step = 0; step < 30; ++step) {
     const Place place = 1 + rng.bounded(kThief - 1);
     if (step == 5) ask(0, Revoke{"n5"});
-    if (step > 5) issue(place, {.subject = {{static_cast<std::uint8_t>(step)}, {7}}, .name = "x"});
+    if (step > 5) send(place, {thief->certificate({{static_cast<std::uint8_t>(step)}, {7}}, "x")});
     if (rng.chance(0.15)) cluster.network().heal();
     for (Place other = rng.bounded(2 * kNodes); other < kThief; ++other) {
       cluster.network().block(place, other);
@@ -273,6 +221,29 @@ TEST_P(StolenMember, a_revoked_admitter_stays_out_through_partitions_crashes_and
     EXPECT_EQ(valid_at(place), "n0n1n2n3n4");
     EXPECT_EQ(cluster.node(place).info().members[static_cast<int>(Status::alive)], kThief);
   }
+}
+
+TEST_P(StolenMember, a_newcomer_verifies_a_large_cluster_a_little_at_a_time) {
+  const auto add = [this, invitation = ask(0, Invite{.name = "n*", .uses = 200}).text] {
+    Config config = Config::of(Profile::lan);
+    config.name = sim::name_of(cluster.size());
+    config.invitation = invitation;
+    cluster.command(cluster.add(config), Ask(CommandId{}, RegisterService{{.service = "web"}}));
+    cluster.run_for(100ms);
+  };
+  while (cluster.size() < 50) add();
+  cluster.run_for(10s);
+  std::size_t most = 0;
+  crypto.verified = 0;
+  cluster.on_input = [&](Place place) {
+    if (place == 50) most = std::max(most, crypto.verified);
+    crypto.verified = 0;
+  };
+  add();
+  cluster.run_for(3s);
+  EXPECT_EQ(cluster.node(50).members().size(), 51u);
+  EXPECT_EQ(cluster.node(50).read(ReadService{"web"})->instances.size(), 51 - kNodes);
+  EXPECT_EQ(most, trust::kVerifiedAtOnce);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StolenMember, testing::Range<std::uint64_t>(1, 9));

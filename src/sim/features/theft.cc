@@ -1,0 +1,168 @@
+// A thief has a key with a limited role, and reads all datagrams. It lies with that key until long after an owner
+// has revoked it. Checks "With identities" of SECURITY.md. The other features find the harm that its lies do to
+// them.
+#include <map>
+#include <set>
+
+#include "base/base64.h"
+#include "hearsay/catalogue.h"
+#include "hearsay/events.h"
+#include "hearsay/identity.h"
+#include "hearsay/leader.h"
+#include "hearsay/state.h"
+#include "sim/agents.h"
+#include "sim/forgery/thief.h"
+
+namespace hearsay::sim {
+namespace {
+
+constexpr const char* kStolen = "stolen";
+constexpr trust::SecretKeys kStolenKeys{{7}, {8}};
+constexpr std::size_t kSeenMax = 256;
+
+class Theft final : public Feature {
+ public:
+  explicit Theft(Agents& agents) : Feature(agents), rng_(base::Rng(agents.plan().seed).fork("theft")) {}
+
+  void each_second() override {
+    if (!agents_.plan().thief || (!thief_ && !steal())) return;
+    for (Place place = 0; place < agents_.plan().nodes; ++place) {
+      if (agents_.runs(place)) check(place);
+    }
+    // The cluster needs some quiet to agree.
+    if (agents_.clock() + std::chrono::seconds(30) > agents_.plan().duration) {
+      is_over_ = true;
+      return;
+    }
+    const Place to = anyone();
+    if (agents_.runs(to)) lie_to(to);
+    if (agents_.runs(to) && rng_.chance(0.03)) revoke(to, {});
+  }
+
+  void on_datagram(Place from, Place to, ByteView bytes) override {
+    if (!thief_ || is_over_) return;
+    for (Bytes& message : members_[to].open(bytes)) {
+      send(from, mask_of(to), Thief::twisted(mask_of(to), message));
+      if (seen_.size() < kSeenMax)
+        seen_.emplace_back(from, std::move(message));
+      else
+        seen_[rng_.bounded(kSeenMax)] = {from, std::move(message)};
+    }
+  }
+
+  void on_notice(Place place, const Notice& notice) override {
+    if (!thief_) return;
+    const auto* event = notice.as<UserEvent>();
+    const auto* query = notice.as<QueryAsked>();
+    const auto* kv = notice.as<KvChanged>();
+    const auto* service = notice.as<ServiceChanged>();
+    const auto* leader = notice.as<LeaderChanged>();
+    const auto* member = notice.as<MemberChange>();
+    const auto is_forged = [](const std::string& name) { return name == "own" || name == "forbidden"; };
+    if ((event != nullptr && is_forged(event->name)) || (query != nullptr && is_forged(query->name)) ||
+        (kv != nullptr && std::ranges::any_of(kv->keys, is_forged)) ||
+        (service != nullptr && is_forged(service->service)) ||
+        (leader != nullptr && leader->leader.epoch >= Thief::kEpoch) ||
+        (member != nullptr && member->member.tags.contains("forged")))
+      agents_.found(place, "nobody accepts a forgery", describe(notice));
+  }
+
+  // The backup is from before the theft.
+  void on_directory_replaced(Place place, bool) override {
+    if (!thief_) return;
+    agents_.disk(place).directory.identity = backups_[place];
+    saved_.erase(place);
+  }
+
+  std::string disagreement(const std::vector<Place>& together) override {
+    if (!thief_) return {};
+    const auto knows = [this](Place place) { return is_revoked_at(place); };
+    const bool agree = std::ranges::all_of(together, knows) || std::ranges::none_of(together, knows);
+    return agree ? "" : "only some members know of the revocation";
+  }
+
+ private:
+  Place anyone() { return rng_.bounded(agents_.plan().nodes); }
+  static Thief::Mask mask_of(Place place) { return {name_of(place), address_of(place)}; }
+
+  bool steal() {
+    backups_.clear();
+    for (Place place = 0; place < agents_.plan().nodes; ++place) {
+      if (!agents_.runs(place) || !agents_.node(place).read(ReadIdentities{}).required) return false;
+      backups_.push_back(agents_.node(place).read(ReadIdentityFile{}));
+    }
+    for (const Bytes& file : backups_) members_.emplace_back(crypto_, aead_, nonces_, file);
+    thief_.emplace(crypto_, aead_, nonces_, backups_[0]);
+    const Bytes admission =
+        thief_->certificate(kStolenKeys, kStolen, {"own", {"event:own", "query:own", "kv:own", "leader:own"}});
+    agents_.cluster().intrude(1, address_of(0), thief_->seal(name_of(1), admission));
+    thief_->keys.set_own(kStolenKeys);
+    return true;
+  }
+
+  // From its own address or the mask's, directly or as if through a gateway.
+  void send(Place to, const Thief::Mask& as, const Thief::Messages& messages) {
+    for (const Bytes& one : messages) {
+      const Bytes message = rng_.chance(0.3) ? Thief::relayed(as, name_of(to), one) : one;
+      agents_.cluster().intrude(to, rng_.chance(0.5) ? as.address : self_.address,
+                                thief_->seal(name_of(to), message));
+    }
+  }
+
+  void lie_to(Place to) {
+    const Thief::Mask other = mask_of(anyone());
+    const WallTime now = agents_.cluster().now().wall;
+    send(to, self_, thief_->writes(self_, "forbidden", now));
+    send(to, other, thief_->writes(other, "forbidden", now));
+    send(to, other, thief_->facts(other));
+    send(to, self_, {thief_->certificate({{9}, {9}}, "invented"), thief_->revocation(other.name)});
+    for (int left = 0; left < 4 && !seen_.empty(); ++left) {
+      const auto& [from, message] = seen_[rng_.bounded(seen_.size())];
+      send(to, mask_of(from), {message});
+    }
+    if (!is_revoked_at(to)) return;
+    send(to, self_, thief_->writes(self_, "own", now));
+    send(to, self_, thief_->facts(self_));
+  }
+
+  void revoke(Place place, Bytes signature) {
+    const OwnerSignature owner{base::to_base64(crypto_.signing_key(kToyOwner)), std::move(signature)};
+    agents_.ask(place, Revoke{kStolen, owner}, [this, place](const CommandDone& done) {
+      if (done.error) return;
+      const Bytes text = answer_in<Revoke>(done.answer).to_sign;
+      if (!text.empty()) return revoke(place, to_bytes(crypto_.sign(kToyOwner, text)));
+      agents_.say(place, "has revoked the stolen key");
+      saved_.insert(place);
+    });
+  }
+
+  bool is_revoked_at(Place place) const {
+    return std::ranges::any_of(agents_.node(place).read(ReadIdentities{}).members, &Identity::revoked);
+  }
+
+  void check(Place place) {
+    for (const Identity& one : agents_.node(place).read(ReadIdentities{}).members) {
+      if (one.name == "invented" || (one.revoked && one.name != kStolen))
+        agents_.found(place, "only admitters and owners admit and revoke", one.name);
+    }
+    if (saved_.contains(place) && !is_revoked_at(place)) agents_.found(place, "a revocation stays", kStolen);
+  }
+
+  base::Rng rng_;
+  ToyIdentity crypto_;
+  ToyAead aead_;
+  SeededNonces nonces_{rng_.fork("nonces")};
+  const Thief::Mask self_{kStolen, address_of(kClusterNodesMax)};
+  std::optional<Thief> thief_;
+  std::deque<Thief> members_;  // only to read their datagrams
+  std::vector<Bytes> backups_;
+  std::vector<std::pair<Place, Bytes>> seen_;  // messages, with their senders
+  std::set<Place> saved_;                      // they have the revocation on their disks
+  bool is_over_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> theft_feature(Agents& agents) { return std::make_unique<Theft>(agents); }
+
+}  // namespace hearsay::sim

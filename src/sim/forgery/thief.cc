@@ -1,0 +1,133 @@
+#include "sim/forgery/thief.h"
+
+#include "hearsay/leader.h"
+#include "services/identity/file.h"
+#include "services/state/proof.h"
+#include "wire/envelope.h"
+#include "wire/kv.h"
+#include "wire/leader.h"
+#include "wire/memberlist.h"
+#include "wire/serf.h"
+#include "wire/voting.h"
+#include "wire/zones.h"
+
+namespace hearsay::sim {
+namespace {
+
+using trust::Purpose;
+
+template <class Message>
+Bytes encoded(const Message& message) {
+  Bytes bytes;
+  base::ByteWriter out(bytes);
+  wire::encode(out, message);
+  return bytes;
+}
+
+wire::Envelope envelope_of(trust::Keys& keys) {
+  wire::Envelope envelope;
+  envelope.aead = &keys.aead;
+  envelope.nonces = &keys.random;
+  envelope.pairs = &keys;
+  envelope.pairs_only = true;
+  return envelope;
+}
+
+}  // namespace
+
+Thief::Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, ByteView file)
+    : keys(crypto, aead, nonces) {
+  services::identity::read_file(file, keys).value();
+}
+
+Bytes Thief::seal(const std::string& to, ByteView message) {
+  Bytes packet;
+  wire::seal_datagram(envelope_of(keys), {&message, 1}, false, false, scratch_, packet,
+                      keys.seal_for(keys.key_of(to, {})));
+  return packet;
+}
+
+Thief::Messages Thief::open(ByteView datagram) {
+  Messages messages;
+  if (!wire::open_datagram(envelope_of(keys), datagram, opened_)) return messages;
+  for (const ByteView message : opened_.messages) messages.push_back(to_bytes(message));
+  return messages;
+}
+
+Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime now) {
+  wire::UserEvent event{LamportTime{++number_}, name, {}};
+  const Bytes event_proof = keys.prove(Purpose::event, encoded(event));
+  event.proof = event_proof;
+
+  wire::Query query{event.time, number_, as.address.ip_view(), as.address.port, as.name, {}, 0, 0, 1'000'000'000,
+                    name,       {}};
+  const Bytes query_proof = keys.prove(Purpose::query, encoded(query));
+  query.proof = query_proof;
+
+  const auto ms = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::milliseconds(1));
+  Bytes news = encoded(wire::KvNews{0, {{name, "1", false, false, 0, as.name, number_, ms << 16}}});
+  base::ByteWriter(news).raw(keys.prove(Purpose::kv, ByteView(news).subspan(3)));
+
+  wire::LeaderNews leader{{{.epoch = kEpochMax, .address = "10.0.0.9:1", .member = as.name, .name = name}}};
+  const Bytes leader_proof = keys.prove(Purpose::leader, encoded(leader));
+  leader.leads[0].proof = as_text(leader_proof);
+  return {encoded(wire::User{encoded(event)}), encoded(wire::User{encoded(query)}), news, encoded(leader)};
+}
+
+Thief::Messages Thief::facts(const Mask& as) {
+  const Bytes meta = keys.signed_meta(as.address, wire::encode_tags({{"forged", "1"}}));
+  state::OwnerState values;
+  values.start({50, 1});
+  for (const std::string service : {"own", "db"})
+    values.put("service:" + service, "service " + service + "\nport 1\n", {}, kNever);
+  values.put(state::kProofKey, as_text(keys.prove(Purpose::state, state::signed_part(keys, values, 3))), {},
+             kNever);
+  wire::StateDeltas deltas{false, {{}}};
+  values.make_delta(as.name, {}, {}, 1000, deltas.deltas[0]);
+  return {encoded(wire::Alive{Incarnation{50}, as.name, as.address.ip_view(), as.address.port, meta,
+                              Versions{1, 5, 2, 2, 5, 5}}),
+          encoded(deltas)};
+}
+
+Thief::Messages Thief::twisted(const Mask& as, ByteView seen) {
+  if (seen.size() < 3 || static_cast<wire::Type>(seen[0]) != wire::Type::user) return {};
+  if (seen[1] == wire::kHearsayUserType &&
+      static_cast<wire::HearsayType>(seen[2]) == wire::HearsayType::vote_request) {
+    wire::VoteRequest request = *wire::decode_vote_request(seen.subspan(3));
+    request.epoch = kEpoch;
+    request.sender = as.name;
+    return {encoded(request), encoded(wire::VoteAnswer{as.name, request.name, request.kind, request.run,
+                                                       request.stamp, wire::VoteAnswer::Reply::old_epoch, kEpoch,
+                                                       request.lease_ms, request.list, request.list})};
+  }
+  const auto serf = wire::decode_serf(seen.subspan(1));
+  const auto* query = serf ? std::get_if<wire::Query>(&*serf) : nullptr;
+  if (query == nullptr) return {};
+  return {
+      encoded(wire::User{encoded(wire::QueryResponse{query->time, query->id, as.name, 0, as_bytes("forged")})})};
+}
+
+Bytes Thief::relayed(const Mask& as, const std::string& to, ByteView message) {
+  return encoded(wire::ZoneRelay{as.name, to, 1, message});
+}
+
+Bytes Thief::certificate(const trust::SecretKeys& of, const std::string& name, const MemberRole& role) {
+  return news_of({.subject = {keys.crypto.signing_key(of.signing), keys.crypto.exchange_key(of.exchange)},
+                  .name = name,
+                  .role = role});
+}
+
+Bytes Thief::revocation(const std::string& name) {
+  return news_of(keys.records.revocation_for(keys.records.certificate(keys.key_of(name, {}))->subject.signing));
+}
+
+Bytes Thief::news_of(wire::Record record) {
+  record.issuer = keys.own().signing;
+  Bytes bytes = wire::unsigned_bytes(record);
+  const Bytes proof = keys.prove(Purpose::record, bytes);
+  base::ByteWriter(bytes).raw(ByteView(proof).last(sizeof(Signature)));
+  if (record.kind == wire::Record::Kind::certificate) keys.records.add(bytes);
+  return encoded(wire::User{wire::payload_of(wire::HearsayType::identity_news, {.records = {bytes}})});
+}
+
+}  // namespace hearsay::sim

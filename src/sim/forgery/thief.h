@@ -1,0 +1,49 @@
+// Somebody who has the identity file of a member, and makes messages with its keys. For simulations and tests.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "membership/trust/keys.h"
+
+namespace hearsay::sim {
+
+class Thief {
+ public:
+  using Messages = std::vector<Bytes>;
+  // The member in whose name it speaks.
+  struct Mask {
+    std::string name;
+    Address address;
+  };
+
+  Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, ByteView file);
+
+  // Empty: it has no key for this member.
+  Bytes seal(const std::string& to, ByteView message);
+  // The messages of a datagram for its member.
+  Messages open(ByteView datagram);
+
+  // An event, a query, a kv write and a leader with this name.
+  Messages writes(const Mask& as, const std::string& name, WallTime now);
+  // The tag "forged", and the services "own" and "db".
+  Messages facts(const Mask& as);
+  // No honest election reaches it.
+  static constexpr std::uint64_t kEpoch = 1'000'000;
+  // What it can make of a message that it has seen: the answer "forged" to a query, and votes in kEpoch.
+  static Messages twisted(const Mask& as, ByteView seen);
+  static Bytes relayed(const Mask& as, const std::string& to, ByteView message);
+  // It signs these itself. It believes a certificate if it is an admitter.
+  Bytes certificate(const trust::SecretKeys& of, const std::string& name, const MemberRole& role = {});
+  Bytes revocation(const std::string& name);
+
+  trust::Keys keys;
+
+ private:
+  Bytes news_of(wire::Record record);
+  wire::SealScratch scratch_;
+  wire::OpenedDatagram opened_;
+  std::uint32_t number_ = 1;
+};
+
+}  // namespace hearsay::sim
