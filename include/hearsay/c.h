@@ -287,6 +287,25 @@ hearsay_code hearsay_take_lead(hearsay_host* host, const char* name, uint64_t ep
 // Ends what hearsay_take_lead has announced.
 hearsay_code hearsay_step_down(hearsay_host* host, const char* name, uint64_t epoch);
 
+// ---- identities ----
+
+// Only `name` is required (identity.h).
+typedef struct hearsay_invitation_options {
+  const char* name;          // of the new member; may be a pattern with * and ?
+  const char* role;          // its name; default: "full", which may write everything
+  const char* const* write;  // what any other role may write, such as "service:web*"; the list ends with NULL
+  uint32_t uses;             // default 1
+  uint64_t lasts_ms;         // default: 15 minutes
+} hearsay_invitation_options;
+
+// On an admitter. The result's key is the ID of the invitation, and its value is the secret, "hs1-...".
+hearsay_code hearsay_invite(hearsay_host* host, const hearsay_invitation_options* options,
+                            const hearsay_entry** invitation);
+// Gets an identity, and waits until this host has joined. It needs a data_dir. It can be repeated.
+hearsay_code hearsay_join_by_invitation(hearsay_host* host, const char* invitation);
+// On an admitter. Shuts a member out for good, and waits until that is on this host's disk.
+hearsay_code hearsay_revoke(hearsay_host* host, const char* member);
+
 // ---- watching ----
 
 // A queue of notices, with a descriptor to wait for.

@@ -287,3 +287,24 @@ def test_what_would_be_misread_is_refused(hearsay, host):
                         "cannot hold a NoneType": lambda: hearsay.Host("x", settings={"label": None})}.items():
         with pytest.raises((hearsay.Error, TypeError), match=cause):
             call()
+
+
+def test_a_program_is_invited_and_then_invites_and_revokes(hearsay: Any, cluster: Cluster, tmp_path: Path) -> None:
+    ada = cluster.hearsay("ada", "--data-dir", tmp_path / "ada").start()
+    ada.ask("identity", "init", "--key", tmp_path / "owner")
+    ada.ask("identity", "require")
+    with hearsay.Host("bob", bind=f"{cluster.network}.4", data_dir=tmp_path / "bob") as bob, \
+            hearsay.Host("cleo", bind=f"{cluster.network}.5", data_dir=tmp_path / "cleo") as cleo:
+        bob.join_by_invitation(ada.ask("invite", "--name", "bob", "--role", "full").stdout)
+        ada.ask("identity", "certify", "bob", "--admitter", "--key", tmp_path / "owner", "--wait", "all")
+        with pytest.raises(hearsay.Error, match="both a name and permissions"):
+            bob.invite("cleo", role="web")
+        cleo.join_by_invitation(bob.invite("cleo", role="web", write=["event:go"]))
+        watch = bob.watch(members=False)
+        cleo.fire_event("go")
+        assert watch.get(ANSWER_SECONDS).sender == "cleo"
+        with pytest.raises(hearsay.Error, match="may not write"):
+            cleo.kv_put("a", "1")
+        bob.revoke("cleo")
+        assert [member.name for member in bob.members()] == ["ada", "bob"]
+        cleo.close()

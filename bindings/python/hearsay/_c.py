@@ -91,6 +91,10 @@ class Election(Structure):
                 ("voters_number", c_uint32)]
 
 
+class InvitationOptions(Structure):
+    _fields_ = [("name", c_char_p), ("role", c_char_p), ("write", Texts), ("uses", c_uint32), ("lasts_ms", c_uint64)]
+
+
 class RingOptions(Structure):
     _fields_ = [("replicas", c_uint32), ("tokens", c_uint32), ("slots", c_uint32), ("tags", Texts)]
 
@@ -135,6 +139,9 @@ def _declare() -> None:
         "leave_election": [handle, text],
         "take_lead": [handle, text, c_uint64, text, c_uint64],
         "step_down": [handle, text, c_uint64],
+        "invite": [handle, POINTER(InvitationOptions), POINTER(POINTER(Entry))],
+        "join_by_invitation": [handle, text],
+        "revoke": [handle, text],
         "watch_open": [handle, c_uint, text, new_handle],
         "watch_next": [handle, POINTER(POINTER(CNotice))],
         "ring_open": [handle, POINTER(RingOptions), new_handle],

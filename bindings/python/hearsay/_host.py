@@ -232,6 +232,25 @@ class Host:
         with self._handle.use() as host:
             library.hearsay_step_down(host, _c.to_text(name), _c.to_number("epoch", epoch, 1, 63))
 
+    def invite(self, name: str, *, role: str = "full", write: Iterable[str] | None = None, uses: int = 1,
+               ttl: float | None = None) -> str:
+        """On an admitter. Returns the secret, which lasts `ttl` seconds (default: 15 minutes). Any role but "full" needs
+        `write`, such as ["service:web*"]."""
+        options = _c.InvitationOptions(_c.to_text(name), _c.to_text(role), None if write is None else _c.to_list(write),
+                                       _c.to_number("uses", uses, 1, 32), _c.to_ms(ttl))
+        with self._handle.use() as host, _c.result(_c.Entry, library.hearsay_invite, host, byref(options)) as made:
+            return _c.from_value(made).decode()
+
+    def join_by_invitation(self, invitation: str) -> None:
+        """Gets an identity, and waits until this host has joined. It needs a data_dir. It can be repeated."""
+        with self._handle.use() as host:
+            library.hearsay_join_by_invitation(host, _c.to_text(invitation))
+
+    def revoke(self, member: str) -> None:
+        """On an admitter. Shuts a member out for good."""
+        with self._handle.use() as host:
+            library.hearsay_revoke(host, _c.to_text(member))
+
     def watch(self, *, members: bool = True, events: bool = True, state: bool = False, kv: str | None = None,
               log: bool = False, services: bool = False, leaders: bool = False, queries: bool = False) -> Watch:
         """Collects notices from now on. `kv` is a prefix of keys, "" for all; their present entries come first."""

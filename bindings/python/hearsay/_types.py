@@ -62,6 +62,7 @@ class MemberChange:
 class Event:
     name: str
     payload: bytes
+    sender: str = field(default="", compare=False)  # only with identities, which prove it
 
 
 @dataclass(frozen=True)

@@ -63,7 +63,7 @@ def _from_notice(notice: _c.CNotice) -> Notice:
         case _c.MEMBER:
             return MemberChange(what, _c.from_member(notice.member.contents), _c.from_text(value))
         case _c.EVENT:
-            return Event(name, value)
+            return Event(name, value, what)
         case _c.STATE:
             return StateChange(name)
         case _c.KV:
