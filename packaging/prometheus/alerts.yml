@@ -88,3 +88,16 @@ groups:
         annotations:
           summary: "A handler on {{ $labels.instance }} has failed"
           description: "The agent's log has its last line."
+      - alert: HearsayShutOut
+        expr: hearsay_identities_shut_out > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is revoked, or its invitation is not accepted"
+          description: "Its log says why. `hearsay invite` makes another invitation."
+      - alert: HearsayForbiddenWrites
+        expr: increase(hearsay_identities_forbidden[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets updates that their author's role forbids"
+          description: "A role was changed, or a key is stolen. `hearsay identity list` shows the roles."

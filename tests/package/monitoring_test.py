@@ -29,6 +29,8 @@ TROUBLES = {
     "HearsayConfigurationUnsaved": ("hearsay_kv_unsaved", "4x30"),
     "HearsayLimitReached": ("hearsay_dropped_rumor_limit_total", "0+5x30"),
     "HearsayHandlersFail": ("hearsay_handlers_failures_total", "0+1x30"),
+    "HearsayShutOut": ("hearsay_identities_shut_out", "1x30"),
+    "HearsayForbiddenWrites": ("hearsay_identities_forbidden", "0+1x30"),
 }
 
 
@@ -40,8 +42,9 @@ def promtool():
 @pytest.fixture
 def healthy(cluster):
     """The series of a real agent, each with its value for half an hour."""
-    agent = cluster.hearsay("a").start()
+    agent = cluster.hearsay("a", "--data-dir", cluster.directory / "data").start()
     agent.ask("kv", "put", "a", "b")  # these services have figures only when they are used
+    agent.ask("identity", "init", "--key", cluster.directory / "owner.pem")
     agent.ask("leader", "scheduler", "--take", "10.0.0.1:9000", "--epoch", "1")
     with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as answer:
         samples = re.findall(r"^(hearsay_\S+) (\S+)$", answer.read().decode(), re.M)

@@ -103,6 +103,17 @@ def test_a_fresh_agent_has_its_own_key_and_joins_as_the_manual_says(debian, peer
     assert KEY not in debian.path("/var/lib/hearsay/keyring.json").read_text()
 
 
+def test_three_machines_form_a_closed_cluster_with_the_commands_that_the_package_prints(debian, network_cluster, package):
+    debian.sh(re.search(r"hearsay identity init .*", debian.install(package))[0])
+    others = [network_cluster.hearsay(name, "--data-dir", network_cluster.directory / f"{name}-data", encrypt=KEY).start()
+              for name in ("n2", "n3")]
+    for other in others:
+        other.ask(*debian.out(f"hearsay invite --name {other.name} --role full").split()[1:])
+    debian.sh("systemctl restart hearsay")
+    all_see(others, "alive")
+    assert "2 of 2 members" in debian.out("hearsay revoke n3 --wait all")
+
+
 def test_an_open_agent_is_named_and_a_lost_key_is_made_anew(debian, package):
     debian.write(CONFIG, 'data_dir = "/var/lib/hearsay"\n')
     assert "names no key" in debian.install(package)
