@@ -21,12 +21,14 @@ using Index = std::size_t;
 
 inline std::string name_of(Index index) { return "n" + std::to_string(index); }
 
+enum class Trust : std::uint8_t { open, key, identities };
+
 class Cluster {
  public:
   virtual ~Cluster() = default;
   // Adds the next node. Its seed is node 0, as in a program that joins for good. Throws NoValue, with cause and
   // cure, if there are no sockets for it.
-  virtual void add() = 0;
+  virtual void add(const std::string& invitation) = 0;
   // "IP:PORT" of a node.
   virtual std::string address(Index index) const = 0;
   virtual void command(Index index, const Command& command) = 0;
@@ -45,7 +47,7 @@ class Cluster {
 Config config_of(Index index, const std::string& seed_address);
 
 // Distributes the nodes over this many threads, at least one.
-std::unique_ptr<Cluster> make_loopback(std::uint64_t seed, unsigned threads);
+std::unique_ptr<Cluster> make_loopback(std::uint64_t seed, unsigned threads, Trust trust, std::size_t nodes);
 std::unique_ptr<Cluster> make_virtual(std::uint64_t seed);
 
 }  // namespace hearsay::bench

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "cluster/watch.h"
+#include "hearsay/identity.h"
 
 namespace hearsay::bench {
 namespace {
@@ -41,17 +42,23 @@ class Experiment {
  public:
   Experiment(const Plan& plan, Cluster& cluster, const Progress& progress)
       : plan_(plan), cluster_(cluster), progress_(progress), watch_(plan.nodes) {
-    cluster_.on_notice = [this](Index index, const Notice& notice) { watch_.on_notice(index, notice); };
+    cluster_.on_notice = [this](Index index, const Notice& notice) { on_notice(index, notice); };
   }
 
   Figures run() {
     const double before = resident_kib();
-    for (Index index = 0; index < plan_.nodes; ++index) cluster_.add();
-    join();
+    plan_.trust == Trust::open ? join() : join_in_turn();
     settle();
     rest();
+    // The first packet between two identities costs a key agreement, and a node probes one member a second.
+    if (plan_.trust != Trust::open && plan_.nodes <= 100) {
+      figures_["early_cpu_ms_per_node_min"] = figures_["rest_cpu_ms_per_node_min"];
+      cluster_.run_until(later(cluster_.now(), seconds(plan_.nodes)), {});
+      rest();
+    }
     figures_["memory_kib_per_node"] = (resident_kib() - before) / nodes();
     update();
+    if (plan_.trust == Trust::identities) invite_and_revoke();
     kill_one_by_one();
     kill_a_tenth();
     figures_["false_suspicions"] = static_cast<double>(watch_.suspicions_begun);
@@ -78,7 +85,52 @@ class Experiment {
     cluster_.run_until(later(cluster_.now(), duration_of(plan_.patience_seconds)), done);
   }
 
+  // A thousand nodes that verify each other at once would need more than this machine's processors.
+  void join_in_turn() {
+    progress_("they join one after another");
+    for (Index index = 0; index < plan_.nodes; ++index) {
+      cluster_.add({});
+      if (index == 0) continue;
+      cluster_.command(index, Join{CommandId{index}, {cluster_.address(0)}});
+      if (index % 4 == 0) wait([&] { return alive_at(index) > index - 4; });
+    }
+    wait([&] { return watch_.agreed(); });
+  }
+
+  std::size_t alive_at(Index index) const { return cluster_.info(index).members[static_cast<int>(Status::alive)]; }
+  double seconds_since(Time start) { return std::chrono::duration<double>(cluster_.now() - start).count(); }
+
+  void invite_and_revoke() {
+    progress_("invite one, and revoke it");
+    const Index newcomer = plan_.nodes;
+    cluster_.command(0, Ask(CommandId{1}, Invite{name_of(newcomer)}));
+    wait([&] { return !invitation_.empty(); });
+    Time start = cluster_.now();
+    cluster_.add(invitation_);
+    wait([&] { return alive_at(newcomer) > plan_.nodes; });
+    figures_["newcomer_s"] = seconds_since(start);
+    settle();
+    start = cluster_.now();
+    const double cpu = cpu_seconds();
+    cluster_.command(0, Ask(CommandId{}, Revoke{name_of(newcomer)}));
+    wait([&] { return revocations_ == plan_.nodes; });
+    figures_["revocation_last_s"] = seconds_since(start);
+    figures_["revocation_cpu_ms_per_node"] = (cpu_seconds() - cpu) * 1000 / nodes();
+    cluster_.kill(newcomer);
+    settle();
+  }
+
+  void on_notice(Index index, const Notice& notice) {
+    if (index >= plan_.nodes) return;
+    watch_.on_notice(index, notice);
+    if (const auto* done = notice.as<CommandDone>(); done != nullptr && done->answer.type() == typeid(Invitation))
+      invitation_ = answer_in<Invite>(done->answer).text;
+    if (const auto* changed = notice.as<IdentityChanged>(); changed != nullptr && changed->identity.revoked)
+      ++revocations_;
+  }
+
   void join() {
+    for (Index index = 0; index < plan_.nodes; ++index) cluster_.add({});
     progress_("all join node 0 at once");
     const double cpu = cpu_seconds();
     const Time start = cluster_.now();
@@ -197,6 +249,8 @@ class Experiment {
   const Progress& progress_;
   Watch watch_;
   Figures figures_;
+  std::string invitation_;
+  std::size_t revocations_ = 0;  // nodes that know of it
   Index next_victim_ = plan_.nodes;
 };
 
@@ -210,6 +264,7 @@ const std::vector<Measure>& measures() {
       {"join_datagrams_per_node", "joining, datagrams per node", 0},
       {"join_kb_per_node", "joining, kB per node with streams", 1},
       {"joins_refused", "joins refused", 0},
+      {"early_cpu_ms_per_node_min", "until all have met, CPU ms per node-minute", 2},
       {"rest_cpu_ms_per_node_min", "at rest, CPU ms per node-minute", 2},
       {"rest_datagrams_per_node_s", "at rest, datagrams per node-second", 2},
       {"rest_bytes_per_node_s", "at rest, datagram bytes per node-second", 0},
@@ -219,6 +274,9 @@ const std::vector<Measure>& measures() {
       {"update_last_s", "one update: last node, s", 2},
       {"update_worst_s", "one update: worst last node, s", 2},
       {"updates_missed", "updates missed by a node", 0},
+      {"newcomer_s", "one invited: it knows all, s", 2},
+      {"revocation_last_s", "one revoked: last node knows, s", 2},
+      {"revocation_cpu_ms_per_node", "one revoked: CPU ms per node", 2},
       {"kill_first_s", "one killed: first node knows, s", 2},
       {"kill_median_s", "one killed: median node knows, s", 2},
       {"kill_last_s", "one killed: last node knows, s", 2},

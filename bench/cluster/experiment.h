@@ -29,6 +29,7 @@ using Figures = std::map<std::string, double, std::less<>>;
 struct Plan {
   std::size_t nodes = 50;
   double rest_seconds = 30;
+  Trust trust = Trust::open;
   unsigned updates = 5;
   unsigned kills = 1;
   std::uint64_t seed = 1;

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "cluster/cluster.h"
+#include "cluster/identities.h"
+#include "runtime/net/identity_crypto.h"
 #include "runtime/net/pool.h"
 
 namespace hearsay::bench {
@@ -17,9 +19,12 @@ constexpr auto kSlice = std::chrono::milliseconds(20);
 
 class Loopback final : public Cluster {
  public:
-  Loopback(std::uint64_t seed, unsigned threads) : seed_(seed), loops_(threads) {}
+  Loopback(std::uint64_t seed, unsigned threads, Trust trust, std::size_t nodes)
+      : seed_(seed), trust_(trust), loops_(threads) {
+    if (trust == Trust::identities) identities_ = make_identities(nodes);
+  }
 
-  void add() override {
+  void add(const std::string& invitation) override {
     const Index index = places_.size();
     Place& place = places_.emplace_back();
     place.pool = std::make_unique<net::Pool>(loops_[index % loops_.size()], LogSink{});
@@ -29,7 +34,12 @@ class Loopback final : public Cluster {
     options.config = config_of(index, address(0));
     options.config.advertise = place.address;
     options.seed = seed_ * 1'000'003 + index;
+    if (trust_ == Trust::key) options.config.crypto.keys = {Bytes(32, 1)};
+    if (trust_ == Trust::identities) options.identity = &net::openssl_identity();
+    if (index < identities_.size()) options.saved_identity = std::move(identities_[index]);
+    options.config.invitation = invitation;
     options.on_notice = [this, index](const Notice& notice) {
+      if (notice.as<SaveIdentity>() != nullptr) command(index, Ask(CommandId{}, IdentitySaved{}));
       const std::lock_guard lock(notices_);
       on_notice(index, notice);
     };
@@ -72,6 +82,8 @@ class Loopback final : public Cluster {
   }
 
   const std::uint64_t seed_;
+  const Trust trust_;
+  std::vector<Bytes> identities_;
   std::mutex notices_;
   std::vector<boost::asio::io_context> loops_;
   std::vector<Place> places_;
@@ -86,8 +98,8 @@ Config config_of(Index index, const std::string& seed_address) {
   return config;
 }
 
-std::unique_ptr<Cluster> make_loopback(std::uint64_t seed, unsigned threads) {
-  return std::make_unique<Loopback>(seed, threads);
+std::unique_ptr<Cluster> make_loopback(std::uint64_t seed, unsigned threads, Trust trust, std::size_t nodes) {
+  return std::make_unique<Loopback>(seed, threads, trust, nodes);
 }
 
 }  // namespace hearsay::bench

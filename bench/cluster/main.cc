@@ -59,11 +59,14 @@ bool open_files_suffice(std::size_t nodes) {
   return false;
 }
 
-Figures measure_here(const Plan& plan, const std::string& driver) {
+Figures measure_here(Plan plan, const std::string& driver) {
+  if (driver == "key") plan.trust = Trust::key;
+  if (driver == "identities") plan.trust = Trust::identities;
   const Progress progress = [&](const std::string& what) {
     fmt::print(stderr, "{} nodes, {}: {}\n", plan.nodes, driver, what);
   };
-  const auto cluster = driver == "virtual" ? make_virtual(plan.seed) : make_loopback(plan.seed, plan.threads);
+  const auto cluster = driver == "virtual" ? make_virtual(plan.seed)
+                                           : make_loopback(plan.seed, plan.threads, plan.trust, plan.nodes);
   try {
     return measure(plan, *cluster, progress);
   } catch (const NoValue& missing) {
@@ -136,7 +139,7 @@ Figures measure_peer(const Plan& plan, const std::string& program) {
 }
 
 int run(const Options& options) {
-  const bool sockets = std::ranges::find(options.drivers, "sockets") != options.drivers.end();
+  const bool sockets = options.drivers != std::vector<std::string>{"virtual"};
   if (sockets && !open_files_suffice(std::ranges::max(options.nodes))) return 1;
   std::vector<Run> runs;
   bool complete = true;
@@ -172,8 +175,9 @@ int main(int count, char** words) {
   CLI::App app{std::string(hearsay::bench::kAbout), "script/bench cluster"};
   app.option_defaults()->always_capture_default();
   app.add_option("--nodes", options.nodes, "how many, one or more numbers")->check(CLI::Range(2, 10'000));
-  app.add_option("--driver", options.drivers, "sockets, virtual (time), or both")
-      ->check(CLI::IsMember({"sockets", "virtual"}));
+  app.add_option("--driver", options.drivers,
+                 "one or more: sockets, the same with a key or with identities, virtual (time)")
+      ->check(CLI::IsMember({"sockets", "key", "identities", "virtual"}));
   app.add_option("--for", options.plan.rest_seconds, "seconds at rest")->check(CLI::Range(1.0, 86'400.0));
   app.add_option("--runs", options.runs, "repeat all so often; figures are medians")->check(CLI::Range(1, 100));
   app.add_option("--updates", options.plan.updates, "changes of a tag, one after another")

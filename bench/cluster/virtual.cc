@@ -13,7 +13,7 @@ class Virtual final : public Cluster {
     cluster_.on_notice = [this](sim::Place place, const Notice& notice) { on_notice(place, notice); };
   }
 
-  void add() override { cluster_.add(config_of(cluster_.size(), address(0))); }
+  void add(const std::string& /*invitation*/) override { cluster_.add(config_of(cluster_.size(), address(0))); }
   std::string address(Index index) const override {
     return "10.0." + std::to_string(index / 250) + '.' + std::to_string(index % 250 + 1) + ":7946";
   }
