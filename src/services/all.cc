@@ -8,6 +8,7 @@
 #include "services/kv/service.h"
 #include "services/leader/leader.h"
 #include "services/queries/queries.h"
+#include "services/rollout/service.h"
 #include "services/service.h"
 #include "services/state/service.h"
 #include "services/voting/voting.h"
@@ -68,7 +69,7 @@ constexpr Entry kAll[] = {
     entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
-          ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv>(
+          ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, kv::IsComplete, kv::IsPermitted>(
         "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
@@ -76,6 +77,7 @@ constexpr Entry kAll[] = {
           JoinByInvitation, Certify, Revoke, WatchIdentityChange, ReadIdentities, ReadIdentityFile, IdentitySaved,
           identity::UnknownDigest, identity::StartIdentities>(
         "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
+    entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
 };
 
 }  // namespace

@@ -42,6 +42,8 @@ class ServiceRegistry {
   // These published values of a member have changed. All services hear of it.
   virtual void on_published(component::Context& /*context*/, std::string_view /*member*/,
                             const std::vector<std::string>& /*keys*/) {}
+  // These keys of the shared configuration have changed.
+  virtual void on_kv_changed(component::Context& /*context*/, const std::vector<std::string>& /*keys*/) {}
   // This peer has none of a member's published values, and is about to be sent some. All services hear of it.
   virtual void on_first_values(component::Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // What another service knows (Node::read).
@@ -85,6 +87,8 @@ class Service {
   // These published values of a member, or of this node, have changed (hearsay/state.h).
   virtual void on_published(Context& /*context*/, std::string_view /*member*/,
                             const std::vector<std::string>& /*keys*/) {}
+  // These keys of the shared configuration have changed. It must not give commands now.
+  virtual void on_kv_changed(Context& /*context*/, const std::vector<std::string>& /*keys*/) {}
   // This peer is about to get the first published values of a member, so it may have missed the rumors about it.
   virtual void on_first_values(Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // One of our probes has ended. Only with the swim protocol.

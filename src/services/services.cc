@@ -92,6 +92,11 @@ void Services::on_published(Context& context, std::string_view member, const std
     let(context, i, [&](Service& service) { service.on_published(context, member, keys); });
 }
 
+void Services::on_kv_changed(Context& context, const std::vector<std::string>& keys) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.on_kv_changed(context, keys); });
+}
+
 std::any Services::read(const std::any& question, Time now) const {
   for (const Slot& slot : slots_) {
     const Handler* handler = find_handler(*slot.entry, question.type());

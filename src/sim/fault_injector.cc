@@ -142,6 +142,7 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
     case Fault::What::health:
     case Fault::What::keys:
     case Fault::What::file:
+    case Fault::What::rollout:
       return plan_at(fault.at, [this, fault, rng] { act(fault, rng); });
   }
 }

@@ -50,6 +50,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"health", Subject::node, Lasts::no},
     {"keys", Subject::node, Lasts::no},
     {"file", Subject::node, Lasts::no},
+    {"rollout", Subject::node, Lasts::no},
 }};
 
 constexpr std::size_t kTurnsMax = 100'000;  // of one flapping cut

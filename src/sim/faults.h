@@ -55,6 +55,7 @@ struct Fault {
     health,       // the check of its service fails, or passes again
     keys,         // it is given a command that changes the keys of the cluster
     file,         // it announces a file, or deletes one
+    rollout,      // it writes a version that all apply in stages, and that may be bad
   };
   What what = What::crash;
   Duration at{};
@@ -68,7 +69,7 @@ struct Fault {
   // Of a group: the first and the last node on the other side of the fault. None: all others.
   std::optional<std::pair<Place, Place>> against{};
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::file) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::rollout) + 1;
 inline bool needs_data_dirs(Fault::What what) { return what >= Fault::What::stop; }
 
 // What a kind of fault needs, and its name in command lines, files and logs.

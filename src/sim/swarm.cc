@@ -374,6 +374,11 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
   plan.identities = can_have_identities(plan) && base::Rng(seed).fork("identities").chance(0.5);
   plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
+  base::Rng versions = base::Rng(seed).fork("rollouts");
+  for (auto left = versions.chance(0.25) ? 1 + versions.bounded(4) : 0; left > 0; --left)
+    plan.faults.push_back({.what = Fault::What::rollout,
+                           .at = std::min(moments.pick(), chaos),
+                           .place = versions.bounded(plan.nodes)});
   // The run ends as soon as all agree, which takes a fraction of the time that they may need.
   plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
   plan.patience = quiet_time(plan.config, nodes_in_all(plan));

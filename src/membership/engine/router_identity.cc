@@ -13,6 +13,7 @@ std::vector<trust::Subject> subjects_of(const Ask& ask) {
   if (const auto* write = ask.as<WriteKv>()) {
     for (const KvChange& change : write->changes) subjects.push_back(trust::kv_subject(change.key));
   }
+  if (const auto* control = ask.as<ControlRollout>()) subjects.push_back(trust::kv_subject(control->prefix));
   if (const auto* event = ask.as<FireEvent>()) subjects.push_back({"event:", event->name});
   if (const auto* query = ask.as<Query>(); query != nullptr && !trust::is_query_for_all(query->name))
     subjects.push_back({"query:", query->name});

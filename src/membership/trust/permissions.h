@@ -5,6 +5,7 @@
 
 #include "hearsay/files.h"
 #include "hearsay/identity.h"
+#include "hearsay/rollouts.h"
 
 namespace hearsay::trust {
 
@@ -16,6 +17,7 @@ struct Subject {
 
 inline Subject kv_subject(std::string_view key) {
   key = key.substr(0, key.find('\x1f'));  // the mark of a sibling
+  if (is_rollout_key(key)) key.remove_prefix(kRolloutKeyPrefix.size());
   return key.starts_with(kFileKeyPrefix) ? Subject{"file:", key.substr(kFileKeyPrefix.size())}
                                          : Subject{"kv:", key};
 }

@@ -65,6 +65,7 @@ void Kv::on_changed(Context& context, std::vector<std::string> keys) {
   watches_.tell(context, replica_.store, keys);
   for (const std::string& key : keys) changed_.add(key);
   changes_ += keys.size();
+  if (registry_ != nullptr) registry_->on_kv_changed(context, keys);
   if (!keys.empty() && notice_ == kNever) notice_ = context.after(kNoticePause);
   holders_.answer(context);
   spreading_.on_changed(context);

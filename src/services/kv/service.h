@@ -16,6 +16,7 @@
 
 #include "services/comparing.h"
 #include "services/kv/holder_queries.h"
+#include "services/kv/questions.h"
 #include "services/kv/replica.h"
 #include "services/kv/saving.h"
 #include "services/kv/spreading.h"
@@ -63,7 +64,17 @@ class Kv final : public Service {
     return saving_.rest(replica_.store, writing_.life());
   }
 
-  void meet(ServiceRegistry& registry) override { holders_.meet(registry); }
+  bool read(const IsComplete& /*question*/, Time /*now*/) const {
+    return !replica_.newcomer.is_behind() && spreading_.repair().progress() == 100;
+  }
+  bool read(const IsPermitted& one, Time /*now*/) const {
+    return replica_.store.is_permitted({.key = one.key, .value = one.value, .writer = {}});
+  }
+
+  void meet(ServiceRegistry& registry) override {
+    registry_ = &registry;
+    holders_.meet(registry);
+  }
   bool on_withdraw(Context& context, CommandId command) override;
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
                                       std::string_view name, ByteView payload) override;
@@ -96,6 +107,7 @@ class Kv final : public Service {
   void end_repair(Context& context, std::optional<Error> fault);
   void tell_application(Context& context);
 
+  ServiceRegistry* registry_ = nullptr;
   Replica replica_;
   Writing writing_;
   Saving saving_;

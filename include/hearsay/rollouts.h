@@ -1,0 +1,147 @@
+// Applies each new version of the keys under a prefix in stages, and takes it back if it fails (docs/rollouts.md).
+// `hearsay kv sync --stages` runs this loop on each member, and so can a program:
+//
+//   StepRollout step{.prefix = "web/", .stages = "1,10%", .soak = 30s};
+//   for (;; std::this_thread::sleep_for(500ms)) {
+//     const RolloutTask task = host->ask(step, 5s).value();
+//     step.memory = task.memory;  // and save it
+//     if (task.id.empty() || task.id == step.done) continue;
+//     const auto values = host->read(ReadRolloutVersion{step.prefix, task.version});
+//     if (!values) continue;
+//     step.fault = apply(*values);
+//     step.done = task.id;
+//   }
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "hearsay/kv.h"
+#include "hearsay/service.h"
+#include "hearsay/time.h"
+
+namespace hearsay {
+
+// Members keep plans, results and the last good values in keys that begin with this, the prefix, and "//".
+inline constexpr std::string_view kRolloutKeyPrefix = "_rollouts/";
+inline bool is_rollout_key(std::string_view key) {
+  return key.starts_with(kRolloutKeyPrefix) && key.find("///") != std::string_view::npos;
+}
+inline constexpr std::size_t kRolloutsMax = 256;
+// For the keys under one prefix.
+inline constexpr std::size_t kRolloutKeysMax = 20'000;
+inline constexpr std::size_t kRolloutBytesMax = std::size_t{16} << 20;
+
+// The present version of a prefix, as this node sees it.
+struct Rollout {
+  enum class State : std::uint8_t {
+    running,
+    blocked,  // it cannot continue now, and nothing is taken back; `reason` says why
+    halted,
+    aborted,
+    done,
+    replaced,  // only in the history
+  };
+  struct Member {
+    std::string name;
+    std::uint32_t stage = 0;  // from 1; 0: it gets the version when that is done
+    std::string state{};      // "waiting", "applying", "soaking", "passed", "failed", "down" or "skipped"
+    std::string version{};    // that it has; empty: not known
+    std::string note{};
+  };
+  struct Past {
+    std::string version;
+    WallTime began{};
+    State state = State::replaced;
+    std::string reason{};
+  };
+  // "stage 1 of 4: n12 has applied it, and is being watched"
+  std::string line() const;
+
+  std::string prefix;     // of files: with kFileKeyPrefix
+  std::string version{};  // a hash of the keys and values
+  std::string good{};     // the last version that has passed all stages; empty: none
+  State state = State::running;
+  std::uint32_t stage = 0;
+  std::uint32_t stages = 0;
+  std::string reason{};
+  std::vector<Member> members{};               // in the order of the stages
+  std::vector<std::string> other_stages{};     // members that ask for other stages than those in use
+  std::vector<std::string> not_taking_part{};  // the other members that are up
+  std::vector<Past> history{};                 // the latest first
+};
+const char* name_of(Rollout::State state);
+
+struct ListRollouts {
+  using Answer = std::vector<Rollout>;
+  std::string prefix{};  // only those that begin with this
+};
+
+// What this member should have.
+struct RolloutTask {
+  std::string id{};  // empty: leave everything as it is
+  std::string version{};
+  bool is_trial = false;  // a failure halts the rollout, so do not try again
+  std::string memory{};   // save it before you act, so that a crash counts as a failure
+};
+
+// Takes part, and says how this member is. Errors: invalid_argument, too_large, wrong_state (another holder takes
+// part, or KvConfig::signers forbid the records).
+struct StepRollout {
+  using Answer = RolloutTask;
+  std::string prefix;       // ends with '/'
+  std::string stages;       // how many members have a version after each stage: "1,10%,50%". The rest follow
+  Duration soak{};          // for how long this member must stay healthy
+  std::string holder{};     // tells programs on one member apart
+  std::string memory{};     // of the last answer, also of an earlier run
+  std::string done{};       // the id of the last task that has ended
+  std::string fault{};      // why it has failed; empty: it has succeeded
+  std::string unhealthy{};  // what is wrong now; empty: nothing
+  std::string not_ready{};  // why it cannot begin with the present version yet
+  Duration task_max = std::chrono::minutes(5);  // without a task, the next step must come within 10 s
+};
+std::optional<Error> fault_of(const StepRollout& step);
+
+// The values of the present or the last good version, by key without the prefix. None: this node lacks that
+// version.
+struct ReadRolloutVersion {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::optional<std::map<std::string, std::string>>;
+  std::string prefix;
+  std::string version;
+};
+
+// An operator's order for the present version. Errors: not_found, wrong_state, and those of WriteKv.
+struct ControlRollout {
+  using Answer = KvVersion;
+  enum class Action : std::uint8_t {
+    resume,      // after a halt: begin again with the first stage
+    resume_all,  // all members in one stage
+    abort,       // all go back
+    skip,        // continue without `member`
+  };
+  std::string prefix;
+  Action action = Action::resume;
+  std::string member{};
+};
+
+// A rollout has begun, or has another stage or state. It has no lists.
+struct RolloutChanged {
+  static constexpr std::string_view kKind = "rollout";
+  void fields(Fields& to) const;
+  std::string line() const;
+  Rollout rollout;
+};
+
+struct RolloutFigures {
+  static constexpr std::string_view kKind = "rollouts";
+  void fields(Fields& to) const;
+  std::string line() const;
+  std::uint32_t running = 0;
+  std::uint32_t blocked = 0;
+  std::uint32_t halted = 0;
+};
+
+}  // namespace hearsay

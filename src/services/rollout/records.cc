@@ -1,0 +1,84 @@
+#include "services/rollout/records.h"
+
+#include <array>
+#include <charconv>
+
+#include "base/hash.h"
+#include "wire/identity.h"
+
+namespace hearsay::services::rollout {
+
+std::string digits_of(std::uint64_t hash) { return wire::id_text(hash); }
+
+std::string id_of(std::initializer_list<std::string_view> texts) {
+  base::Hasher hasher;
+  for (const std::string_view text : texts) hasher.add(text);
+  return digits_of(hasher.value());
+}
+
+const char* name_of(Phase phase) {
+  constexpr std::array kNames{"waiting", "applying", "soaking", "passed", "failed"};
+  return kNames[static_cast<std::size_t>(phase)];
+}
+
+template <class Record>
+std::string encode(Record record) {
+  std::string text;
+  record.each([&]<class T>(const std::string& field, const T& value) {
+    const auto add = [&](std::string line) {
+      std::ranges::replace(line, '\n', ' ');
+      text += field + " " + line + "\n";
+    };
+    if (value == T{}) return;
+    if constexpr (std::is_same_v<T, std::string>) {
+      add(value);
+    } else if constexpr (std::is_same_v<T, Phase>) {
+      add(name_of(value));
+    } else if constexpr (std::is_integral_v<T>) {
+      add(std::to_string(value));
+    } else {
+      std::ranges::for_each(value, add);
+    }
+  });
+  return text;
+}
+
+template <class Record>
+Record decode(std::string_view text) {
+  Record record;
+  for (std::size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
+    const std::size_t space = text.substr(0, end).find(' ');
+    if (space == std::string_view::npos) continue;
+    const std::string_view given = text.substr(space + 1, std::min(end - space - 1, 2 * kReasonBytesMax));
+    record.each([&]<class T>(std::string_view field, T& value) {
+      if (field != text.substr(0, space)) return;
+      if constexpr (std::is_same_v<T, std::string>) {
+        value = given;
+      } else if constexpr (std::is_same_v<T, Phase>) {
+        for (const Phase one : {Phase::applying, Phase::soaking, Phase::passed, Phase::failed}) {
+          if (given == name_of(one)) value = one;
+        }
+      } else if constexpr (std::is_same_v<T, bool>) {
+        value = given == "1";
+      } else if constexpr (std::is_integral_v<T>) {
+        std::from_chars(given.data(), given.data() + given.size(), value);
+      } else {
+        value.emplace_back(given);
+      }
+    });
+  }
+  return record;
+}
+
+template std::string encode(Report);
+template Report decode(std::string_view);
+template std::string encode(Good);
+template Good decode(std::string_view);
+template std::string encode(Plan);
+template Plan decode(std::string_view);
+template std::string encode(Orders);
+template Orders decode(std::string_view);
+template std::string encode(End);
+template End decode(std::string_view);
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,189 @@
+#include "services/rollout/service.h"
+
+#include "base/utf8.h"
+#include "hearsay/state.h"
+#include "services/kv/questions.h"
+#include "services/rollout/stages.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+constexpr Duration kStoppedShown = std::chrono::hours(24);
+
+std::string report_key(const std::string& prefix) { return std::string(kReportPrefix) + id_of({prefix}); }
+
+Result<Orders> orders_after(const ControlRollout& control, const Facts& facts, const Verdict& verdict) {
+  using Action = ControlRollout::Action;
+  if (!facts.obstacle.empty()) return fail(Errc::wrong_state, facts.obstacle);
+  if (verdict.is_for_all || facts.version.empty())
+    return fail(Errc::wrong_state, "no version of " + facts.prefix + " is being rolled out",
+                "to go back, write the earlier values again");
+  Orders orders = facts.orders;
+  if (control.action == Action::abort) {
+    orders.is_aborted = true;
+  } else if (control.action == Action::skip) {
+    if (std::ranges::count(verdict.rollout.members, control.member, &Rollout::Member::name) == 0 &&
+        std::ranges::count(facts.plan.value_or(Plan{}).order, control.member) == 0)
+      return fail(Errc::not_found, base::in_quotes(control.member) + " does not take part",
+                  "`hearsay rollout status " + facts.prefix + "` lists the members");
+    if (std::ranges::count(orders.skipped, control.member) == 0) orders.skipped.push_back(control.member);
+  } else if (verdict.is_taken_back() || control.action == Action::resume_all) {
+    if (verdict.is_taken_back()) ++orders.attempt;
+    orders.is_aborted = false;
+    orders.is_at_once = control.action == Action::resume_all;
+  } else {
+    return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
+                "`hearsay rollout skip` continues without a member");
+  }
+  return orders;
+}
+
+}  // namespace
+
+Tracker* Rollouts::track(const std::string& prefix) {
+  const std::string key = report_key(prefix);
+  if (trackers_.size() >= kRolloutsMax && !trackers_.contains(key)) return nullptr;
+  return &trackers_.try_emplace(key, *registry_, prefix).first->second;
+}
+
+void Rollouts::publish(Context& context, const Report& report) {
+  const StateWrite write{report_key(report.prefix), encode(report), report.is_stopped ? kStoppedShown : Duration{}};
+  registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
+}
+
+void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
+  if (auto fault = fault_of(step)) return refuse(context, id, *std::move(fault));
+  const std::string records = Ledger(*registry_, step.prefix).key("");
+  if (!answer_in<kv::IsPermitted>(registry_->read(kv::IsPermitted{records, ""}, {})))
+    return refuse(
+        context, id,
+        {Errc::wrong_state, "kv.signers require signatures for " + records + ", where members write their records",
+         "name narrower prefixes there"});
+  Tracker* tracker = track(step.prefix);
+  if (tracker == nullptr)
+    return refuse(context, id,
+                  {Errc::too_large,
+                   "the cluster has rollouts for " + std::to_string(kRolloutsMax) + " prefixes already", ""});
+  const std::string& self = context.config.name;
+  const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
+  Session& session = place->second;
+  if (!is_new && !session.report().is_stopped && session.holder() != step.holder)
+    return refuse(
+        context, id,
+        {Errc::wrong_state, "this member takes part in " + step.prefix + " already, with " + session.holder(),
+         "stop that, and wait 10 s"});
+  if (is_new) tracker->on_report(context, self, session.report());
+  tracker->refresh(context);
+  const RolloutTask task =
+      session.step(context.now.steady, step, tracker->facts(), tracker->verdict(), context.members.up() <= 1);
+  const auto own = tracker->facts().members.find(self);
+  if (is_new || own == tracker->facts().members.end() || own->second.report != session.report())
+    publish(context, session.report());
+  done<StepRollout>(context, id, task);
+}
+
+void Rollouts::on_command(Context& context, CommandId id, const ControlRollout& control) {
+  const auto found = trackers_.find(report_key(control.prefix));
+  if (found == trackers_.end())
+    return refuse(context, id,
+                  {Errc::not_found, "no member applies " + base::in_quotes(control.prefix) + " in stages",
+                   "`hearsay rollout status` lists the prefixes"});
+  Tracker& tracker = found->second;
+  tracker.refresh(context);
+  const auto orders = orders_after(control, tracker.facts(), tracker.verdict());
+  if (!orders) return refuse(context, id, orders.error());
+  registry_->on_command(context,
+                        Ask(id, WriteKv{{tracker.ledger.key("orders/" + tracker.facts().run()), encode(*orders)}}));
+}
+
+void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& list) {
+  std::vector<Rollout> all;
+  for (auto& [key, tracker] : trackers_) {
+    if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
+    tracker.refresh(context);
+    Rollout& one = all.emplace_back(tracker.verdict().rollout);
+    one.history = tracker.ledger.history(tracker.facts(), one);
+    for (const MemberId member : context.members.order()) {
+      std::string name(context.members.name(member));
+      if (table::is_up(context.members.row(member).verdict) && !tracker.facts().members.contains(name))
+        one.not_taking_part.push_back(std::move(name));
+    }
+  }
+  std::ranges::sort(all, {}, &Rollout::prefix);
+  done<ListRollouts>(context, id, std::move(all));
+}
+
+ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Time /*now*/) const {
+  const auto found = trackers_.find(report_key(question.prefix));
+  if (found == trackers_.end()) return std::nullopt;
+  for (const auto source : {&Ledger::present, &Ledger::good}) {
+    if (auto values = (found->second.ledger.*source)(); values.version() == question.version)
+      return std::move(values.all);
+  }
+  return std::nullopt;
+}
+
+void Rollouts::on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) {
+  for (const std::string& key : keys) {
+    if (!key.starts_with(kReportPrefix)) continue;
+    const std::string name(member);
+    const auto state = answer_in<ReadState>(registry_->read(ReadState{name, {key}}, context.now.steady));
+    const Report report = decode<Report>(state && !state->items.empty() ? state->items.front().value : "");
+    if (key == report_key(report.prefix) && !fault_of(StepRollout{report.prefix, "1"})) {
+      if (Tracker* tracker = track(report.prefix)) tracker->on_report(context, name, report);
+    } else if (const auto found = trackers_.find(key); found != trackers_.end()) {
+      found->second.on_report(context, name, std::nullopt);
+    }
+  }
+}
+
+void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& keys) {
+  for (auto& [name, tracker] : trackers_) {
+    for (const std::string& key : keys) tracker.on_key(context, key);
+  }
+}
+
+void Rollouts::on_zone_changed(Context& context) {
+  for (auto& [name, tracker] : trackers_) tracker.on_member(context);
+}
+
+void Rollouts::on_time(Context& context) {
+  for (auto& [prefix, session] : sessions_) {
+    if (context.now.steady < session.deadline()) continue;
+    if (context.now.steady - session.deadline() > context.config.contact.pause_min) {
+      session.extend(context.now.steady);
+    } else {
+      session.stop();
+      publish(context, session.report());
+    }
+  }
+  for (auto& [name, tracker] : trackers_) tracker.on_time(context);
+  std::erase_if(trackers_, [this](const auto& one) {
+    if (one.second.facts().members.empty()) sessions_.erase(one.second.facts().prefix);
+    return one.second.facts().members.empty();
+  });
+}
+
+Time Rollouts::next_deadline() const {
+  Time next = kNever;
+  for (const auto& [prefix, session] : sessions_) next = std::min(next, session.deadline());
+  for (const auto& [name, tracker] : trackers_) next = std::min(next, tracker.next_deadline());
+  return next;
+}
+
+void Rollouts::fill(NodeInfo& info) const {
+  if (trackers_.empty()) return;
+  const auto count = [this](Rollout::State state) {
+    return static_cast<std::uint32_t>(std::ranges::count_if(
+        trackers_, [&](const auto& one) { return one.second.verdict().rollout.state == state; }));
+  };
+  info.services.emplace_back(RolloutFigures{count(Rollout::State::running), count(Rollout::State::blocked),
+                                            count(Rollout::State::halted)});
+}
+
+// All else follows from the published values and the store.
+void Rollouts::hash(component::HashArchive& archive) {
+  if (Time next = next_deadline(); next != kNever) archive(next);
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,42 @@
+// Rollouts (hearsay/rollouts.h). They have no messages: members publish reports, and records are in the shared
+// configuration. This class keeps a Tracker for each prefix that any member reports on, and a Session for each in
+// which this one takes part.
+#pragma once
+
+#include "services/rollout/session.h"
+#include "services/rollout/tracker.h"
+
+namespace hearsay::services::rollout {
+
+class Rollouts final : public Service {
+ public:
+  Rollouts(const Config& /*config*/, const base::Rng& /*rng*/) {}
+
+  void on_command(Context& context, CommandId id, const StepRollout& step);
+  void on_command(Context& context, CommandId id, const ControlRollout& control);
+  void on_command(Context& context, CommandId id, const ListRollouts& list);
+  ReadRolloutVersion::Answer read(const ReadRolloutVersion& question, Time now) const;
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
+  void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override {
+    if (outcome.accepted()) on_zone_changed(context);
+  }
+  void on_zone_changed(Context& context) override;
+  void on_time(Context& context) override;
+  Time next_deadline() const override;
+  void fill(NodeInfo& info) const override;
+  void hash(component::HashArchive& archive) override;
+
+ private:
+  // Null: there are too many.
+  Tracker* track(const std::string& prefix);
+  void publish(Context& context, const Report& report);
+
+  ServiceRegistry* registry_ = nullptr;
+  std::map<std::string, Tracker> trackers_;  // by the key of its reports
+  std::map<std::string, Session> sessions_;  // by prefix
+};
+
+}  // namespace hearsay::services::rollout
