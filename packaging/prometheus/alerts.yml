@@ -101,3 +101,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gets updates that their author's role forbids"
           description: "A role was changed, or a key is stolen. `hearsay identity list` shows the roles."
+      - alert: HearsayRolloutHalted
+        expr: max by (job) (hearsay_rollouts_halted + hearsay_rollouts_blocked) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Rollouts that are halted or blocked: {{ $value }}"
+          description: "`hearsay rollout status` says why."

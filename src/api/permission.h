@@ -22,6 +22,7 @@ enum class Resource : std::uint8_t {
   file,
   leader,
   state,
+  rollout,
   // These have none.
   members,
   agent,
@@ -29,8 +30,8 @@ enum class Resource : std::uint8_t {
   anything,  // every role has it
 };
 // As roles name them.
-inline constexpr std::array<std::string_view, 10> kResourceWords{"service", "kv",    "event",   "query", "file",
-                                                                 "leader",  "state", "members", "agent", "*"};
+inline constexpr std::array<std::string_view, 11> kResourceWords{
+    "service", "kv", "event", "query", "file", "leader", "state", "rollout", "members", "agent", "*"};
 
 constexpr bool has_names(Resource resource) { return resource < Resource::members; }
 constexpr const char* name_of(Mode mode) { return mode == Mode::read ? "read" : "write"; }

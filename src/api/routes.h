@@ -25,6 +25,7 @@ namespace hearsay::api {
 
 #define ROUTE(name, method, path, mode, resource, Request, Answer, ...) extern const Route<Request, Answer> k##name;
 #include "api/routes.inc"
+#include "api/types/rollouts.h"
 #undef ROUTE
 
 std::span<const AnyRoute* const> all_routes();

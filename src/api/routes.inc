@@ -158,6 +158,17 @@ ROUTE(FinishUpload, "POST", "/v1/file-uploads/{id}", write, file, UploadId, File
 ROUTE(CancelUpload, "DELETE", "/v1/file-uploads/{id}", write, file, UploadId, Deleted,
       "Drop an upload.", .lenient = true)
 
+// ---- Rollouts ----
+ROUTE(ListRollouts, "GET", "/v1/rollouts", read, rollout, RolloutQuery, RolloutList,
+      "Show how far each rollout is, and its history.")
+ROUTE(ControlRollout, "POST", "/v1/rollouts/orders", write, kv, RolloutOrder, KvStamp,
+      "Resume or abort a rollout, or skip a member.")
+ROUTE(StepRollout, "POST", "/v1/rollouts/steps", write, rollout, RolloutStep, RolloutTask,
+      "Take part in a rollout, and ask what to apply.")
+// It shows values, which those who may only see the status must not get.
+ROUTE(GetRolloutValues, "GET", "/v1/rollouts/values", write, rollout, RolloutVersion, RolloutValues,
+      "Read the version that this member is to apply.")
+
 // ---- Services ----
 ROUTE(ListServices, "GET", "/v1/services", read, service, InstanceFilter, ServiceList,
       "List the services that have instances.", .needs_catalogue = true, .events = kServiceEvents)

@@ -41,6 +41,10 @@ namespace hearsay::cli {
   X(file_status)            \
   X(file_delete)            \
   X(file_sync)              \
+  X(rollout_status)         \
+  X(rollout_resume)         \
+  X(rollout_abort)          \
+  X(rollout_skip)           \
   X(services)               \
   X(service_register)       \
   X(service_deregister)     \
@@ -115,6 +119,7 @@ std::vector<Group> all_groups() {
            "Copy large files to all members",
            {"ls", "rm", "cp", "add", "remove"},
            "`hearsay file list` shows files, `put` and `get` copy them, `delete` removes them"},
+          {"rollout", "Follow and control changes that members apply in stages"},
           {"service", "Register services of this agent, and report their health"},
           {"identity", "Give each member a key of its own"},
           {"token", "Give a program only the permissions that it needs"},

@@ -9,7 +9,7 @@ import pytest
 from support import openapi
 from support.cluster import ANSWER_SECONDS, ROOT, SERF, Cluster
 
-NAMED = ["service", "kv", "event", "query", "file", "leader", "state"]
+NAMED = ["service", "kv", "event", "query", "file", "leader", "state", "rollout"]
 SCOPES = [f"{resource}:{name}" for resource in NAMED for name in ("a", "a*", "b", "*")] + ["members", "agent", "*"]
 GRANTS = [f"{mode} {scope}" for mode in ("read", "write") for scope in SCOPES if (mode, scope) != ("write", "members")]
 
@@ -30,6 +30,9 @@ HTTP = {
                 'PATCH state {"delete":["health:a"]}', 'PATCH state {"delete":["_a"]}'],
     "write event:a": ['POST events {"name":"a"}'],
     "read event:*": ["GET events"],
+    "read rollout:a*": ["GET rollouts?prefix=a"],
+    "write rollout:a": ['POST rollouts/steps {"prefix":"a","stages":"1","soak_ms":0}', "GET rollouts/values?prefix=a&version=1"],
+    "write kv:a*": ['POST rollouts/orders {"prefix":"a","action":"abort"}', "DELETE kv/_rollouts/a///last"],
     "write query:a": ['POST queries {"name":"a","timeout_ms":1}'],
     "read state:a": ["GET state?key=a", "GET aggregates/a"],
     "read state:a state:b": ["GET state?key=a&key=b", "GET aggregates/a?where=b=1"],

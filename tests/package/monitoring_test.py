@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from support import foreign
-from support.cluster import ROOT
+from support.cluster import ROOT, wait_until
 from support.debian import run
 
 ALERTS = ROOT / "packaging/prometheus/alerts.yml"
@@ -31,6 +31,7 @@ TROUBLES = {
     "HearsayHandlersFail": ("hearsay_handlers_failures_total", "0+1x30"),
     "HearsayShutOut": ("hearsay_identities_shut_out", "1x30"),
     "HearsayForbiddenWrites": ("hearsay_identities_forbidden", "0+1x30"),
+    "HearsayRolloutHalted": ("hearsay_rollouts_halted", "1x30"),
 }
 
 
@@ -45,6 +46,8 @@ def healthy(cluster):
     agent = cluster.hearsay("a", "--data-dir", cluster.directory / "data").start()
     agent.ask("kv", "put", "a", "b")  # these services have figures only when they are used
     agent.ask("identity", "init", "--key", cluster.directory / "owner.pem")
+    agent.api("POST", "/v1/rollouts/steps", {"prefix": "web/", "stages": "1", "soak_ms": 0})
+    wait_until("the rollout is at rest", lambda: "done" in agent.ask("rollout", "status").stdout)
     agent.ask("leader", "scheduler", "--take", "10.0.0.1:9000", "--epoch", "1")
     with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as answer:
         samples = re.findall(r"^(hearsay_\S+) (\S+)$", answer.read().decode(), re.M)

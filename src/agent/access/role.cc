@@ -8,6 +8,7 @@
 #include "base/words.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/files.h"
+#include "hearsay/rollouts.h"
 #include "services/catalogue/codec.h"
 
 namespace hearsay::agent {
@@ -28,6 +29,7 @@ std::vector<Scope> scopes_behind(Mode mode, Scope scope) {
   if (mode == Mode::read) return {scope};
   if (is_reserved(scope)) return {Scope{}};
   if (scope.resource != Resource::kv) return {scope};
+  if (is_rollout_key(scope.name)) scope.name.erase(0, kRolloutKeyPrefix.size());
   if (scope.name.starts_with(kFileKeyPrefix))
     return {{Resource::file, scope.name.substr(kFileKeyPrefix.size()), scope.extent}};
   if (scope.extent == Scope::prefix && kFileKeyPrefix.starts_with(scope.name)) return {scope, {Resource::file}};
@@ -62,8 +64,8 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   const auto* known = std::ranges::find(api::kResourceWords, word);
   if (known == api::kResourceWords.end()) {
     return wrong("is not a permission",
-                 "write service:NAME, kv:KEY, event:NAME, query:NAME, file:NAME, leader:NAME, state:KEY, members, "
-                 "agent or *, each as a string of its own");
+                 "write service:NAME, kv:KEY, event:NAME, query:NAME, file:NAME, leader:NAME, state:KEY, "
+                 "rollout:PREFIX, members, agent or *, each as a string of its own");
   }
   Scope scope{static_cast<Resource>(known - api::kResourceWords.begin())};
   if (scope.resource == Resource::members && mode == Mode::write)

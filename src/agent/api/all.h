@@ -21,6 +21,7 @@ void add_aggregate_routes(Router& router, Cluster& cluster);
 void add_leader_routes(Router& router, Cluster& cluster);
 void add_kv_routes(Router& router, Cluster& cluster);
 void add_kv_history_routes(Router& router, Cluster& cluster);
+void add_rollout_routes(Router& router, Cluster& cluster);
 void add_prometheus_routes(Router& router, Cluster& cluster);
 
 }  // namespace hearsay::agent

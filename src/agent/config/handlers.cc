@@ -39,6 +39,8 @@ Read check_names(const Handler& handler) {
                             near.empty() ? "choose among " + base::in_words(kMemberWords) + ", or \"*\""
                                          : "did you mean \"" + std::string(near) + "\"?"};
     }
+    if (handler.of == Handler::Of::rollout && !name.ends_with('/') && !name.ends_with('*'))
+      complaint = Complaint{"\"" + name + "\" is not a prefix", "end it with a slash"};
     if (complaint) return complaint;
   }
   return std::nullopt;
@@ -135,9 +137,12 @@ struct HandlerForm {
          "Keys of the shared configuration. A prefix such as `\"app/\"` matches all keys below it."},
         {"zone", texts(triggers[Of::zone]),
          "Names of zones. The handler runs when one is cut off or comes back. `\"*\"` matches all zones."},
+        {"rollout", texts(triggers[Of::rollout]),
+         "Prefixes, such as `\"web/\"` or `\"_files/app/\"`. The handler runs when a rollout has another stage or "
+         "state."},
         {"from", texts(handler.from),
          "Patterns for the member that sent the query, that changed, or that announced the leader. It is not "
-         "available with `event`, `kv` and `zone`, which do not identify a member."},
+         "available with `event`, `kv`, `zone` and `rollout`, which do not identify a member."},
         {"run", texts(handler.run),
          "The absolute path of the program, followed by its arguments. They are not interpreted by a shell."},
         {"timeout", settings::duration(handler.timeout, std::chrono::milliseconds(1), std::chrono::hours(24)),
@@ -170,6 +175,8 @@ struct HandlerForm {
       return Complaint{"\"from\" does not go with \"kv\": several may have written", "remove it"};
     if (handler.of == Handler::Of::zone && !handler.from.empty())
       return Complaint{"\"from\" does not go with \"zone\": it is about all members of a zone", "remove it"};
+    if (handler.of == Handler::Of::rollout && !handler.from.empty())
+      return Complaint{"\"from\" does not go with \"rollout\": it is about all members", "remove it"};
     if (handler.queue.empty() && find_key(table, "queue") != nullptr)
       return Complaint{"the queue is empty", "write for example queue = \"deploy\", or leave it out"};
     if (auto complaint = check_names(handler)) return complaint;

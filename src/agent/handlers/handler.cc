@@ -5,7 +5,7 @@
 namespace hearsay::agent {
 
 const char* name_of(Handler::Of of) {
-  constexpr std::array kNames{"event", "query", "member", "leader", "kv", "zone"};
+  constexpr std::array kNames{"event", "query", "member", "leader", "kv", "zone", "rollout"};
   return kNames[static_cast<std::size_t>(of)];
 }
 

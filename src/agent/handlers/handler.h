@@ -11,7 +11,7 @@
 namespace hearsay::agent {
 
 struct Handler {
-  enum class Of : std::uint8_t { event, query, member, leader, kv, zone };
+  enum class Of : std::uint8_t { event, query, member, leader, kv, zone, rollout };
   Of of = Of::event;
   std::vector<std::string>
       names;  // patterns of events, queries, keys, zones or leaderships; for members, changes in Serf's words

@@ -112,6 +112,12 @@ void Handlers::on_notice(const Notice& notice) {
       if (wants(lane->handler, Handler::Of::zone, zone->zone, {}))
         push(*lane, News{"zone " + zone->zone, environment_of(*zone), input_of(zone->line()), {}, true, {}});
     }
+  } else if (const auto* staged = notice.as<RolloutChanged>()) {
+    const Rollout& now = staged->rollout;
+    for (const auto& lane : lanes_) {
+      if (wants(lane->handler, Handler::Of::rollout, now.prefix, {}))
+        push(*lane, News{"rollout " + now.prefix, environment_of(now), input_of(staged->line()), {}, true, {}});
+    }
   } else if (const auto* keys = notice.as<KvChanged>()) {
     for (const auto& lane : lanes_) push(*lane, *keys);
   } else if (const auto* change = notice.as<MemberChange>()) {

@@ -73,6 +73,14 @@ Environment environment_of_members(std::string_view word) {
   return {{"SERF_EVENT", "member-" + std::string(word)}};
 }
 
+Environment environment_of(const Rollout& rollout) {
+  return {{"SERF_EVENT", "rollout"},
+          {"HEARSAY_ROLLOUT_PREFIX", rollout.prefix},
+          {"HEARSAY_ROLLOUT_VERSION", rollout.version},
+          {"HEARSAY_ROLLOUT_STATE", name_of(rollout.state)},
+          {"HEARSAY_ROLLOUT_STAGE", std::to_string(rollout.stage)}};
+}
+
 Environment environment_of(const ZoneChanged& changed) {
   return {{"SERF_EVENT", "zone"},
           {"HEARSAY_ZONE_NAME", changed.zone},

@@ -11,6 +11,7 @@
 #include "hearsay/leader.h"
 #include "hearsay/notice.h"
 #include "hearsay/queries.h"
+#include "hearsay/rollouts.h"
 #include "hearsay/zones.h"
 
 namespace hearsay::agent {
@@ -32,6 +33,7 @@ Environment environment_of_members(std::string_view word);
 // Serf does not have these: HEARSAY_LEADER, HEARSAY_LEADER_ADDRESS, ...
 Environment environment_of(const Leader& leader);
 Environment environment_of(const ZoneChanged& changed);
+Environment environment_of(const Rollout& rollout);
 
 // Adds a newline at the end, unless the payload is empty.
 std::string input_of(std::string payload);

@@ -14,6 +14,7 @@
 #include "hearsay/files.h"
 #include "hearsay/identity.h"
 #include "hearsay/leader.h"
+#include "hearsay/rollouts.h"
 #include "hearsay/zones.h"
 #include "http/json.h"
 
@@ -139,6 +140,8 @@ LogLevel level_of(const Notice& notice) {
   if (notice.as<FileArrived>() != nullptr) return LogLevel::info;
   if (const auto* changed = notice.as<IdentityChanged>())
     return changed->identity.revoked ? LogLevel::warning : LogLevel::info;
+  if (const auto* changed = notice.as<RolloutChanged>())
+    return changed->rollout.state == Rollout::State::halted ? LogLevel::warning : LogLevel::info;
   if (notice.as<HandlerWarning>() != nullptr) return LogLevel::warning;
   if (const auto* zone = notice.as<ZoneChanged>()) return zone->cut_off ? LogLevel::warning : LogLevel::info;
   if (const auto* leader = notice.as<LeaderChanged>())

@@ -38,7 +38,8 @@ std::optional<Group> group_of(std::string_view kind) {
       {"failed", Group::verdicts},    {"link", Group::verdicts},    {"zone", Group::verdicts},
       {"conflict", Group::verdicts},  {"warning", Group::verdicts}, {"event", Group::events},
       {"updated", Group::changes},    {"kv", Group::changes},       {"service", Group::changes},
-      {"leader", Group::changes},     {"file", Group::changes},     {"keys", Group::changes}};
+      {"leader", Group::changes},     {"file", Group::changes},     {"keys", Group::changes},
+      {"rollout", Group::changes}};
   for (const auto& [name, group] : kRemembered) {
     if (name == kind) return group;
   }

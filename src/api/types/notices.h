@@ -5,6 +5,7 @@
 #include "api/types/common.h"
 #include "api/types/events.h"
 #include "api/types/leaders.h"
+#include "api/types/rollouts.h"
 
 namespace hearsay::api {
 
@@ -82,6 +83,11 @@ HEARSAY_STRUCT(IdentityNotice, "A member has got an identity or another role, or
   (bool, admitter, "Whether it can invite and revoke."),
   (bool, revoked, "Whether it is shut out."),
   (Text, by, "The admitter that has done it. Empty: an owner."));
+
+HEARSAY_STRUCT(RolloutNotice, "A rollout has begun, or has another stage or state.",
+  (Text, kind, "Its kind.", one_of("rollout")),
+  (NoticeHead, head, "", kInline),
+  (RolloutState, now, "", kInline));
 
 HEARSAY_STRUCT(LeaderNotice, "Somebody leads, or does not any more.",
   (Text, kind, "Its kind.", one_of("leader")),

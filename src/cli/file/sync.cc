@@ -2,6 +2,7 @@
 // them.
 #include <sys/stat.h>
 
+#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 #include <map>
 #include <tuple>
@@ -10,6 +11,8 @@
 #include "base/rng.h"
 #include "cli/file/client.h"
 #include "cli/sync/dir_sync.h"
+#include "cli/sync/staged.h"
+#include "hearsay/files.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/seal.h"
 #include "runtime/transfer/hashing.h"
@@ -28,7 +31,8 @@ void declare_file_sync(CLI::App& app, FileSyncOptions& options) {
   add_sync_options(app, options, "only files below this, which becomes no part of the names: web/");
   app.add_option("--spread", options.spread,
                  "wait a random time up to this before a change, so that not all machines restart at once")
-      ->type_name("TIME");
+      ->type_name("TIME")
+      ->excludes("--stages");
 }
 
 // A value is the JSON that describes a file.
@@ -114,6 +118,32 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   return wanted;
 }
 
+// The files for this member among these announcements, once the agent has them all.
+Result<Files> held_files(const ApiClient& client, const std::string& prefix, const Files& announcements) {
+  const auto own = client.call(api::kGetTags);
+  if (!own) return Failure(own.error());
+  Files files;
+  for (const auto& [name, value] : announcements) {
+    const auto record = services::files::decode_record(value);
+    if (!record || !is_wanted(*record, own->tags)) continue;
+    const api::FileInfo file{prefix + name, record->contents.size, fmt::format("{:03o}", record->mode),
+                             services::files::to_hex(record->sha256), services::files::to_hex(record->contents.id)};
+    if (const auto end = client.fetch(api::call_of(api::kGetFileContents, {file.id})); !end)
+      return fail(end.error().code, file.name + ": " + end.error().cause);
+    files[name] = api::serialize(file);
+  }
+  return files;
+}
+
+StagedSource staged_files(const ApiClient& client, const std::string& prefix) {
+  const auto not_ready = [&] {
+    const Wanted wanted = read_wanted(client, prefix);
+    return wanted.waits_for.empty() ? "" : "it is waiting for " + wanted.waits_for;
+  };
+  return {"file sync", std::string(kFileKeyPrefix) + prefix, not_ready,
+          [&](const Files& values) { return held_files(client, prefix, values); }};
+}
+
 int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Terminal& terminal) {
   using std::chrono::steady_clock;
   const auto spread = agent::parse_duration(options.spread.value_or("0"));
@@ -126,6 +156,7 @@ int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Termi
       options, {"file sync", "file", "files " + (options.prefix.empty() ? "/" : options.prefix), contents},
       interrupts, terminal);
   if (!sync) return sync.error();
+  if (options.stages) return run_staged(options, staged_files(client, options.prefix), *sync, interrupts, terminal);
   const auto say = [&](const std::string& text) { terminal.err("hearsay file sync: " + printable(text) + "\n"); };
   base::Rng rng(net::random_seed());
   TransferPatience patience(std::nullopt);

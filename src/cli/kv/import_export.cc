@@ -18,6 +18,7 @@
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/kv_signed.h"
+#include "hearsay/rollouts.h"
 #include "services/files/record.h"
 
 namespace hearsay::cli {
@@ -133,7 +134,8 @@ Result<std::size_t> add_deletions(const ApiClient& client, const std::string& pr
   const std::size_t before = changes.size();
   const auto listed = each_entry(client, prefix, false, [&](const api::KvEntry& entry) {
     const std::string& key = entry.key;
-    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix)) changes.push_back({.key = key, .delete_ = true});
+    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix) && !is_rollout_key(key))
+      changes.push_back({.key = key, .delete_ = true});
   });
   if (!listed) return Failure(listed.error());
   return changes.size() - before;
@@ -154,6 +156,9 @@ int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Termin
                  counted(files, "key announces a file, and is", "keys announce files, and are") +
                  " left out; `hearsay file put` brings files back\n");
   }
+  // With these, the imported version would count as good, and skip its stages.
+  if (std::erase_if(changes->all, [](const api::KvChange& one) { return is_rollout_key(one.key); }) > 0)
+    terminal.err("hearsay kv import: note: the records of earlier rollouts are left out\n");
   const auto deleted =
       options.replace ? add_deletions(client, *options.replace, changes->all) : Result<std::size_t>(0);
   if (!deleted) return report(terminal, "kv import", deleted.error());

@@ -14,6 +14,7 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/options.h"
+#include "cli/rollout/follow.h"
 #include "hearsay/kv.h"
 #include "http/message.h"
 #include "runtime/disk/file.h"
@@ -53,7 +54,9 @@ void add_write_options(CLI::App& app, KvOptions& options) {
       app.add_option("--replaces", options.replaces,
                      "of a key that keeps siblings: a value to replace; repeatable (default: all that are here)"),
       "VERSION");
-  add_waiting_options(app, options.waiting, "until this many members are known to have it: 95%, all, or 7");
+  add_waiting_options(app, options.waiting,
+                      "until this many members are known to have it: 95%, all, or 7; applied: until its rollout "
+                      "ends, without a time limit");
 }
 
 using Changes = std::vector<api::KvChange>;
@@ -129,8 +132,20 @@ int print_written(const std::string& command, const KvOptions& options, const An
   return report_waiting(terminal, command, answer.wait);
 }
 
+int write_and_follow(const ApiClient& client, const std::string& command, KvOptions options, Changes changes,
+                     Terminal& terminal) {
+  std::vector<std::string> keys;
+  for (const api::KvChange& change : changes) keys.push_back(change.key);
+  const auto wait = RolloutWait::of_keys(client, keys, std::exchange(options.waiting, {}).timeout);
+  if (!wait) return report(terminal, command, wait.error());
+  const auto answer = send(client, options, std::move(changes));
+  return answer ? wait->follow(client, command, options.json, terminal) : report(terminal, command, answer.error());
+}
+
 int write(const ApiClient& client, const std::string& command, const KvOptions& options, Changes changes,
           const std::string& done, Terminal& terminal) {
+  if (is_wait_for_applied(options.waiting.wait))
+    return write_and_follow(client, command, options, std::move(changes), terminal);
   api::WaitFor ignored;
   if (const auto patience = put_waiting(ignored, options.waiting); !patience)
     return wrong_usage(terminal, command, patience.error());
@@ -252,6 +267,8 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
     Changes changes;
     for (; next < keys.size() && changes.size() < kKvChangesMax; ++next)
       changes.push_back({.key = keys[next], .delete_ = true});
+    if (changes.size() == keys.size() && is_wait_for_applied(options.waiting.wait))
+      return write_and_follow(client, "kv delete", options, std::move(changes), terminal);
     const std::size_t before = next - changes.size();
     auto answer = send(client, options, std::move(changes));
     if (!answer) {

@@ -16,6 +16,8 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/sync/dir_sync.h"
+#include "cli/sync/staged.h"
+#include "hearsay/rollouts.h"
 
 namespace hearsay::cli {
 namespace {
@@ -45,6 +47,7 @@ class News {
       {
         const std::lock_guard lock(mutex_);
         copy_.take(event, [&](const api::KvEntry& change) {
+          if (is_rollout_key(change.key)) return;
           auto& value = changes_[change.key.substr(prefix.size())];
           value = change.deleted ? std::nullopt : std::optional(value_of(change.content));
         });
@@ -142,9 +145,10 @@ int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
   FileContents values;
   auto sync = DirSync::open(options,
                             {"kv sync", "key", options.prefix.empty() ? "all keys" : options.prefix, values,
-                             options.once ? SIZE_MAX : LinkedDir::kSmallFilesMax},
+                             options.once || options.stages ? SIZE_MAX : LinkedDir::kSmallFilesMax},
                             interrupts, terminal);
   if (!sync) return sync.error();
+  if (options.stages) return run_staged(options, {"kv sync", options.prefix}, *sync, interrupts, terminal);
   News news(options, interrupts, terminal);
   std::uint64_t stream = 0;
   for (;;) {

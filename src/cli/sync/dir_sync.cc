@@ -8,6 +8,7 @@
 #include "agent/handlers/program.h"
 #include "agent/text.h"
 #include "cli/client/api_client.h"
+#include "cli/options.h"
 #include "hearsay/state.h"
 
 namespace hearsay::cli {
@@ -30,7 +31,19 @@ void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_he
   app.add_option("--command-timeout", options.timeout,
                  "how long either command may take; newer changes wait for it (default 1m)")
       ->type_name("TIME");
-  app.add_flag("--once", options.once, "exit when the directory is up to date");
+  auto* once = app.add_flag("--once", options.once, "exit when the directory is up to date");
+  auto* stages = app.add_option("--stages", options.stages,
+                                "members take turns, and a failure is taken back: 1,10%,50%, then the rest")
+                     ->type_name("STAGES")
+                     ->excludes(once);
+  repeatable(
+      app.add_option("--healthy", options.healthy, "a service of this agent that must stay passing; repeatable")
+          ->needs(stages)
+          ->delimiter(','),
+      "SERVICE");
+  app.add_option("--soak", options.soak, "how long this member must stay healthy with a version (default 30s)")
+      ->type_name("TIME")
+      ->needs(stages);
 }
 
 Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const console::Interrupts& interrupts,
@@ -88,11 +101,12 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
 
 bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pause_max) {
   std::string text = failure.why;
-  const bool is_last = options_.once || interrupts_.wait(0);
+  const bool is_last = options_.once || !will_retry_ || interrupts_.wait(0);
   const bool is_known = !is_last && failure == failed_;
   if (is_known) text += " once more";
   if (!is_last) look_again(pause_max);
-  complain(text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
+  complain(!will_retry_ ? text
+                        : text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
   for (std::string_view rest = is_known ? std::string_view() : failure.output; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     terminal_.err("  " + printable(rest.substr(0, end)) + "\n");
@@ -153,6 +167,19 @@ bool DirSync::replace(const Files& files) {
   dir_.forget(wanted_);
   wanted_ = {};
   return apply({files.begin(), files.end()});
+}
+
+void DirSync::replace_now(const Files& files, bool will_retry) {
+  will_retry_ = will_retry;
+  again_.reset();
+  failed_.reset();
+  replace(files);
+}
+
+std::string DirSync::fault() const {
+  if (!failed_) return told_.empty() ? "" : told_.begin()->first + " is left out: " + told_.begin()->second;
+  const std::string first_line = failed_->output.substr(0, std::min<std::size_t>(failed_->output.find('\n'), 200));
+  return failed_->why + (first_line.empty() ? "" : " (" + first_line + ")");
 }
 
 std::optional<std::chrono::steady_clock::time_point> DirSync::again() const {

@@ -23,6 +23,9 @@ struct SyncOptions : ClientOptions {
   std::string then;
   std::string timeout = "1m";
   bool once = false;
+  std::optional<std::string> stages;
+  std::vector<std::string> healthy;
+  std::string soak = "30s";
 };
 
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help);
@@ -50,6 +53,17 @@ class DirSync {
   std::optional<std::chrono::steady_clock::time_point> again() const;
   void try_again();
 
+  // As replace(), but it does not wait for the retry of an earlier failure.
+  void replace_now(const Files& files, bool will_retry);
+  // What is wrong with the directory, in one line; empty: nothing.
+  std::string fault() const;
+  const std::string& path() const { return dir_.path(); }
+  Duration command_timeout() const { return timeout_; }
+  bool complain(const std::string& text) {
+    terminal_.err("hearsay " + kind_.command + ": " + printable(text) + "\n");
+    return false;
+  }
+
  private:
   DirSync(const SyncOptions& options, Kind kind, Duration timeout, LinkedDir dir,
           const console::Interrupts& interrupts, Terminal& terminal)
@@ -73,10 +87,6 @@ class DirSync {
     std::string output;
     bool operator==(const Failed&) const = default;
   };
-  bool complain(const std::string& text) {
-    terminal_.err("hearsay " + kind_.command + ": " + printable(text) + "\n");
-    return false;
-  }
   bool update(bool is_due);
   bool write();
   bool run_then();
@@ -114,6 +124,7 @@ class DirSync {
   FileFaults told_;
   bool is_refusal_known_ = true;  // an earlier run may have published one
   std::optional<std::chrono::steady_clock::time_point> again_;
+  bool will_retry_ = true;
   Duration pause_{};
   std::optional<Failed> failed_;  // the last failure
 };

@@ -593,6 +593,11 @@ export interface KvSiblings {
   key: string;
   values: KvEntry[];
 }
+export interface KvStamp {
+  version: string;
+  written: string;
+  writer: string;
+}
 export interface KvStatus {
   entries?: number;
   bytes?: number;
@@ -615,6 +620,10 @@ export interface KvStatus {
   failed: number;
   refused: KvRefusal[];
   holders: WaitResult;
+}
+export interface KvValue {
+  value?: string;
+  base64?: string;
 }
 export interface KvWrite {
   changes: KvChange[];
@@ -798,6 +807,12 @@ export interface Owners {
   owners: Owner[];
   home: string[];
 }
+export interface PastRollout {
+  version: string;
+  began: string;
+  state: string;
+  reason: string;
+}
 export interface Probe {
   at: string | null;
   answer: "direct" | "relayed" | "stream" | "none";
@@ -935,6 +950,67 @@ export interface Role {
   users: string[];
   groups: string[];
   token_files: string[];
+}
+export interface Rollout {
+  prefix: string;
+  version: string;
+  state: string;
+  stage: number;
+  stages: number;
+  reason: string;
+  line: string;
+  good: string;
+  members: RolloutMember[];
+  other_stages: string[];
+  not_taking_part: string[];
+  history: PastRollout[];
+}
+export interface RolloutList {
+  rollouts: Rollout[];
+}
+export interface RolloutMember {
+  name: string;
+  stage: number;
+  state: string;
+  version: string;
+  note: string;
+}
+export interface RolloutNotice {
+  kind: "rollout";
+  at: string;
+  line: string;
+  prefix: string;
+  version: string;
+  state: string;
+  stage: number;
+  stages: number;
+  reason: string;
+}
+export interface RolloutOrder {
+  prefix: string;
+  action: string;
+  member?: string;
+}
+export interface RolloutStep {
+  prefix: string;
+  stages: string;
+  soak_ms: number;
+  holder?: string;
+  memory?: string;
+  done?: string;
+  fault?: string;
+  unhealthy?: string;
+  not_ready?: string;
+  task_max_ms?: number;
+}
+export interface RolloutTask {
+  id: string;
+  version: string;
+  trial: boolean;
+  memory: string;
+}
+export interface RolloutValues {
+  values: Record<string, KvValue>;
 }
 export interface RotationStep {
   action: string;

@@ -1,0 +1,78 @@
+// /v1/rollouts: versions that members apply in stages.
+#include "hearsay/rollouts.h"
+#include "agent/api/all.h"
+#include "agent/api/views.h"
+#include "agent/text.h"
+#include "api/bytes.h"
+
+namespace hearsay::agent {
+namespace {
+
+api::Rollout rollout_view(const Rollout& one) {
+  const auto member = [](const Rollout::Member& row) {
+    return api::RolloutMember{row.name, row.stage, row.state, row.version, row.note};
+  };
+  const auto past = [](const Rollout::Past& row) {
+    return api::PastRollout{row.version, time_text(row.began), name_of(row.state), row.reason};
+  };
+  return {{one.prefix, one.version, name_of(one.state), one.stage, one.stages, one.reason},
+          one.line(),
+          one.good,
+          list_view(one.members, member),
+          one.other_stages,
+          one.not_taking_part,
+          list_view(one.history, past)};
+}
+
+void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {
+  cluster.ask(ListRollouts{query.prefix},
+              reply.with([](const auto& all) { return api::RolloutList{list_view(all, &rollout_view)}; }));
+}
+
+void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const ReplyWith<api::KvStamp>& reply) {
+  constexpr std::array<std::string_view, 4> kActions{"resume", "resume_all", "abort", "skip"};
+  const auto* action = std::ranges::find(kActions, order.action);
+  if (action == kActions.end())
+    return reply.reject(in_quotes(order.action) + " is not an action", "send resume, resume_all, abort or skip");
+  if (order.member.empty() == (order.action == "skip"))
+    return reply.reject("skip needs a member, and the other actions take none", "");
+  cluster.ask(
+      ControlRollout{order.prefix, static_cast<ControlRollout::Action>(action - kActions.begin()), order.member},
+      reply.with([](const KvVersion& version) {
+        return api::KvStamp{to_string(version), time_text(version.written()), version.writer};
+      }));
+}
+
+void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWith<api::RolloutTask>& reply) {
+  StepRollout step{given.prefix, given.stages,    std::chrono::milliseconds(given.soak_ms),
+                   given.holder, given.memory,    given.done,
+                   given.fault,  given.unhealthy, given.not_ready};
+  if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
+  cluster.ask(std::move(step), reply.with([](const RolloutTask& task) {
+    return api::RolloutTask{task.id, task.version, task.is_trial, task.memory};
+  }));
+}
+
+void get_rollout_values(Cluster& cluster, const api::RolloutVersion& wanted,
+                        const ReplyWith<api::RolloutValues>& reply) {
+  const auto values = cluster.read(ReadRolloutVersion{wanted.prefix, wanted.version});
+  if (!values)
+    return reply.fail(
+        {Errc::not_found,
+         "this agent does not have the version " + in_quotes(wanted.version) + " of " + in_quotes(wanted.prefix),
+         "it is replaced, or has not arrived yet"});
+  api::RolloutValues answer;
+  for (const auto& [key, value] : *values) answer.values[key] = api::kv_value_of(value);
+  reply.send(answer);
+}
+
+}  // namespace
+
+void add_rollout_routes(Router& router, Cluster& cluster) {
+  router.serve(api::kListRollouts, &list_rollouts, cluster);
+  router.serve(api::kControlRollout, &control_rollout, cluster);
+  router.serve(api::kStepRollout, &step_rollout, cluster);
+  router.serve(api::kGetRolloutValues, &get_rollout_values, cluster);
+}
+
+}  // namespace hearsay::agent

@@ -1,0 +1,153 @@
+// `hearsay rollout`: shows and controls the versions that members apply in stages.
+#include <CLI/CLI.hpp>
+
+#include "cli/command.h"
+#include "cli/kv/copy.h"
+#include "cli/rollout/follow.h"
+#include "hearsay/files.h"
+
+namespace hearsay::cli {
+namespace {
+
+struct RolloutOptions : ClientOptions {
+  std::string prefix;
+  std::string member;
+  bool all = false;
+  bool wait = false;
+  std::optional<std::string> timeout;
+};
+
+void declare_rollout(CLI::App& app, RolloutOptions& options) {
+  add_client_options(app, options);
+  app.add_option("PREFIX", options.prefix, "such as web/; for files, if keys have the same: _files/web/")
+      ->required()
+      ->type_name("");
+}
+void declare_waiting_rollout(CLI::App& app, RolloutOptions& options) {
+  declare_rollout(app, options);
+  auto* wait = app.add_flag("--wait", options.wait, "follow it to its end; the exit status is 1 unless it is done")
+                   ->needs("PREFIX");
+  app.add_option("--timeout", options.timeout, "how long to wait (default: no limit)")
+      ->type_name("TIME")
+      ->needs(wait);
+}
+void declare_rollout_status(CLI::App& app, RolloutOptions& options) {
+  declare_waiting_rollout(app, options);
+  app.get_option("PREFIX")->required(false);
+}
+void declare_rollout_resume(CLI::App& app, RolloutOptions& options) {
+  declare_waiting_rollout(app, options);
+  app.add_flag("--all", options.all, "all members at once, also if it is not halted: for an urgent fix");
+}
+void declare_rollout_skip(CLI::App& app, RolloutOptions& options) {
+  declare_waiting_rollout(app, options);
+  app.add_option("MEMBER", options.member, "it gets the version when all others have passed")
+      ->required()
+      ->type_name("");
+}
+
+Result<api::Rollout> find_rollout(const ApiClient& client, std::string prefix) {
+  if (!prefix.ends_with('/')) prefix += '/';
+  Error fault{Errc::not_found, "no member applies " + prefix + " in stages",
+              "`hearsay rollout status` lists the prefixes"};
+  for (const std::string& name : {prefix, std::string(kFileKeyPrefix) + prefix}) {
+    const auto all = client.call(api::kListRollouts, {name});
+    if (!all && name == prefix) fault = all.error();
+    if (all && !all->rollouts.empty() && all->rollouts[0].now.prefix == name) return all->rollouts[0];
+  }
+  return Failure(fault);
+}
+
+Cell rollout_state(const std::string& state) {
+  return state == "halted" || state == "failed" || state == "blocked" ? Cell{state, Style::bad}
+                                                                      : Cell{printable(state)};
+}
+
+int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
+  Table members({"Stage", "Member", "State", "Has", "Note"});
+  for (const api::RolloutMember& one : rollout.members) {
+    const std::string has = one.version.empty()                  ? "-"
+                            : one.version == rollout.now.version ? "this version"
+                            : one.version == rollout.good        ? "the one before"
+                                                                 : printable(one.version);
+    members.add({{one.stage == 0 ? "-" : std::to_string(one.stage)},
+                 {printable(one.name)},
+                 rollout_state(one.state),
+                 {has},
+                 {printable(one.note)}});
+  }
+  Table history({"Began (UTC)", "Version", "State", "Reason"});
+  for (const api::PastRollout& one : rollout.history)
+    history.add(
+        {{second_of(one.began)}, {printable(one.version)}, rollout_state(one.state), {printable(one.reason)}});
+  terminal.out(printable(rollout.now.prefix + "  version " + or_dash(rollout.now.version)) + "\n" +
+               printable(rollout.line) + "\n" + rollout_remarks(rollout) + "\n" + members.render(terminal));
+  if (!rollout.history.empty()) terminal.out("\n" + history.render(terminal));
+  return kDone;
+}
+
+// Gives the order, unless the verb is "status", and shows what follows.
+int run_rollout(const std::string& verb, const ApiClient& client, const RolloutOptions& options,
+                Terminal& terminal) {
+  const std::string command = "rollout " + verb;
+  auto rollout = find_rollout(client, options.prefix);
+  if (!rollout) return report(terminal, command, rollout.error());
+  const std::string prefix = rollout->now.prefix;
+  auto wait = RolloutWait::of_keys(client, {prefix}, options.timeout);
+  if (!wait) return report(terminal, command, wait.error());
+  wait->prefixes = {prefix};
+  if (verb != "status") {
+    const auto given =
+        client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});
+    if (!given) return report(terminal, command, given.error());
+    if (auto after = find_rollout(client, prefix)) rollout = std::move(after);
+  }
+  if (options.wait) return wait->follow(client, command, options.json, terminal);
+  if (options.json) return print_json(terminal, api::to_json(api::RolloutList{{*rollout}}));
+  if (verb == "status") return print_rollout(*rollout, terminal);
+  terminal.out(printable(rollout->line) + "\n" + rollout_remarks(*rollout));
+  return kDone;
+}
+
+int run_rollout_status(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
+  if (!options.prefix.empty()) return run_rollout("status", client, options, terminal);
+  const auto all = client.call(api::kListRollouts);
+  if (!all || options.json) return error_or_json(terminal, "rollout status", all);
+  Table table({"Prefix", "Members", "Version", "State"});
+  for (const api::Rollout& one : all->rollouts)
+    table.add({{printable(one.now.prefix)},
+               {std::to_string(one.members.size())},
+               {or_dash(printable(one.now.version))},
+               {printable(one.line)}});
+  terminal.out(all->rollouts.empty() ? "No member runs `kv sync` or `file sync` with --stages.\n"
+                                     : table.render(terminal));
+  return kDone;
+}
+int run_rollout_resume(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
+  return run_rollout("resume", client, options, terminal);
+}
+int run_rollout_abort(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
+  return run_rollout("abort", client, options, terminal);
+}
+int run_rollout_skip(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
+  return run_rollout("skip", client, options, terminal);
+}
+
+}  // namespace
+
+Command rollout_status_command() {
+  return {"rollout status", "Show how far rollouts are, and their history", &declare_rollout_status,
+          &run_rollout_status};
+}
+Command rollout_resume_command() {
+  return {"rollout resume", "Try a halted version again, or send one to all", &declare_rollout_resume,
+          &run_rollout_resume};
+}
+Command rollout_abort_command() {
+  return {"rollout abort", "Take the present version back", &declare_rollout, &run_rollout_abort};
+}
+Command rollout_skip_command() {
+  return {"rollout skip", "Continue without a member", &declare_rollout_skip, &run_rollout_skip};
+}
+
+}  // namespace hearsay::cli

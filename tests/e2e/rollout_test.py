@@ -1,0 +1,220 @@
+"""`kv sync --stages` and `file sync --stages` on real agents, with real nginx under load."""
+import http.client
+import os
+import shlex
+import subprocess
+import threading
+from contextlib import closing, suppress
+
+import pytest
+
+from support import foreign
+from support.cluster import HEARSAY, wait_until
+
+NGINX_CONF = """pid nginx.pid; master_process on; events {}
+http { access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
+       server { include ../listen.conf; location / { %s; } } }"""
+FAILS_IF_BAD = 'cat $HEARSAY_DIR/conf >> $HEARSAY_DIR/../seen; ! grep -q bad $HEARSAY_DIR/conf'
+
+
+def run(one, line, status=0):
+    done = subprocess.run([*one.prefix, HEARSAY, *shlex.split(line)], env=one.environment(), capture_output=True, text=True, timeout=120)
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def rollout(one):
+    return one.json("rollout", "status", "web")["rollouts"][0]
+
+
+def has(one):
+    return (one.home / "web/conf").read_text()
+
+
+def seen(one):
+    return (one.home / "seen").read_text()
+
+
+class Fleet:
+    def __init__(self, cluster):
+        self.cluster, self.processes = cluster, []
+
+    def add(self, *flags):
+        name = f"n{len(self.cluster.agents) + 1}"
+        home = self.cluster.directory / f"home-{name}"
+        home.mkdir()
+        seeds = [word for other in self.cluster.agents[:3] for word in ("--join", other.address)]
+        one = self.cluster.hearsay(name, "--data-dir", home / "data", *seeds, *flags, profile="lan").start()
+        one.home = home
+        return one
+
+    def sync(self, one, *flags, kind="kv", then=FAILS_IF_BAD, soak="1s", stages="1,50%"):
+        self.processes.append(subprocess.Popen(
+            [*one.prefix, HEARSAY, kind, "sync", one.home / "web", "--prefix", "web/", "--stages", stages, "--soak", soak, "--then", then,
+             *flags], env=one.environment()))
+
+    def settle(self):
+        def is_done(now):
+            return now["state"] == "done" and [row["state"] for row in now["members"]] == ["passed"] * len(self.cluster.agents)
+        wait_until("all have the first version", lambda: all(is_done(rollout(one)) for one in self.cluster.agents), 60)
+
+    def in_order(self, count, *flags, **options):
+        """Agents that have rolled out "2", in the order of their stages."""
+        agents = {one.name: one for one in [self.add(*flags) for _ in range(count)]}
+        run(agents["n1"], f"kv put web/conf 1 --wait {count}")
+        for one in agents.values():
+            self.sync(one, **options)
+        self.settle()
+        run(agents["n1"], "kv put web/conf 2")
+        plan = wait_until("there is a plan", lambda: [row["name"] for row in rollout(agents["n1"])["members"] if row["stage"]])
+        assert f"done: {count} members" in run(agents["n1"], "rollout resume web --all --wait")
+        return [agents[name] for name in plan]
+
+
+@pytest.fixture
+def fleet(request):
+    made = Fleet(request.getfixturevalue(getattr(request, "param", "cluster")))
+    yield made
+    for process in made.processes:
+        process.terminate()
+        process.wait()
+
+
+@pytest.mark.long
+def test_a_valid_configuration_that_answers_502_touches_one_nginx_of_twelve(fleet):
+    agents = [fleet.add() for _ in range(12)]
+
+    def put(location, more, status=0):
+        return run(agents[0], f"kv put web/conf '{NGINX_CONF % location}' {more}", status)
+
+    put("return 200 one", "--wait 12")
+    for one in agents:
+        run(one, f"kv sync {one.home}/web --prefix web/ --once")
+        for folder in (one.home, one.home / "web"):
+            (folder / "listen.conf").write_text(f"listen {one.ip}:8080;")
+        nginx = f"{foreign.debian('nginx')}/usr/sbin/nginx -e error.log -p {one.home}"
+        fleet.processes.append(subprocess.Popen([*nginx.split(), "-c", "web/conf", "-g", "daemon off;"]))
+        run(one, f"service register web --port 8080 --check http://{one.ip}:8080/ --interval 1s")
+        wait_until("nginx runs", (one.home / "nginx.pid").exists)
+        fleet.sync(one, "--healthy", "web", "--check", f"{nginx} -t -c $HEARSAY_DIR/conf", then=f"{nginx} -c web/conf -s reload", soak="4s")
+    fleet.settle()
+    broken, latest, stop = set(), {}, threading.Event()
+
+    def load():
+        while not stop.wait(0.02):
+            for one in agents:
+                with suppress(OSError), closing(http.client.HTTPConnection(one.ip, 8080, timeout=5)) as client:
+                    client.request("GET", "/")
+                    answer = client.getresponse()
+                    latest[one.name] = answer.read()
+                    broken.update([one.name] * (answer.status != 200))
+
+    threading.Thread(target=load, daemon=True).start()
+    try:
+        said = put(f"proxy_pass http://{agents[0].ip}:9", "--wait applied", 1)
+        assert "halted in stage 1 of 3" in said and "502" in said and "12 members have the version before" in said
+        wait_until("all serve the old one", lambda: list(latest.values()) == [b"one"] * 12)
+        assert "done: 12 members" in put("return 200 two", "--wait applied")
+        assert list(latest.values()) == [b"two"] * 12
+    finally:
+        stop.set()
+    assert len(broken) == 1
+    assert [past["state"] for past in rollout(agents[0])["history"]] == ["done", "halted"]
+
+
+def test_a_halt_outlasts_restarts_and_a_newcomer_gets_the_last_good_version(fleet, tmp_path):
+    config = tmp_path / "on.toml"
+    config.write_text(f'[[on]]\nrollout = "web/"\nrun = ["/bin/sh", "-c", "echo $HEARSAY_ROLLOUT_STATE >> {tmp_path}/states"]\n')
+    first, *others = agents = fleet.in_order(3, "--config", config)
+    for value in ("bad1", "bad2"):
+        assert "exited with status 1" in run(others[0], f"kv put web/conf {value} --wait applied", 1)
+    wait_until("the handlers have run", lambda: (tmp_path / "states").read_text().count("halted") == 6)
+    for one in agents:
+        one.kill()
+    for one in agents:
+        one.start()
+    fleet.sync(new := fleet.add(), stages="2")
+    wait_until("the newcomer has a version", lambda: seen(new) == "2", 60)
+    assert (rollout(new)["state"], rollout(new)["other_stages"]) == ("halted", ["n4"])
+    assert new.info()["node"]["rollouts"]["halted"] == 1
+    assert [seen(one) for one in agents] == ["12bad12bad22", "12", "12"]
+    run(new, "rollout resume web --wait", 1)
+    assert seen(first).count("bad2") == 2
+    assert "done: 4 members" in run(new, "kv put web/conf 2 --wait applied")
+
+
+def test_a_member_that_dies_halts_it_and_one_that_was_down_is_skipped(fleet):
+    first, second, *others = fleet.in_order(4, soak="4s")
+    run(second, "kv put web/conf 3")
+    wait_until("the first has it", lambda: has(first) == "3")
+    first.kill()
+    assert f"{first.name} went down after" in run(second, "rollout status web --wait", 1)
+    run(second, f"rollout skip web {first.name}")
+    wait_until("the second takes its place", lambda: has(second) == "3")
+    run(second, "rollout abort web")
+    wait_until("it goes back", lambda: has(second) == "2")
+    assert f"skipped or down: {first.name}" in run(second, "kv put web/conf 4 --wait applied")
+    assert [seen(one) for one in others] == ["124"] * 2
+    first.start()
+    wait_until("the first catches up", lambda: has(first) == "4")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
+def test_the_far_side_of_a_partition_waits_and_continues_after_it(fleet):
+    agents = fleet.in_order(5, soak="3s")
+    near, far = [agents[0], agents[4]], agents[1:4]
+    run(far[0], "kv put web/conf 3 --wait all")
+    wait_until("the first has it", lambda: has(near[0]) == "3")
+    fleet.cluster.part(near, far)
+    wait_until("the far side has lost it", lambda: far[0].status_of(near[0].name) == "failed", 60)
+    assert [seen(one) for one in far] == ["12"] * 3
+    fleet.cluster.heal()
+    wait_until("all have it", lambda: [has(one) for one in agents] == ["3"] * 5, 120)
+
+
+def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_path):
+    agents = [fleet.add() for _ in range(2)]
+
+    def put(text, wait, status=0):
+        (tmp_path / "conf").write_text(text)
+        return run(agents[0], f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
+
+    put("1", 2)
+    for one in agents:
+        fleet.sync(one, kind="file")
+    fleet.settle()
+    put(good := "x" * 3_000_000, "applied")
+    for text in ("bad1", "bad2", "bad3"):
+        assert "2 members have the version before" in put(text, "applied", 1)
+    fleet.sync(new := fleet.add(), kind="file")
+    wait_until("the newcomer has it", lambda: seen(new) == good, 60)
+    assert sorted("bad" in seen(one) for one in agents) == [False, True]
+
+
+def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
+    subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key := tmp_path / "key"], check=True)
+
+    def sign(*words):
+        return subprocess.run([HEARSAY, "kv", "sign", *words, "--key", key], check=True, capture_output=True, text=True).stdout
+
+    one = fleet.add("--set", "kv.signers=web/=" + sign("--public").strip())
+    one.ask("kv", "put", "web/conf", sign("web/conf", "1"))
+    fleet.sync(one)
+    fleet.settle()
+    run(one, f"kv put web/conf '{sign('web/conf', 'bad')}' --wait applied", 1)
+    assert seen(one) == "1bad1"
+    run(one, "kv put _rollouts/web///good/conf 1")
+    with pytest.raises(OSError, match="404"):
+        one.api("GET", f"/v1/rollouts/values?prefix=web/&version={rollout(one)['good']}")
+
+
+def test_options_that_make_no_sense_are_refused(fleet):
+    one = fleet.add()
+    sync = f"kv sync {one.home}/web --prefix web/"
+    for line, status, cause in [
+            (f"{sync} --stages 50%,10%", 2, "not larger"), (f"{sync} --soak 1s", 2, "--stages"), (f"{sync} --stages 1 --once", 2, "--once"),
+            (f"kv sync {one.home}/web --stages 1", 2, "needs a prefix"), (f"{sync} --stages 1 --healthy wbe", 1, 'no service "wbe"'),
+            ("kv put web/conf 1 --wait applied", 1, "nothing was written"), ("rollout abort web", 1, "no member applies")]:
+        assert cause in run(one, line, status)
+    assert os.listdir(one.home / "web") == ["..lock"]
