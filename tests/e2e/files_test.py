@@ -104,6 +104,20 @@ def test_a_file_reaches_all_and_goes_with_its_key(cluster, family):
     wait_until("the disks are empty", lambda: not list(cluster.directory.glob("n*/files/*")))
 
 
+def test_a_put_right_after_a_deletion_does_not_believe_old_reports(cluster):
+    n1, n2 = holders(cluster, 2, profile="lan")
+    source = made(cluster, 1000)
+    n1.ask("file", "put", str(source), "--wait", "all")
+    n2.process.send_signal(signal.SIGSTOP)
+    n1.api("DELETE", "/v1/files/app.bin")
+    n1.ask("file", "put", str(source))
+    held = status(n1)["held"]
+    n2.process.send_signal(signal.SIGCONT)
+    assert held == 1
+    all_have(n1, 2)
+    assert stored(n2).exists()
+
+
 def test_the_origin_is_killed_half_way_and_comes_back(network_cluster):
     cluster = network_cluster
     origin, lift = slow_origin(cluster, rate="1MB")

@@ -239,7 +239,7 @@ void Engine::publish(const files::OwnProgress& own) {
   const Time now = context_.now();
   const Duration pause = std::max(kReportPause, kReportPausePerMember * std::ssize(context_.view.members));
   std::vector<StateWrite> writes;
-  if (std::string held = files::held_text(own); held != held_) {
+  if (std::string held = files::held_text(own, context_.view.files); held != held_) {
     held_ = std::move(held);
     published_at_ = now;
     writes.push_back({std::string(files::kHeldKey), held_});

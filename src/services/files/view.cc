@@ -5,6 +5,7 @@
 #include <chrono>
 #include <set>
 
+#include "base/hash.h"
 #include "hearsay/state.h"
 
 namespace hearsay::services::files {
@@ -12,14 +13,25 @@ namespace {
 
 constexpr std::string_view kHeldHead = "v1";
 constexpr std::size_t kShortIdDigits = 16;
+// Among the ids of a member that publishes receipts. Version 0.3 takes both for files that it does not know.
+constexpr std::string_view kReceiptsMark = "0000000000000000";
 constexpr std::size_t kTroubleBytesMax = 200;
 constexpr Duration kUnreportedMax = std::chrono::seconds(20);
 constexpr Duration kUnheardMax = std::chrono::seconds(5);
 
 std::string short_id(const Contents& contents) { return to_hex(contents.id).substr(0, kShortIdDigits); }
 
+std::string receipt_of(const Announced& file) {
+  base::Hasher hasher;
+  hasher.add(ByteView(file.record.contents.id));
+  hasher.add(file.version.time);
+  Contents receipt;
+  base::store_big(hasher.value(), 8, receipt.id.data());
+  return short_id(receipt);
+}
+
 // The ids are sorted and equally long, so this is quick with many files and many members.
-bool has_whole(const MemberFiles& member, const std::string& id) {
+bool has_whole(const MemberFiles& member, std::string_view id) {
   if (!member.held || !member.held->starts_with(kHeldHead)) return false;
   const std::string_view ids = std::string_view(*member.held).substr(kHeldHead.size());
   for (std::size_t low = 0, high = ids.size() / (kShortIdDigits + 1); low < high;) {
@@ -95,11 +107,15 @@ std::vector<std::string> keys_of_view() {
 
 }  // namespace
 
-std::string held_text(const OwnProgress& own) {
+std::string held_text(const OwnProgress& own, const std::vector<Announced>& files) {
   std::set<std::string> ids;
   for (const auto& [contents, progress] : own) {
     if (progress.state == FileInfo::State::held) ids.insert(short_id(contents));
   }
+  for (const Announced& file : files) {
+    if (ids.contains(short_id(file.record.contents))) ids.insert(receipt_of(file));
+  }
+  if (!ids.empty() && !files.empty()) ids.emplace(kReceiptsMark);
   std::string text(kHeldHead);
   for (const std::string& id : ids) text += " " + id;
   return text;
@@ -207,7 +223,7 @@ Result<FileStatus> status_of(const View& view, std::string_view name, const OwnP
   if (file == nullptr) return Failure(no_such_file(name));
   FileStatus status;
   status.file = info_of(*file, own, view.self().member.tags);
-  const std::string id = short_id(file->record.contents);
+  const std::string id = short_id(file->record.contents), receipt = receipt_of(*file);
   for (const MemberFiles& one : view.members) {
     const Member& member = one.member;
     if (!is_wanted(file->record, member.tags)) continue;
@@ -218,7 +234,8 @@ Result<FileStatus> status_of(const View& view, std::string_view name, const OwnP
       continue;
     }
     ++status.members;
-    if (member.is_self ? status.file.state == FileInfo::State::held : has_whole(one, id)) {
+    const bool has_reported = has_whole(one, has_whole(one, kReceiptsMark) ? receipt : id);
+    if (member.is_self ? status.file.state == FileInfo::State::held : has_reported) {
       ++status.held;
     } else if (member.is_self) {
       const Progress progress{status.file.state, status.file.bytes_here};

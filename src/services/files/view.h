@@ -23,6 +23,12 @@ namespace hearsay::services::files {
 inline constexpr std::string_view kHeldKey = "_files";
 inline constexpr std::string_view kComingKey = "_files_coming";
 
+struct Announced {
+  std::string name;
+  Record record;
+  KvVersion version;
+};
+
 // How far a member is with one file.
 struct Progress {
   FileInfo::State state = FileInfo::State::coming;
@@ -34,14 +40,11 @@ struct Progress {
 using OwnProgress = std::map<Contents, Progress>;
 // The values of kHeldKey and kComingKey. Readers count on the quiet seconds by themselves, so a text without them
 // tells whether the second value must be published again.
-std::string held_text(const OwnProgress& own);
+//
+// The first value also has a receipt for each announcement among `files` whose contents are here. An id alone may
+// be left over from an earlier announcement, whose copy has been deleted since.
+std::string held_text(const OwnProgress& own, const std::vector<Announced>& files = {});
 std::string coming_text(const OwnProgress& own, bool with_seconds);
-
-struct Announced {
-  std::string name;
-  Record record;
-  KvVersion version;
-};
 
 struct MemberFiles {
   Member member;

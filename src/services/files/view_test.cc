@@ -40,6 +40,16 @@ TEST_F(FileView, the_status_names_who_lacks_a_file_and_why) {
   EXPECT_EQ(peers_for(view_, contents_), peers);
 }
 
+TEST_F(FileView, a_report_from_before_a_file_was_put_again_does_not_count) {
+  MemberFiles& other = add("n2", held_);
+  other.held = held_text({{contents_, held_}}, view_.files);
+  EXPECT_EQ(line(), "2 of 2 have it");
+  ++view_.files[0].version.time;
+  EXPECT_EQ(line(), "1 of 2 has it; 1 is at 0 %");
+  other.held = held_text({{contents_, held_}}, view_.files);
+  EXPECT_EQ(line(), "2 of 2 have it");
+}
+
 TEST_F(FileView, a_file_is_found_among_many) {
   OwnProgress many;
   for (std::uint8_t id = 0; id < 20; ++id) many[{1000, {id}}] = held_;
