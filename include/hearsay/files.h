@@ -77,6 +77,12 @@ struct FileStatus {
   std::uint32_t failed = 0;      // they fetch it when they are back
 };
 
+// The present version of a file, or an earlier one.
+struct FileVersion {
+  FileInfo file;           // an earlier version is `held` or `unwanted`
+  std::uint32_t held = 0;  // members that are up and have its contents
+};
+
 // A file is whole on this member.
 struct FileArrived {
   static constexpr std::string_view kKind = "file";
@@ -124,8 +130,9 @@ struct PutFileOptions {
   std::string key_file{};               // a private key that signs the announcement (kv_signed.h); empty: none
 };
 
-// All functions may be called from any thread. put, get, wait and remove block, so callbacks on the host's own
-// thread must not call them. The destructor ends those that are running with wrong_state, and waits for them.
+// All functions may be called from any thread. put, get, wait, rollback and remove block, so callbacks on the
+// host's own thread must not call them. The destructor ends those that are running with wrong_state, and waits for
+// them.
 class Files {
  public:
   // From now on this member fetches and serves files. It must be destroyed before the host, and a host has one at
@@ -145,6 +152,9 @@ class Files {
   Result<FileInfo> get(const std::string& name, const std::string& path, Duration patience);
   // Waits until enough members have the latest file of this name. Errors: not_found; timed_out, with the status.
   Result<FileStatus> wait(const std::string& name, Holders wanted, Duration patience);
+  // Announces the newest earlier version again that differs from the present one, and that a member still has.
+  // Errors: not_found, and those of WriteKv.
+  Result<FileInfo> rollback(const std::string& name, const std::string& key_file = {});
   // Deletes the file on all members. Errors: not_found, and those of WriteKv.
   Result<void> remove(const std::string& name, const std::string& key_file = {});
 
@@ -152,6 +162,9 @@ class Files {
   std::vector<FileInfo> list(std::string_view prefix = {}) const;
   // Errors: not_found.
   Result<FileStatus> status(const std::string& name) const;
+  // The versions that this member has seen since the name was last deleted, the present one first. Errors:
+  // not_found.
+  Result<std::vector<FileVersion>> history(const std::string& name) const;
   FileFigures figures() const;
   // Applies to running transfers, too. Errors: invalid_config.
   Result<void> set_limits(const FileLimits& limits);

@@ -147,6 +147,10 @@ ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
       "Store a small file.", .body_bytes_max = kFilePartBytes)
 ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
       "Delete a file on all members.", .lenient = true)
+ROUTE(GetFileHistory, "GET", "/v1/file-history/{name}", read, file, FileName, FileHistory,
+      "List the versions of a file.")
+ROUTE(RollBackFile, "POST", "/v1/file-rollback", write, file, FileRollback, FileStored,
+      "Announce the previous version of a file again.")
 ROUTE(GetFileContents, "GET", "/v1/file-contents/{id}", read, file, FileRange, Binary,
       "Read up to 4 MiB of a file that this agent holds.", .lenient = true)
 ROUTE(BeginUpload, "POST", "/v1/file-uploads", write, file, UploadRequest, UploadBegun,

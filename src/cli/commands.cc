@@ -39,6 +39,8 @@ namespace hearsay::cli {
   X(file_get)               \
   X(file_list)              \
   X(file_status)            \
+  X(file_history)           \
+  X(file_rollback)          \
   X(file_delete)            \
   X(file_sync)              \
   X(rollout_status)         \

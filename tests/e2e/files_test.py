@@ -220,7 +220,8 @@ def test_an_update_during_an_update(network_cluster):
     n2.ask("file", "put", str(third), "--as", "app.bin", "--wait", "all")
     assert "another version was put on n2" in waiting.communicate(timeout=30)[1] and waiting.returncode == 1
     assert got(origin) == third.read_bytes()
-    wait_until("only the third is left", lambda: len(list(cluster.directory.glob("n*/files/*"))) == 3 * 2)
+    wait_until("the third and one whole earlier one are left", lambda: len(list(cluster.directory.glob("n*/files/*"))) == 3 * 4)
+    assert first.exists()
 
 
 def test_a_member_that_was_away_catches_up(cluster):
@@ -291,6 +292,10 @@ def test_signed_files(cluster):
     assert "demands a signature" in n1.ask("file", "put", str(source), check=False).stderr
     n1.ask("file", "put", str(source), "--key", str(key), "--wait", "all")
     assert got(n2) == source.read_bytes()
+    n1.ask("file", "put", str(made(cluster, 10, "v2")), "--as", "app.bin", "--key", str(key), "--wait", "all")
+    assert "demands a signature" in n2.ask("file", "rollback", "app.bin", check=False).stderr
+    n2.ask("file", "rollback", "app.bin", "--key", str(key), "--wait", "all")
+    assert got(n1) == source.read_bytes()
     assert "demands a signature" in n2.ask("file", "delete", "app.bin", check=False).stderr
     n2.ask("file", "delete", "app.bin", "--key", str(key))
     wait_until("the disks are empty", lambda: not list(cluster.directory.glob("n*/files/*")))

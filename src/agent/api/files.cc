@@ -1,4 +1,5 @@
 // /v1/files: which files there are, and who has them. /v1/file-contents: their bytes.
+// /v1/file-history and /v1/file-rollback: their earlier versions.
 #include "agent/api/files.h"
 
 #include <fmt/format.h>
@@ -6,7 +7,10 @@
 #include "agent/api/views.h"
 #include "agent/member/local_files.h"
 #include "agent/text.h"
+#include "runtime/transfer/upload.h"
 #include "runtime/transfer/waiting.h"
+#include "services/files/keep_list.h"
+#include "services/files/versions.h"
 
 namespace hearsay::agent {
 namespace {
@@ -25,6 +29,8 @@ class FileRoutes {
     router.serve(api::kListFiles, &FileRoutes::list, *this);
     router.serve(api::kGetFile, &FileRoutes::status, *this);
     router.serve(api::kDeleteFile, &FileRoutes::remove, *this);
+    router.serve(api::kGetFileHistory, &FileRoutes::history, *this);
+    router.serve(api::kRollBackFile, &FileRoutes::roll_back, *this);
     router.serve(api::kGetFileContents, &FileRoutes::contents, *this, &FileRoutes::needs_of_contents);
   }
 
@@ -90,13 +96,55 @@ class FileRoutes {
     cluster_.ask(WriteKv{{KvChange{key}}}, reply.with([](const KvVersion&) { return api::Deleted{true}; }));
   }
 
-  // Several files may have the same contents. Those of a file that was replaced belong to none.
+  void history(const api::FileName& request, const ReplyWith<api::FileHistory>& reply) {
+    if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
+    with_file_view(cluster_, [this, name = request.name, reply](const services::files::View& view) {
+      const auto versions = services::files::history_of(reader_of(cluster_), view, name, own());
+      if (!versions) return reply.fail(versions.error());
+      std::vector<api::FileInfo> all;
+      for (const FileVersion& version : *versions)
+        all.emplace_back(file_view(as_here(version.file))).held = version.held;
+      reply.send({std::move(all)});
+    });
+  }
+
+  void roll_back(const api::FileRollback& request, const ReplyWith<api::FileStored>& reply) {
+    if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
+    with_file_view(cluster_, [this, request, reply](const services::files::View& view) {
+      const std::string name = request.name, key = std::string(kFileKeyPrefix) + name;
+      auto record = rollback_target(reader_of(cluster_), view, name, own());
+      if (!record) return reply.fail(record.error());
+      if (const auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
+        return reply.fail(*fault);
+      transfer::set_origin(*record, view);
+      if (request.signed_) return reply.send({.key = key, .value = encode(*record)});
+      if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
+      const auto file = file_view(as_here(info_of({name, *record, {}}, own(), view.self().member.tags)));
+      cluster_.ask(WriteKv{{KvChange{key, encode(*record)}}}, reply.with([file](const KvVersion& version) {
+        api::FileStored stored{file};
+        stored.file->put_at = time_text(version.written());
+        return stored;
+      }));
+    });
+  }
+
+  // Several files may have the same contents. Those that no name has now belong to the names that had them. A keep
+  // list comes last, because its writer may give them any name.
   Needs needs_of_contents(const api::FileRange& request) const {
     const auto hash = services::files::hash_of_hex(request.id);
+    const auto read = reader_of(cluster_);
     Need need{Mode::read, {Resource::file}};
-    for (const auto& file : services::files::read_announced(reader_of(cluster_), "")) {
-      if (file.record.contents.id == hash) need.other_names.push_back(file.name);
+    const auto add_names = [&](const std::vector<services::files::Announced>& files) {
+      for (const auto& file : files) {
+        if (file.record.contents.id == hash) need.other_names.push_back(file.name);
+      }
+    };
+    const auto present = services::files::read_announced(read);
+    add_names(present);
+    if (need.other_names.empty()) {
+      for (const auto& file : present) add_names(services::files::read_versions(read, file.name));
     }
+    if (need.other_names.empty()) add_names(services::files::read_kept(read));
     const bool is_here = std::ranges::any_of(own(), [&](const auto& one) { return one.first.id == hash; });
     return {is_here || !need.other_names.empty() ? need : need_for_some(Mode::read, Resource::file)};
   }

@@ -37,6 +37,13 @@ HEARSAY_STRUCT(FileInfo, "A file of the cluster.",
 HEARSAY_STRUCT(FileList, "Files of the cluster.",
   (List<FileInfo>, files, "Sorted by name."));
 
+HEARSAY_STRUCT(FileHistory, "The versions of a file that this agent has seen.",
+  (List<FileInfo>, versions, "The present one first. An earlier one that this agent lacks is `unwanted`."));
+
+HEARSAY_STRUCT(FileRollback, "Selects the file to roll back.",
+  (Text, name, "Its name, such as `web/app`.", kSubject),
+  (bool, signed_, "The caller signs and writes its announcement.", kOmitEmpty));
+
 HEARSAY_STRUCT(Lacking, "A member that lacks a file.",
   (Text, member, "Its name."),
   (Count, percent, "How much it has."),

@@ -1,4 +1,4 @@
-// `hearsay file list`, `status` and `delete`.
+// `hearsay file list`, `status`, `history` and `delete`.
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
@@ -96,6 +96,28 @@ int run_file_status(const ApiClient& client, const FileOptions& options, Termina
   return awaited->failure ? kUnmet : kDone;
 }
 
+void declare_file_history(CLI::App& app, FileOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
+}
+
+int run_file_history(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
+  if (const auto fault = fault_of_file_name(options.name)) return wrong_usage(terminal, "file history", *fault);
+  const auto answer = client.call(api::kGetFileHistory, {options.name});
+  if (!answer || options.json) return error_or_json(terminal, "file history", answer);
+  Table table({"Put (UTC)", "On", "Size", "Mode", "SHA-256", "Copies"});
+  for (const auto& file : answer->versions) {
+    table.add({{put_time(file)},
+               {printable(file.origin)},
+               {base::size_text(file.size)},
+               {printable(file.mode)},
+               {printable(file.sha256.substr(0, 12))},
+               {std::to_string(file.held.value_or(0))}});
+  }
+  terminal.out(table.render(terminal));
+  return kDone;
+}
+
 void declare_file_delete(CLI::App& app, FileOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
@@ -124,6 +146,9 @@ Command file_list_command() {
 }
 Command file_status_command() {
   return {"file status", "Show who has a file, who lacks it, and why", &declare_file_status, &run_file_status};
+}
+Command file_history_command() {
+  return {"file history", "List the versions of a file", &declare_file_history, &run_file_history};
 }
 Command file_delete_command() {
   return {"file delete", "Delete a file on all members", &declare_file_delete, &run_file_delete};

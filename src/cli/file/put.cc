@@ -1,4 +1,5 @@
 // `hearsay file put`: gives a file to the agent, which announces it, and waits for the other members.
+// `hearsay file rollback` does the same with a version that the members still have.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -27,6 +28,15 @@ struct FilePutOptions : ClientOptions {
   std::optional<std::string> timeout;
 };
 
+void add_announce_options(CLI::App& app, FilePutOptions& options) {
+  app.add_option("--key", options.key_file, "sign it with this private key, for kv.signers")->type_name("FILE");
+  auto* wait = app.add_option("--wait", options.wait, "return when this many members have it: all, 95%, 2")
+                   ->type_name("SHARE");
+  app.add_option("--timeout", options.timeout, "how long to wait (default: while there is progress)")
+      ->type_name("TIME")
+      ->needs(wait);
+}
+
 void declare_file_put(CLI::App& app, FilePutOptions& options) {
   add_client_options(app, options);
   app.add_option("FILE", options.path, "what to put; - reads standard input")->required()->type_name("");
@@ -37,12 +47,7 @@ void declare_file_put(CLI::App& app, FilePutOptions& options) {
       ->type_name("MODE");
   repeatable(app.add_option("--where", options.where, "only for members with this tag: role=web; repeatable"),
              "KEY=VALUE");
-  app.add_option("--key", options.key_file, "sign it with this private key, for kv.signers")->type_name("FILE");
-  auto* wait = app.add_option("--wait", options.wait, "return when this many members have it: all, 95%, 2")
-                   ->type_name("SHARE");
-  app.add_option("--timeout", options.timeout, "how long to wait (default: while there is progress)")
-      ->type_name("TIME")
-      ->needs(wait);
+  add_announce_options(app, options);
 }
 
 // Errors: invalid_argument.
@@ -121,6 +126,30 @@ std::string put_line(const Awaited& awaited, bool waited) {
   return text + "\n";
 }
 
+// Waits if the options say so, and prints the result.
+int await_announced(const ApiClient& client, const char* command, const std::string& name,
+                    const FilePutOptions& options, std::optional<Duration> timeout, Terminal& terminal) {
+  const auto failed = [&](const Error& error) { return report(terminal, command, error); };
+  const console::Interrupts interrupts;
+  const auto at_once = [&]() -> Result<Awaited> {
+    const auto status = client.call(api::kGetFile, {name});
+    if (!status) return Failure(status.error());
+    return Awaited{*status, std::nullopt};
+  };
+  const auto awaited =
+      options.wait ? wait_for_members(client, name, *options.wait, timeout, interrupts, terminal) : at_once();
+  if (!awaited) return failed(awaited.error());
+  if (options.json) {
+    json::object out = awaited->status.json.as_object();
+    out["took_ms"] = awaited->took / std::chrono::milliseconds(1);
+    print_json(terminal, out);
+  } else {
+    terminal.out(put_line(*awaited, options.wait.has_value()));
+    if (awaited->failure) terminal.out(lacking_table(awaited->status, terminal));
+  }
+  return awaited->failure ? failed(*awaited->failure) : kDone;
+}
+
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, "file put", error); };
   auto source = options.path == "-" ? transfer::Source::standard_input() : transfer::Source::open(options.path);
@@ -135,28 +164,36 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   }
   if (const auto put = upload(client, options, *plan, *std::move(source), terminal); !put)
     return failed(put.error());
-  const console::Interrupts interrupts;
-  const auto at_once = [&]() -> Result<Awaited> {
-    const auto status = client.call(api::kGetFile, {name});
-    if (!status) return Failure(status.error());
-    return Awaited{*status, std::nullopt};
-  };
-  const auto awaited =
-      options.wait ? wait_for_members(client, name, *options.wait, *timeout, interrupts, terminal) : at_once();
-  if (!awaited) return failed(awaited.error());
-  if (options.json) {
-    json::object out = awaited->status.json.as_object();
-    out["took_ms"] = awaited->took / std::chrono::milliseconds(1);
-    print_json(terminal, out);
-  } else {
-    terminal.out(put_line(*awaited, options.wait.has_value()));
-    if (awaited->failure) terminal.out(lacking_table(awaited->status, terminal));
-  }
-  return awaited->failure ? failed(*awaited->failure) : kDone;
+  return await_announced(client, "file put", name, options, *timeout, terminal);
+}
+
+void declare_file_rollback(CLI::App& app, FilePutOptions& options) {
+  add_client_options(app, options);
+  app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
+  add_announce_options(app, options);
+}
+
+int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
+  const char* command = "file rollback";
+  const std::string name = options.name.value_or("");
+  const auto timeout = file_timeout(options.timeout);
+  if (const auto fault = timeout ? fault_of_file_name(name) : timeout.error())
+    return wrong_usage(terminal, command, *fault);
+  if (const auto wanted = parse_holders(options.wait.value_or("all")); !wanted)
+    return wrong_usage(terminal, command, wanted.error());
+  const bool signs = !options.key_file.empty();
+  const auto stored = client.call(api::kRollBackFile, {name, signs});
+  const auto announced = stored && signs ? write_signed_key(client, options.key_file, stored->key, stored->value)
+                                         : stored.without_answer();
+  if (!announced) return report(terminal, command, announced.error());
+  return await_announced(client, command, name, options, *timeout, terminal);
 }
 
 }  // namespace
 
 Command file_put_command() { return {"file put", "Copy a file to all members", &declare_file_put, &run_file_put}; }
+Command file_rollback_command() {
+  return {"file rollback", "Go back to the previous version of a file", &declare_file_rollback, &run_file_rollback};
+}
 
 }  // namespace hearsay::cli

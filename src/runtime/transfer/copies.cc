@@ -18,7 +18,7 @@ constexpr Duration kStrayTime = std::chrono::minutes(10);
 
 void Copies::on_view() {
   const Tags& tags = context_.view.self().member.tags;
-  std::map<files::Contents, const files::Announced*> latest;
+  Wanted latest;
   for (const files::Announced& file : context_.view.files) {
     const files::Contents& contents = file.record.contents;
     context_.store->unpin(contents.id);
@@ -26,6 +26,7 @@ void Copies::on_view() {
     const files::Announced*& known = latest[contents];
     if (known == nullptr || known->version < file.version) known = &file;
   }
+  add_kept(latest);
   std::erase_if(copies_, [&](const auto& copy) {
     if (latest.contains(copy.first)) return false;
     unused_[copy.first.id] = Time{};
@@ -37,8 +38,47 @@ void Copies::on_view() {
     if (!copy->is_whole()) copy->look_at_disk();
     copy->on_view(*file);
   }
-  // A record may have the id of another one and a wrong size. Its end must not remove the other's file.
-  for (const auto& [contents, copy] : copies_) unused_.erase(contents.id);
+  choose_spares();
+}
+
+// Keep lists are not signed, so they must not harm announced files: by taking their room, or by naming their id
+// with a wrong size, which would truncate the copy.
+void Copies::add_kept(Wanted& wanted) const {
+  const files::View& view = context_.view;
+  if (view.kept.empty()) return;
+  std::set<wire::FileHash> taken;
+  bool needs_room = false;
+  for (const auto& [contents, file] : wanted) {
+    taken.insert(contents.id);
+    needs_room |= copies_.contains(contents) && copies_.at(contents)->lacks_room();
+  }
+  for (const files::Announced& file : view.kept) {
+    const files::Contents& contents = file.record.contents;
+    const auto size_here = context_.store->whole_size(contents.id);
+    const auto can_fetch = [&] {
+      return !needs_room && files::is_wanted(file.record, view.self().member.tags) &&
+             (copies_.contains(contents) || files::count_holders(view, contents, {}) > 0);
+    };
+    if ((size_here ? size_here == contents.size : can_fetch()) && taken.insert(contents.id).second)
+      wanted.emplace(contents, &file);
+  }
+}
+
+void Copies::choose_spares() {
+  for (const files::Contents& spare : context_.store->spares()) unused_[spare.id] = Time{};
+  // By id: a record may have the id of another one and a wrong size. Its end must not remove the other's file.
+  std::set<wire::FileHash> used;
+  for (const auto& [contents, copy] : copies_) used.insert(contents.id);
+  std::multimap<KvVersion, files::Contents> by_age;
+  for (const files::Announced& file : context_.view.files) {
+    const auto before =
+        std::ranges::find_if(file.earlier, [&](const auto& one) { return context_.store->holds(one); });
+    if (before != file.earlier.end() && used.insert(before->id).second) by_age.emplace(file.version, *before);
+  }
+  std::vector<files::Contents> spares;
+  for (const auto& [replaced, contents] : by_age) spares.push_back(contents);
+  context_.store->set_spares(std::move(spares));
+  for (const wire::FileHash& id : used) unused_.erase(id);
 }
 
 std::optional<Duration> Copies::on_time() {
@@ -56,7 +96,7 @@ std::optional<Duration> Copies::on_time() {
   }
   if (is_active) return files::Swarm::kTick;
   if (lacks || !greetings_.empty()) return std::chrono::milliseconds(500);
-  if (!copies_.empty() || !unused_.empty()) return kDiskLook;
+  if (!copies_.empty() || !unused_.empty() || !context_.store->spares().empty()) return kDiskLook;
   return std::nullopt;
 }
 
@@ -68,25 +108,18 @@ void Copies::look_at_disk() {
     strays.erase(contents.id);
   }
   for (const wire::FileHash& id : strays) unused_.emplace(id, context_.now() + kStrayTime);
+  choose_spares();
+  if (context_.store->spares().empty()) return;
+  context_.in_background([store = context_.store, then = context_.on_changed] {
+    store->trim_spares();
+    return then;
+  });
 }
 
 void Copies::remove_unused() {
-  std::map<std::string, wire::FileHash> last_whole;
-  std::set<wire::FileHash> awaited;  // old versions whose new one is not whole yet
-  for (const files::Announced& file : context_.view.files) {
-    const auto copy = copies_.find(file.record.contents);
-    const auto old = last_whole_.find(file.name);
-    if (copy == copies_.end()) continue;
-    if (copy->second->is_whole()) {
-      last_whole[file.name] = file.record.contents.id;
-    } else if (old != last_whole_.end()) {
-      awaited.insert(last_whole[file.name] = old->second);
-    }
-  }
-  last_whole_ = std::move(last_whole);
   const bool needs_room = std::ranges::any_of(copies_, [](const auto& copy) { return copy.second->lacks_room(); });
   std::erase_if(unused_, [&](const auto& unused) {
-    if (!needs_room && (context_.now() < unused.second || awaited.contains(unused.first))) return false;
+    if (!needs_room && context_.now() < unused.second) return false;
     auto blocks = context_.store->remove(unused.first);
     if (!blocks) return false;
     context_.in_background([fd = std::make_shared<net::Fd>(*std::move(blocks))] {
@@ -157,6 +190,7 @@ void Copies::close_connections() {
 files::OwnProgress Copies::progress() const {
   files::OwnProgress all;
   for (const auto& [contents, copy] : copies_) all.emplace(contents, copy->progress());
+  for (const files::Contents& spare : context_.store->spares()) all[spare] = {FileInfo::State::held, spare.size};
   return all;
 }
 

@@ -1,8 +1,9 @@
 // All copies of a member: which are made, which are fetched now, and which are removed.
 //
-// Three files are fetched at a time, the newest first. One that is stalled does not count. A file is removed with
-// its last announcement, but an old version stays until the new one is whole or needs the room. Files that are
-// found at the start without an announcement stay for a while, because the configuration may still be coming.
+// Three files are fetched at a time, the newest first. One that is stalled does not count. A file is removed when
+// neither an announcement nor a keep list names it, but the version before the present one stays as a spare until
+// its room is needed. Files that are found at the start without an announcement stay for a while, because the
+// configuration may still be coming.
 #pragma once
 
 #include <map>
@@ -38,13 +39,15 @@ class Copies {
   };
   void on_hello(std::uint64_t number, const wire::FileMessage& message);
   void refuse(std::uint64_t number, bool broken);
+  using Wanted = std::map<files::Contents, const files::Announced*>;
+  void add_kept(Wanted& wanted) const;
+  void choose_spares();
   void take_turns();
   void remove_unused();
 
   Context& context_;
   std::map<files::Contents, std::unique_ptr<Copy>> copies_;
-  std::map<std::string, wire::FileHash> last_whole_;  // by name
-  std::map<wire::FileHash, Time> unused_;             // on the disk, and when they are removed
+  std::map<wire::FileHash, Time> unused_;  // on the disk, and when they are removed
   std::map<std::uint64_t, Greeting> greetings_;
   std::uint64_t greeted_ = 0;
   Time next_look_{};

@@ -9,6 +9,8 @@
 
 #include "hearsay/zones.h"
 #include "runtime/net/thread.h"
+#include "services/files/keep_list.h"
+#include "services/files/versions.h"
 
 namespace hearsay::transfer {
 namespace {
@@ -126,7 +128,7 @@ void Engine::on_notice(const Notice& notice) {
   bool concerns_us = notice.as<KeysChanged>() != nullptr || notice.as<IdentityChanged>() != nullptr;
   if (const auto* kv = notice.as<KvChanged>()) {
     concerns_us = kv->count > kv->keys.size() || std::ranges::any_of(kv->keys, [](const std::string& key) {
-                    return key.starts_with(kFileKeyPrefix);
+                    return key.starts_with(kFileKeyPrefix) || key.starts_with(files::kKeepKeyPrefix);
                   });
   } else if (const auto* state = notice.as<StateChanged>()) {
     concerns_us = has_files_ && (state->more || files::concerns_files(state->keys));
@@ -162,13 +164,16 @@ void Engine::reconcile_soon() {
 
 void Engine::reconcile() {
   is_stale_ = false;
-  host_.post([weak = weak_from_this()](Node& node, Now now) {
+  host_.post([weak = weak_from_this(), known = context_.view.files](Node& node, Now now) {
     const auto self = weak.lock();
     if (self == nullptr) return;
     const auto read = [&](const std::any& question) { return node.read_any(question); };
+    auto kept = files::read_kept(read);
     // Without files, only our own values matter.
-    self->has_files_ = !files::read_announced(read).empty();
+    self->has_files_ = !kept.empty() || !files::read_announced(read).empty();
     auto view = files::read_view(read, self->has_files_ ? node.members() : std::vector{node.info().self}, now);
+    view.kept = std::move(kept);
+    files::add_earlier(read, view.files, known);
     asio::post(self->loop_,
                [engine = self.get(), view = std::move(view), secrets = node.read(engine::ReadSecrets{})]() mutable {
                  engine->on_view(std::move(view), std::move(secrets));
@@ -261,7 +266,9 @@ void Engine::publish(const files::OwnProgress& own) {
 void Engine::keep_for_readers(files::OwnProgress own) {
   FileFigures figures = context_.figures;
   figures.connections = static_cast<std::uint32_t>(copies_->connections());
+  const auto spares = store_->spares();
   for (const auto& [contents, progress] : own) {
+    if (std::ranges::count(spares, contents) != 0) continue;
     const bool held = progress.state == FileInfo::State::held;
     ++(held ? figures.held : figures.lacking);
     if (held) figures.bytes_held += contents.size;

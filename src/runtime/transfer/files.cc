@@ -9,6 +9,7 @@
 #include "runtime/transfer/local_file.h"
 #include "runtime/transfer/upload.h"
 #include "runtime/transfer/waiting.h"
+#include "services/files/versions.h"
 
 namespace hearsay {
 namespace {
@@ -144,6 +145,19 @@ Result<FileStatus> Files::wait(const std::string& name, Holders wanted, Duration
   }
 }
 
+Result<FileInfo> Files::rollback(const std::string& name, const std::string& key_file) {
+  const transfer::Engine::Call call(*engine_);
+  const auto view = view_of(host_);
+  auto record = services::files::rollback_target(reader_of(host_), view, name, engine_->progress());
+  if (!record) return Failure(record.error());
+  if (auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
+    return Failure(*std::move(fault));
+  transfer::set_origin(*record, view);
+  return announce(host_, name, encode(*record), key_file).map([&](const KvVersion& version) {
+    return services::files::info_of({name, *record, version}, engine_->progress(), view.self().member.tags);
+  });
+}
+
 Result<void> Files::remove(const std::string& name, const std::string& key_file) {
   const transfer::Engine::Call call(*engine_);
   if (!host_.read(ReadKv{std::string(kFileKeyPrefix) + name})) return Failure(services::files::no_such_file(name));
@@ -163,6 +177,10 @@ Result<FileStatus> Files::status(const std::string& name) const {
   auto status = services::files::status_of(view_of(host_), name, engine_->progress());
   if (status) transfer::count_unheard(*status, host_.info());
   return status;
+}
+
+Result<std::vector<FileVersion>> Files::history(const std::string& name) const {
+  return services::files::history_of(reader_of(host_), view_of(host_), name, engine_->progress());
 }
 
 FileFigures Files::figures() const { return engine_->figures(); }

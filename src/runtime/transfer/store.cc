@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -141,10 +142,10 @@ std::set<wire::FileHash> Store::ids() const {
   return all;
 }
 
-bool Store::holds(const files::Contents& contents) const {
+std::optional<std::uint64_t> Store::whole_size(const wire::FileHash& id) const {
   struct stat status {};
-  return ::fstatat(fd_.get(), entry_of(contents).c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 &&
-         static_cast<std::uint64_t>(status.st_size) == contents.size;
+  if (::fstatat(fd_.get(), files::to_hex(id).c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;
+  return static_cast<std::uint64_t>(status.st_size);
 }
 
 std::optional<Bytes> Store::read_hashes(const files::Contents& contents) const {
@@ -184,32 +185,68 @@ Result<std::string> Store::read(const files::Contents& contents, std::uint32_t f
   return out;
 }
 
+void Store::set_spares(std::vector<files::Contents> spares) {
+  const std::lock_guard lock(spares_mutex_);
+  std::erase_if(spares, [this](const files::Contents& spare) { return !holds(spare); });
+  spares_ = std::move(spares);
+}
+
+std::vector<files::Contents> Store::spares() const {
+  const std::lock_guard lock(spares_mutex_);
+  return spares_;
+}
+
+bool Store::remove_a_spare() {
+  std::optional<net::Fd> blocks;  // freed after the lock
+  const std::lock_guard lock(spares_mutex_);
+  if (spares_.empty()) return false;
+  blocks = remove(spares_.front().id);
+  spares_.erase(spares_.begin());
+  return true;
+}
+
+void Store::trim_spares() {
+  const std::lock_guard lock(room_mutex_);
+  while (shortage(0) && remove_a_spare()) {
+  }
+}
+
+Error Store::disk_full(std::uint64_t lacking) const {
+  return {Errc::too_large, "disk full, lacks " + base::size_text(lacking),
+          "free some space in " + dir_ + "; a twentieth of the disk stays free"};
+}
+
+std::optional<Store::Shortage> Store::shortage(std::uint64_t more) const {
+  struct statvfs disk {};
+  if (::fstatvfs(fd_.get(), &disk) != 0)
+    return Shortage{UINT64_MAX, Result<void>(fault("find the free space", errno)).error()};
+  const std::uint64_t whole = disk.f_blocks * disk.f_frsize;
+  const std::uint64_t free = disk.f_bavail * disk.f_frsize;
+  const std::uint64_t needed = more + whole / kFreeShare;
+  if (whole != 0 && needed > free) return Shortage{needed - free, disk_full(needed - free)};
+  std::uint64_t used = more;
+  for (const auto& [name, bytes] : sizes()) used += name.ends_with(kHashesEnding) ? 0 : bytes;
+  const std::uint64_t most = bytes_max_ != 0 ? bytes_max_.load() : whole / kDefaultShare;
+  if (most == 0 || used <= most) return std::nullopt;
+  return Shortage{
+      used - most,
+      {Errc::too_large, "over files.bytes_max (" + base::size_text(most) + ") by " + base::size_text(used - most),
+       "delete other files, or raise files.bytes_max; without it, it is a tenth of the disk"}};
+}
+
 Result<void> Store::reserve(int fd, std::uint64_t size) {
   const std::lock_guard lock(room_mutex_);
   const std::uint64_t before = size_of(fd);
   if (size <= before) return {};
-  struct statvfs disk {};
-  if (::fstatvfs(fd, &disk) != 0) return fault("find the free space", errno);
-  const std::uint64_t whole = disk.f_blocks * disk.f_frsize;
-  const std::uint64_t free = disk.f_bavail * disk.f_frsize;
-  const auto full = [&](std::uint64_t lacking) {
-    return fail(Errc::too_large, "disk full, lacks " + base::size_text(lacking),
-                "free some space in " + dir_ + "; a twentieth of the disk stays free");
-  };
-  const std::uint64_t needed = size - before + whole / kFreeShare;
-  if (whole != 0 && needed > free) return full(needed - free);
-  std::uint64_t used = size - before;
-  for (const auto& [name, bytes] : sizes()) used += name.ends_with(kHashesEnding) ? 0 : bytes;
-  const std::uint64_t most = bytes_max_ != 0 ? bytes_max_.load() : whole / kDefaultShare;
-  if (most != 0 && used > most) {
-    return fail(Errc::too_large,
-                "over files.bytes_max (" + base::size_text(most) + ") by " + base::size_text(used - most),
-                "delete other files, or raise files.bytes_max; without it, it is a tenth of the disk");
+  while (const auto lacking = shortage(size - before)) {
+    std::uint64_t spare_bytes = 0;
+    for (const files::Contents& spare : spares()) spare_bytes += spare.size;
+    if (lacking->bytes > spare_bytes || !remove_a_spare()) return Failure(lacking->error);
   }
   if (::fallocate(fd, 0, 0, static_cast<off_t>(size)) == 0) return {};
   const int error = errno;
   if (error == EOPNOTSUPP && ::ftruncate(fd, static_cast<off_t>(size)) == 0) return {};
-  if (::ftruncate(fd, static_cast<off_t>(before)) == 0 && error == ENOSPC) return full(size - before);
+  if (::ftruncate(fd, static_cast<off_t>(before)) == 0 && error == ENOSPC) return Failure(disk_full(size - before));
   return fault("make room for " + base::size_text(size), error);
 }
 

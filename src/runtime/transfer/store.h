@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "runtime/net/socket.h"
 #include "runtime/transfer/hashing.h"
@@ -44,7 +45,9 @@ class Store {
 
   // Of whole files and of parts.
   std::set<wire::FileHash> ids() const;
-  bool holds(const files::Contents& contents) const;
+  // None: there is no whole file with this id.
+  std::optional<std::uint64_t> whole_size(const wire::FileHash& id) const;
+  bool holds(const files::Contents& contents) const { return whole_size(contents.id) == contents.size; }
   // Errors: io; invalid_argument: its hashes are damaged.
   Result<OpenFile> open_whole(const files::Contents& contents) const;
   // Up to `count` pieces of a whole file, checked. Errors: io; not_found, also if it is damaged and has become a
@@ -58,6 +61,15 @@ class Store {
   Result<void> finish(const files::Contents& contents, int fd);
   // The whole file becomes a part again.
   void demote(const files::Contents& contents);
+
+  // ---- spare files: whole ones that stay only until their room is needed ----
+
+  // The first one is removed first.
+  void set_spares(std::vector<files::Contents> spares);
+  // Those that are left.
+  std::vector<files::Contents> spares() const;
+  // Removes some if the limit was lowered, or other programs have filled the disk.
+  void trim_spares();
 
   // ---- files that are put on this member ----
 
@@ -79,6 +91,15 @@ class Store {
   std::optional<net::Fd> remove(const wire::FileHash& id);
 
  private:
+  struct Shortage {
+    std::uint64_t bytes = 0;
+    Error error;
+  };
+  // None: there is room for so many more bytes.
+  std::optional<Shortage> shortage(std::uint64_t more) const;
+  Error disk_full(std::uint64_t lacking) const;
+  // False: there is none.
+  bool remove_a_spare();
   // Makes the directory again if somebody has removed it.
   Result<void> restore_directory();
   net::Fd open_entry(const std::string& name, int flags) const;
@@ -91,6 +112,8 @@ class Store {
   std::atomic<std::uint64_t> bytes_max_ = 0;
   std::atomic<std::uint64_t> temporaries_ = 0;
   std::mutex room_mutex_;  // so that two files do not count on the same free space
+  mutable std::mutex spares_mutex_;
+  std::vector<files::Contents> spares_;
   std::mutex pins_mutex_;
   std::map<wire::FileHash, std::chrono::steady_clock::time_point> pins_;
 };

@@ -178,8 +178,10 @@ bool concerns_files(const std::vector<std::string>& state_keys) {
 std::vector<Peer> peers_for(const View& view, const Contents& contents) {
   const std::string id = short_id(contents);
   std::vector<const Record*> records;
-  for (const Announced& file : view.files) {
-    if (file.record.contents == contents) records.push_back(&file.record);
+  for (const auto* files : {&view.files, &view.kept}) {
+    for (const Announced& file : *files) {
+      if (file.record.contents == contents) records.push_back(&file.record);
+    }
   }
   std::vector<Peer> peers;
   for (const MemberFiles& one : view.members) {
@@ -192,6 +194,14 @@ std::vector<Peer> peers_for(const View& view, const Contents& contents) {
     if (holds || (takes_part && coming_line(one, id).stuck == 0)) peers.push_back({member.name, one.zone, holds});
   }
   return peers;
+}
+
+std::uint32_t count_holders(const View& view, const Contents& contents, const OwnProgress& own) {
+  const std::string id = short_id(contents);
+  const bool is_here = own.contains(contents) && own.at(contents).state == FileInfo::State::held;
+  return static_cast<std::uint32_t>(std::ranges::count_if(view.members, [&](const MemberFiles& one) {
+    return one.member.is_self ? is_here : one.is_up() && has_whole(one, id);
+  }));
 }
 
 FileInfo info_of(const Announced& file, const OwnProgress& own, const Tags& own_tags) {

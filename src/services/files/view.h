@@ -27,6 +27,7 @@ struct Announced {
   std::string name;
   Record record;
   KvVersion version;
+  std::vector<Contents> earlier{};  // other contents that the name has had, the newest first; see add_earlier
 };
 
 // How far a member is with one file.
@@ -60,6 +61,7 @@ struct View {
   std::vector<Announced> files;      // by name
   std::vector<MemberFiles> members;  // by name
   WallTime at{};
+  std::vector<Announced> kept{};  // by keep lists (keep_list.h); read_view leaves it empty
   const Announced* find(std::string_view name) const;
   const MemberFiles* find_member(std::string_view name) const;
   // REQUIRES: the view has members.
@@ -77,6 +79,8 @@ bool concerns_files(const std::vector<std::string>& state_keys);
 
 // The other members with which this one may exchange these contents.
 std::vector<Peer> peers_for(const View& view, const Contents& contents);
+// How many members are up and have these contents.
+std::uint32_t count_holders(const View& view, const Contents& contents, const OwnProgress& own);
 FileInfo info_of(const Announced& file, const OwnProgress& own, const Tags& own_tags);
 // Errors: not_found.
 Result<FileStatus> status_of(const View& view, std::string_view name, const OwnProgress& own);
