@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """Files that spread between real agents on this machine.
 
-    script/bench files            100 MiB to 10 and to 20 members, beside libtorrent (Debian's python3-libtorrent)
+    script/bench files            100 MiB to 10 and to 20 members, beside libtorrent (Debian's python3-libtorrent),
+                                  and then `changes`
+    script/bench files changes    a file with 1 % changed, to 2 and to 20 members, beside rsync; needs 50 GB of disk,
+                                  or less with --mebibytes
     script/bench files gossip     how long events take at rest, and while a file fills lines of 100 Mbit/s; needs root
     script/bench files memory     the agents' peak memory with 100 MB and with 20 GB; needs 45 GB of disk
 
@@ -12,6 +15,8 @@ import importlib
 import json
 import os
 import random
+import re
+import shutil
 import statistics
 import subprocess
 import sys
@@ -107,6 +112,10 @@ def only_writing(directory: Path, source: Path, members: int) -> Figures:
 
 
 def speed(source: Path, rounds: int) -> None:
+    try:
+        importlib.import_module("libtorrent")
+    except ImportError:
+        sys.exit("libtorrent is missing: apt-get install python3-libtorrent")
     print(f"{'100 MiB; medians of ' + str(rounds):<28}{'seconds':>9}{'CPU s/GiB':>11}{'copies of the origin':>22}")
     for members in (10, 20):
         runs: dict[str, list[Figures]] = {}
@@ -118,6 +127,65 @@ def speed(source: Path, rounds: int) -> None:
         for name, figures in runs.items():
             took, cpu, copies = (statistics.median(column) for column in zip(*figures))
             print(f"{f'{name}, {members} members':<28}{took:>9.1f}{cpu / (members * SIZE / (1 << 30)):>11.1f}{copies:>22.2f}", flush=True)
+
+
+def write_versions(directory: Path, size: int) -> tuple[Path, Path]:
+    """In the second, 1 % is new, in 100 places. In every other place it is inserted, and otherwise it overwrites."""
+    rng = random.Random(1)
+    old, new = directory / "old.bin", directory / "new.bin"
+    with open(old, "wb") as first, open(new, "wb") as second:
+        for place in range(100):
+            part, change = rng.randbytes(size // 100), rng.randbytes(size // 10_000)
+            at = rng.randrange(len(part) - len(change))
+            first.write(part)
+            second.write(part[:at] + change + part[at + place % 2 * len(change):])
+    return old, new
+
+
+def change_with_hearsay(directory: Path, old: Path, new: Path, members: int) -> tuple[float, int, int]:
+    """Returns the seconds, the most bytes that a member has received, and the bytes that the origin has sent."""
+    cluster = Cluster(directory)
+    try:
+        agents = started(cluster, members + 1)
+        put(agents[0], old, "--as", "app", "--wait", "all")
+        before = [agent.info()["node"]["files"]["bytes_received_total"] for agent in agents]
+        began = time.monotonic()
+        status = put(agents[0], new, "--as", "app", "--wait", "all")
+        took = time.monotonic() - began
+        assert status["held"] == members + 1
+        received = [agent.info()["node"]["files"]["bytes_received_total"] - first for agent, first in zip(agents, before)]
+        return took, max(received), status["file"]["bytes_sent"]
+    finally:
+        cluster.close()
+
+
+def change_with_rsync(directory: Path, old: Path, new: Path, members: int) -> tuple[float, int, int]:
+    """One rsync for each member, all at once, over local sockets instead of ssh. They sync their copies, as agents do."""
+    copies = [shutil.copy(old, directory / str(number)) for number in range(members)]
+    os.sync()
+    began = time.monotonic()
+    running = [subprocess.Popen(["rsync", "--no-whole-file", "--fsync", "--stats", "--no-h", new, copy], stdout=subprocess.PIPE, text=True)
+               for copy in copies]
+    sent = [int(re.findall(r"Total bytes sent: (\d+)", one.communicate()[0])[0]) for one in running]
+    assert all(one.returncode == 0 for one in running)
+    return time.monotonic() - began, max(sent), sum(sent)
+
+
+def changes(directory: Path, mebibytes: int, counts: list[int]) -> None:
+    if not shutil.which("rsync"):
+        sys.exit("rsync is missing: apt-get install rsync")
+    disk, needed = shutil.disk_usage(directory), 2 * (max(counts) + 2) * mebibytes * MIB
+    if needed + disk.total // 20 > disk.free:
+        sys.exit(f"the copies need {needed / 1e9:.0f} GB, and agents leave 5 % of the disk free: choose fewer --mebibytes")
+    old, new = write_versions(directory, mebibytes * MIB)
+    size = new.stat().st_size
+    print(f"{f'{mebibytes} MiB, 1 % changed':<28}{'seconds':>9}{'a member receives':>20}{'the origin sends':>19}")
+    for members in counts:
+        for name, run in (("hearsay", change_with_hearsay), ("rsync", change_with_rsync)):
+            os.sync()
+            with tempfile.TemporaryDirectory() as copies:
+                took, received, sent = run(Path(copies), old, new, members)
+            print(f"{f'{name}, {members} members':<28}{took:>9.1f}{received / size:>20.1%}{sent / size:>19.1%}", flush=True)
 
 
 def gossip(directory: Path, source: Path) -> None:
@@ -170,9 +238,11 @@ def memory(largest: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", nargs="?", choices=["speed", "gossip", "memory"], default="speed")
+    parser.add_argument("what", nargs="?", choices=["speed", "changes", "gossip", "memory"])
     parser.add_argument("--rounds", type=int, default=3, help="of speed (default 3)")
     parser.add_argument("--gigabytes", type=int, default=20, help="of the larger file of memory (default 20)")
+    parser.add_argument("--mebibytes", type=int, default=1024, help="of the file of changes (default 1024)")
+    parser.add_argument("--members", type=int, nargs="+", default=[2, 20], help="that receive the changes (default 2 20)")
     options = parser.parse_args()
     if options.what == "memory":
         return memory(options.gigabytes * 10**9)
@@ -181,11 +251,10 @@ def main() -> None:
         source.write_bytes(random.randbytes(SIZE))
         if options.what == "gossip":
             return gossip(Path(directory), source)
-        try:
-            importlib.import_module("libtorrent")
-        except ImportError:
-            sys.exit("libtorrent is missing: apt-get install python3-libtorrent")
-        speed(source, options.rounds)
+        if options.what != "changes":
+            speed(source, options.rounds)
+        if options.what != "speed":
+            changes(Path(directory), options.mebibytes, options.members)
 
 
 if __name__ == "__main__":

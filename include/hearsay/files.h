@@ -105,6 +105,7 @@ struct FileFigures {
   std::uint64_t bytes_received = 0;
   std::uint64_t wrong_pieces = 0;         // received
   std::uint64_t connections_refused = 0;  // broken, foreign, or too many
+  std::uint64_t bytes_reused = 0;         // taken from other versions on this disk
 };
 
 struct FileLimits {

@@ -6,7 +6,19 @@
 namespace hearsay::wire {
 namespace {
 
-enum class FileType : std::uint8_t { hello = 1, bitmap, have, request, data, wrong, starving };
+enum class FileType : std::uint8_t {
+  hello = 1,
+  bitmap,
+  have,
+  request,
+  data,
+  wrong,
+  starving,
+  can_chunk,
+  chunks_request,
+  chunks,
+  ranges_request
+};
 
 struct FileMessageWriter {
   void begin(FileType type) const { out.u8(static_cast<std::uint8_t>(type)); }
@@ -27,7 +39,13 @@ struct FileMessageWriter {
     out.raw(bitmap.bits);
   }
   void operator()(const FileHave& have) const { begin(FileType::have, have.piece); }
-  void operator()(const FileRequest& request) const { begin(FileType::request, request.piece); }
+  void operator()(const FileRequest& request) const {
+    begin(request.ranges.empty() ? FileType::request : FileType::ranges_request, request.piece);
+    for (const FileRange& range : request.ranges) {
+      out.u32(range.offset);
+      out.u32(range.size);
+    }
+  }
   void operator()(const FileData& data) const {
     begin(FileType::data, data.piece);
     out.u32(data.offset);
@@ -35,6 +53,15 @@ struct FileMessageWriter {
   }
   void operator()(const FileWrong& wrong) const { begin(FileType::wrong, wrong.piece); }
   void operator()(const FileStarving& /*starving*/) const { begin(FileType::starving); }
+  void operator()(const FileCanChunk& /*can*/) const { begin(FileType::can_chunk); }
+  void operator()(const FileChunksRequest& request) const { begin(FileType::chunks_request, request.piece); }
+  void operator()(const FileChunks& list) const {
+    begin(FileType::chunks, list.piece);
+    for (const FileChunk& chunk : list.chunks) {
+      out.u16(chunk.size);
+      out.u64(chunk.fingerprint);
+    }
+  }
 
   base::ByteWriter& out;
 };
@@ -59,6 +86,36 @@ Decoded<FileMessage> read_file_data(base::ByteReader& in) {
   if (!piece || !offset) return Failure(Fault::truncated);
   if (in.empty()) return Failure(Fault::malformed);
   return FileMessage(FileData{*piece, *offset, in.rest()});
+}
+
+Decoded<FileMessage> read_file_chunks(base::ByteReader& in) {
+  const auto piece = in.u32();
+  if (!piece || in.empty()) return Failure(Fault::truncated);
+  FileChunks list{*piece};
+  while (!in.empty()) {
+    const auto size = in.u16();
+    const auto fingerprint = in.u64();
+    if (!size || !fingerprint) return Failure(Fault::truncated);
+    if (*size == 0 || list.chunks.size() == kFileChunksMax) return Failure(Fault::malformed);
+    list.chunks.push_back({*size, *fingerprint});
+  }
+  return FileMessage(std::move(list));
+}
+
+Decoded<FileMessage> read_file_ranges(base::ByteReader& in) {
+  const auto piece = in.u32();
+  if (!piece || in.empty()) return Failure(Fault::truncated);
+  FileRequest request{*piece};
+  for (std::uint32_t end = 0; !in.empty();) {
+    const auto offset = in.u32();
+    const auto size = in.u32();
+    if (!offset || !size) return Failure(Fault::truncated);
+    if (*offset < end || *size == 0 || *size > UINT32_MAX - *offset || request.ranges.size() == kFileChunksMax)
+      return Failure(Fault::malformed);
+    request.ranges.push_back({*offset, *size});
+    end = *offset + *size;
+  }
+  return FileMessage(std::move(request));
 }
 
 template <class Message>
@@ -92,6 +149,14 @@ Decoded<FileMessage> decode_file_message(ByteView bytes) {
       return read_about_piece<FileWrong>(in);
     case FileType::starving:
       return FileMessage(FileStarving{});
+    case FileType::can_chunk:
+      return FileMessage(FileCanChunk{});
+    case FileType::chunks_request:
+      return read_about_piece<FileChunksRequest>(in);
+    case FileType::chunks:
+      return read_file_chunks(in);
+    case FileType::ranges_request:
+      return read_file_ranges(in);
   }
   return Failure(Fault::unexpected);
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "base/byte_io.h"
 #include "wire/fault.h"
@@ -17,6 +18,7 @@ inline constexpr std::uint8_t kFileLinkByte = 0xe1;
 inline constexpr std::uint32_t kHashListPiece = 0xffff'ffffu;
 inline constexpr std::size_t kFileDataBytesMax = std::size_t{64} << 10;
 inline constexpr std::size_t kFileMessageBytesMax = kFileDataBytesMax + 16;
+inline constexpr std::size_t kFileChunksMax = 256;  // of one piece; also of its ranges
 
 using FileHash = std::array<std::uint8_t, 32>;
 
@@ -33,9 +35,15 @@ struct FileBitmap {
 struct FileHave {
   std::uint32_t piece = 0;
 };
-// Requests are answered in their order.
+struct FileRange {
+  std::uint32_t offset = 0;  // in the piece
+  std::uint32_t size = 0;
+  bool operator==(const FileRange&) const = default;
+};
+// Requests of both kinds are answered in their order.
 struct FileRequest {
   std::uint32_t piece = 0;
+  std::vector<FileRange> ranges{};  // ascending, and none is empty; no ranges: the whole piece
 };
 // The next bytes of the piece that was requested first.
 struct FileData {
@@ -49,8 +57,24 @@ struct FileWrong {
 };
 // No neighbour of the sender has a piece that it lacks.
 struct FileStarving {};
+// The sender answers FileChunksRequest and requests with ranges. Version 0.3 does not.
+struct FileCanChunk {};
+struct FileChunksRequest {
+  std::uint32_t piece = 0;
+};
+struct FileChunk {
+  std::uint16_t size = 0;
+  std::uint64_t fingerprint = 0;
+  bool operator==(const FileChunk&) const = default;
+};
+// What a piece consists of, in order. No chunk is empty.
+struct FileChunks {
+  std::uint32_t piece = 0;
+  std::vector<FileChunk> chunks{};
+};
 
-using FileMessage = std::variant<FileHello, FileBitmap, FileHave, FileRequest, FileData, FileWrong, FileStarving>;
+using FileMessage = std::variant<FileHello, FileBitmap, FileHave, FileRequest, FileData, FileWrong, FileStarving,
+                                 FileCanChunk, FileChunksRequest, FileChunks>;
 
 void encode(base::ByteWriter& out, const FileMessage& message);
 // Errors: truncated; malformed; too_large; unexpected: the type is of a later version.

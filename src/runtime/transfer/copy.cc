@@ -9,6 +9,36 @@ constexpr Duration kRoomRetry = std::chrono::seconds(2);
 constexpr Duration kFaultRetry = std::chrono::seconds(10);
 constexpr Duration kQuietTold = std::chrono::seconds(3);
 constexpr Duration kStalledAfter = std::chrono::seconds(10);
+// A basis is read from end to end. That does not pay if it is so many times larger than what is missing.
+constexpr std::uint32_t kBasisFactorMax = 64;
+
+// The versions of this name that may be on the disk, the most similar one first.
+std::vector<files::Contents> versions_of(const files::View& view, const std::string& name) {
+  std::vector<files::Contents> versions;
+  if (const files::Announced* present = view.find(name)) {
+    versions = present->earlier;
+    versions.push_back(present->record.contents);
+  }
+  for (const files::Announced& kept : view.kept) {
+    if (kept.name == name) versions.push_back(kept.record.contents);
+  }
+  return versions;
+}
+
+std::optional<files::Basis> open_basis(const Store& store, const std::vector<files::Contents>& versions,
+                                       std::uint32_t missing_pieces,
+                                       const std::shared_ptr<std::atomic<bool>>& cancelled) {
+  for (const files::Contents& version : versions) {
+    if (version.pieces() > missing_pieces * kBasisFactorMax) continue;
+    auto open = store.open_whole(version);
+    if (!open) continue;
+    const auto fd = std::make_shared<net::Fd>(std::move(open->fd));
+    return files::Basis(version.size, [fd, cancelled](std::uint64_t offset, std::span<std::uint8_t> bytes) {
+      return !*cancelled && read_at(fd->get(), offset, bytes) == 0;
+    });
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -65,17 +95,22 @@ void Copy::on_time() {
 void Copy::fetch() {
   if (phase_ != Phase::waiting || context_.now() < retry_at_) return;
   phase_ = Phase::opening;
-  in_background([store = context_.store, contents = contents_,
-                 cancelled = cancelled_] { return store->open_part(contents, *cancelled); },
-                [this](Result<OpenFile>& opened) {
-                  if (!opened) return fail_for_now(opened.error());
-                  fault_.reset();
-                  const auto open = std::make_shared<OpenFile>(*std::move(opened));
-                  if (open->have.is_full()) return sync(open);
-                  phase_ = Phase::fetching;
-                  exchange(open);
-                  context_.on_changed();
-                });
+  in_background(
+      [store = context_.store, contents = contents_, versions = versions_of(context_.view, file_.name),
+       cancelled = cancelled_] {
+        auto part = store->open_part(contents, *cancelled);
+        if (part) part->basis = open_basis(*store, versions, contents.pieces() - part->have.count(), cancelled);
+        return part;
+      },
+      [this](Result<OpenFile>& opened) {
+        if (!opened) return fail_for_now(opened.error());
+        fault_.reset();
+        const auto open = std::make_shared<OpenFile>(*std::move(opened));
+        if (open->have.is_full()) return sync(open);
+        phase_ = Phase::fetching;
+        exchange(open);
+        context_.on_changed();
+      });
 }
 
 void Copy::pause() {
@@ -92,6 +127,7 @@ void Copy::exchange(std::shared_ptr<OpenFile> open) {
 // Peers are served meanwhile.
 void Copy::sync(std::shared_ptr<OpenFile> open) {
   phase_ = Phase::syncing;
+  open->basis.reset();
   pieces_here_ = contents_.pieces();
   in_background([store = context_.store, contents = contents_,
                  open = std::move(open)] { return store->finish(contents, open->fd.get()); },

@@ -3,8 +3,8 @@
 //   waiting -> opening -> fetching -> syncing -> whole
 //
 // It waits for its turn, or for room on the disk. Opening reserves the room, and checks what an earlier run has
-// fetched. A copy that turns out to be damaged waits again, and only its bad pieces are fetched. A whole copy is
-// opened only while peers fetch from it.
+// fetched. It also indexes another version of the file, if there is one. A copy that turns out to be damaged waits
+// again, and only its bad pieces are fetched. A whole copy is opened only while peers fetch from it.
 #pragma once
 
 #include <atomic>

@@ -4,12 +4,14 @@
 #include <boost/asio/post.hpp>
 
 #include "runtime/disk/file.h"
+#include "services/files/chunks.h"
 
 namespace hearsay::transfer {
 namespace {
 
 using files::Swarm;
 
+constexpr std::uint32_t kListedChunkBytes = 10;
 constexpr Duration kHelloMax = std::chrono::seconds(5);
 constexpr Duration kTroubleShown = std::chrono::seconds(40);
 
@@ -20,7 +22,15 @@ Swarm::Start start_of(const Context& context, const files::Announced& file, cons
   return {{number, self.member.name, self.zone, record.origin, record.zone},
           open.have,
           open.hashes.has_value(),
-          static_cast<std::uint32_t>(std::min<std::uint64_t>(record.contents.size, files::kPieceBytes))};
+          static_cast<std::uint32_t>(std::min<std::uint64_t>(record.contents.size, files::kPieceBytes)),
+          open.basis.has_value()};
+}
+
+// REQUIRES: the first range has so many bytes.
+void drop_first_bytes(std::vector<wire::FileRange>& ranges, std::uint32_t count) {
+  ranges.front().offset += count;
+  ranges.front().size -= count;
+  if (ranges.front().size == 0) ranges.erase(ranges.begin());
 }
 
 }  // namespace
@@ -61,14 +71,15 @@ void Exchange::close_all() {
 
 // ---- connections ----
 
-wire::FileHello Exchange::hello() const {
-  return {contents_.id, context_.view.self().member.name, context_.secrets.label};
+void Exchange::greet(Connection& connection) const {
+  connection.send(wire::FileHello{contents_.id, context_.view.self().member.name, context_.secrets.label});
+  connection.send(wire::FileCanChunk{});
 }
 
 files::LinkId Exchange::add(const std::shared_ptr<Connection>& connection, const std::string& peer) {
   const files::LinkId id = next_link_++;
   links_.emplace(id, Link{connection, peer});
-  connection->set_handlers({[this, id] { links_.at(id).connection->send(hello()); },
+  connection->set_handlers({[this, id] { greet(*links_.at(id).connection); },
                             [this, id](const wire::FileMessage& message) { on_message(id, message); },
                             [this, id] { queue_turn(id); },
                             [this, id](const std::string& why, bool broken) {
@@ -88,7 +99,7 @@ void Exchange::dial(const std::string& peer) {
 
 void Exchange::accept(const std::shared_ptr<Connection>& connection, const std::string& peer) {
   const files::LinkId id = add(connection, peer);
-  connection->send(hello());
+  greet(*connection);
   swarm_.on_link(context_.now(), id, peer, false);
   perform();
 }
@@ -104,6 +115,11 @@ void Exchange::lose(files::LinkId id, const std::string& why) {
     set_trouble("no connection to " + link.peer + ": " + why);
 }
 
+void Exchange::lose_broken(files::LinkId id) {
+  ++context_.figures.connections_refused;
+  lose(id, "");
+}
+
 void Exchange::perform() {
   for (const Swarm::Blame& blame : swarm_.take_blames()) {
     set_trouble(blame.peer + (blame.wrong ? " sent wrong bytes" : " did not send what it had announced"));
@@ -116,7 +132,7 @@ void Exchange::perform() {
     } else if (const auto* send = std::get_if<Swarm::Send>(&action)) {
       links_.at(send->link).connection->send(send->message);
     } else if (const auto* upload = std::get_if<Swarm::Upload>(&action)) {
-      links_.at(upload->link).uploads.push_back(upload->piece);
+      links_.at(upload->link).uploads.push_back(*upload);
       queue_turn(upload->link);
     } else if (const auto* close = std::get_if<Swarm::Close>(&action)) {
       links_.extract(close->link).mapped().connection->close();
@@ -157,24 +173,66 @@ void Exchange::on_message(files::LinkId id, const wire::FileMessage& message) {
     swarm_.on_link(context_.now(), id, link.peer, true);
   } else if (swarm_.on_message(context_.now(), id, message)) {
     if (const auto* data = std::get_if<wire::FileData>(&message)) on_data(id, link, *data);
+    if (const auto* list = std::get_if<wire::FileChunks>(&message)) on_chunks(id, link, *list);
   }
   perform();
 }
 
-void Exchange::on_data(files::LinkId id, Link& link, const wire::FileData& data) {
-  const std::uint32_t size = contents_.bytes_of(data.piece);
-  if (data.offset != link.piece.size() || data.bytes.size() > size - data.offset) {
-    ++context_.figures.connections_refused;
-    return lose(id, "");
+Exchange::Arriving& Exchange::arriving_on(Link& link, std::uint32_t piece) {
+  if (const auto known = link.arriving.find(piece); known != link.arriving.end()) return known->second;
+  Arriving& arriving = link.arriving[piece];
+  if (!buffers_.empty()) {
+    arriving.bytes = std::move(buffers_.back());
+    buffers_.pop_back();
   }
+  arriving.bytes.resize(contents_.bytes_of(piece));
+  arriving.missing.push_back({0, contents_.bytes_of(piece)});
+  return arriving;
+}
+
+void Exchange::on_chunks(files::LinkId id, Link& link, const wire::FileChunks& list) {
+  if (link.arriving.contains(list.piece)) return lose_broken(id);
+  const std::uint32_t size = contents_.bytes_of(list.piece);
+  context_.figures.bytes_received += list.chunks.size() * kListedChunkBytes;
+  if (swarm_.have().has(list.piece)) {
+    context_.incoming.give_back(size);
+    return swarm_.on_piece(context_.now(), id, true);
+  }
+  Arriving& arriving = arriving_on(link, list.piece);
+  auto missing = file_->basis->fill(list, arriving.bytes);
+  if (!missing) return lose_broken(id);
+  arriving.missing = *std::move(missing);
+  arriving.reused_bytes = size;
+  for (const wire::FileRange& range : arriving.missing) arriving.reused_bytes -= range.size;
+  context_.incoming.give_back(arriving.reused_bytes);
+  if (arriving.missing.empty()) return finish_piece(id, link, list.piece);
+  link.connection->send(wire::FileRequest{list.piece, arriving.missing});
+}
+
+void Exchange::on_data(files::LinkId id, Link& link, const wire::FileData& data) {
+  Arriving& arriving = arriving_on(link, data.piece);
+  const wire::FileRange next = arriving.missing.front();
+  if (data.offset != next.offset || data.bytes.size() > next.size) return lose_broken(id);
   context_.figures.bytes_received += data.bytes.size();
-  link.piece.reserve(size);
-  link.piece.insert(link.piece.end(), data.bytes.begin(), data.bytes.end());
-  if (link.piece.size() < size) return;
-  const bool good = verify_piece(data.piece, link.piece);
+  std::copy(data.bytes.begin(), data.bytes.end(), arriving.bytes.data() + data.offset);
+  drop_first_bytes(arriving.missing, static_cast<std::uint32_t>(data.bytes.size()));
+  if (arriving.missing.empty()) finish_piece(id, link, data.piece);
+}
+
+void Exchange::finish_piece(files::LinkId id, Link& link, std::uint32_t piece) {
+  Arriving& arriving = link.arriving.at(piece);
+  const bool good = verify_piece(piece, arriving.bytes);
+  if (!good && std::exchange(arriving.reused_bytes, 0) > 0) {
+    arriving.missing.push_back({0, contents_.bytes_of(piece)});
+    context_.incoming.take(context_.now(), contents_.bytes_of(piece), {});
+    return link.connection->send(wire::FileRequest{piece});
+  }
   if (!good) ++context_.figures.wrong_pieces;
-  const auto kept = good ? write_piece(data.piece, link.piece) : Result<void>();
-  link.piece.clear();
+  if (arriving.reused_bytes > 0 && !swarm_.have().has(piece))
+    context_.figures.bytes_reused += arriving.reused_bytes;
+  const auto kept = good ? write_piece(piece, arriving.bytes) : Result<void>();
+  buffers_.push_back(std::move(arriving.bytes));
+  link.arriving.erase(piece);
   if (!kept) {
     notify([error = kept.error()](const Handlers& handlers) { handlers.write_failed(error); });
     return lose(id, "");
@@ -223,23 +281,35 @@ void Exchange::queue_turn(files::LinkId id) {
 std::uint32_t Exchange::send_part(files::LinkId id, std::uint32_t most) {
   Link& link = links_.at(id);
   link.has_turn = false;
-  const std::uint32_t piece = link.uploads.front();
-  const std::uint32_t count = std::min(most, contents_.bytes_of(piece) - link.offset);
-  context_.part.resize(count);
+  Swarm::Upload& upload = link.uploads.front();
+  const std::uint32_t piece = upload.piece;
+  if (upload.ranges.empty()) upload.ranges.push_back({0, contents_.bytes_of(piece)});
+  const wire::FileRange range = upload.ranges.front();
+  if (range.offset + range.size > contents_.bytes_of(piece)) {
+    lose_broken(id);
+    return 0;
+  }
+  std::uint32_t count = upload.only_chunks ? range.size : std::min(most, range.size);
+  if (context_.part.size() < count) context_.part.resize(count);
+  const auto part = std::span(context_.part).first(count);
   if (piece == wire::kHashListPiece) {
-    std::ranges::copy(ByteView(*file_->hashes).subspan(link.offset, count), context_.part.begin());
-  } else if (read_at(file_->fd.get(), std::uint64_t{piece} * files::kPieceBytes + link.offset, context_.part) !=
-             0) {
+    std::ranges::copy(ByteView(*file_->hashes).subspan(range.offset, count), part.begin());
+  } else if (read_at(file_->fd.get(), std::uint64_t{piece} * files::kPieceBytes + range.offset, part) != 0) {
     notify([](const Handlers& handlers) { handlers.damaged(); });
     return 0;
   }
-  link.connection->send(wire::FileData{piece, link.offset, context_.part});
+  drop_first_bytes(upload.ranges, count);
+  if (upload.only_chunks) {
+    auto chunks = files::cut_chunks(part);
+    count = static_cast<std::uint32_t>(chunks.size()) * kListedChunkBytes;
+    link.connection->send(wire::FileChunks{piece, std::move(chunks)});
+  } else {
+    link.connection->send(wire::FileData{piece, range.offset, part});
+  }
   link.connection->flush();
   context_.figures.bytes_sent += count;
   bytes_sent_ += count;
-  link.offset += count;
-  if (link.offset == contents_.bytes_of(piece)) {
-    link.offset = 0;
+  if (upload.ranges.empty()) {
     link.uploads.pop_front();
     swarm_.on_sent(id);
   }

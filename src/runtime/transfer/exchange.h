@@ -1,5 +1,8 @@
 // Drives the Swarm of one open file: makes its connections, sends pieces from the disk, and checks and writes those
 // that arrive. A piece is collected in memory, so only checked bytes reach the file.
+//
+// With a basis, a piece is assembled from chunks on this disk and ranges from the peer. If it then has the wrong
+// hash, the fault may be ours. So it is fetched again in full before the peer is blamed.
 #pragma once
 
 #include <deque>
@@ -7,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "runtime/transfer/connection.h"
 #include "runtime/transfer/context.h"
@@ -43,23 +47,31 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   std::string trouble() const;
 
  private:
+  struct Arriving {
+    Bytes bytes;
+    std::vector<wire::FileRange> missing;
+    std::uint32_t reused_bytes = 0;
+  };
   struct Link {
     std::shared_ptr<Connection> connection;
     std::string peer;
-    Time dialled = kNever;  // while it waits for the peer's hello
-    Bytes piece{};          // what has come of the next one
-    std::deque<std::uint32_t> uploads{};
-    std::uint32_t offset = 0;  // in the first of them
+    Time dialled = kNever;                         // while it waits for the peer's hello
+    std::map<std::uint32_t, Arriving> arriving{};  // only pieces that the swarm has asked for
+    std::deque<files::Swarm::Upload> uploads{};    // with the ranges that are not sent yet
     bool has_turn = false;
   };
   files::LinkId add(const std::shared_ptr<Connection>& connection, const std::string& peer);
-  wire::FileHello hello() const;
+  void greet(Connection& connection) const;
   void dial(const std::string& peer);
   void on_message(files::LinkId id, const wire::FileMessage& message);
+  Arriving& arriving_on(Link& link, std::uint32_t piece);
+  void on_chunks(files::LinkId id, Link& link, const wire::FileChunks& list);
   void on_data(files::LinkId id, Link& link, const wire::FileData& data);
+  void finish_piece(files::LinkId id, Link& link, std::uint32_t piece);
   bool verify_piece(std::uint32_t piece, ByteView bytes) const;
   Result<void> write_piece(std::uint32_t piece, ByteView bytes);
   void lose(files::LinkId id, const std::string& why);
+  void lose_broken(files::LinkId id);
   void perform();
   void recheck(std::uint32_t piece);
   void queue_turn(files::LinkId id);
@@ -75,6 +87,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   const Handlers handlers_;
   files::Swarm swarm_;
   std::map<files::LinkId, Link> links_;
+  std::vector<Bytes> buffers_;  // of finished pieces, for the next ones
   files::LinkId next_link_ = 1;
   unsigned untold_ = 0;  // calls of handlers that wait on the loop
   std::string trouble_;

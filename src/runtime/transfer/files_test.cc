@@ -72,6 +72,21 @@ TEST_F(FilesOfHosts, what_one_puts_another_gets) {
   EXPECT_EQ(b.files->status("web/0").error().code, Errc::not_found);
 }
 
+TEST_F(FilesOfHosts, a_rollback_brings_back_the_version_before) {
+  const Machine a = start("a"), b = start("b", &a);
+  const auto put = [&] { return a.files->put("x", dir_ / "in") && a.files->wait("x", {false, 2}, kLong); };
+  const std::string first = write(1000);
+  ASSERT_TRUE(put());
+  EXPECT_EQ(b.files->rollback("x").error().code, Errc::not_found);
+  write(2000);
+  ASSERT_TRUE(put());
+  EXPECT_EQ(b.files->rollback("x").value().size, 1000u);
+  ASSERT_TRUE(b.files->get("x", dir_ / "out", kLong));
+  EXPECT_TRUE(read() == first);
+  EXPECT_EQ(b.files->history("x").value().at(1).file.size, 2000u);
+  EXPECT_EQ(b.files->history("y").error().code, Errc::not_found);
+}
+
 TEST_F(FilesOfHosts, a_call_that_waits_ends_with_them) {
   Machine a = start("a");
   const std::string pipe = dir_ / "pipe";

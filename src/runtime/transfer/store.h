@@ -21,6 +21,7 @@
 
 #include "runtime/net/socket.h"
 #include "runtime/transfer/hashing.h"
+#include "services/files/basis.h"
 #include "services/files/piece_set.h"
 
 namespace hearsay::transfer {
@@ -34,6 +35,7 @@ struct OpenFile {
   net::Fd fd;
   std::optional<Bytes> hashes;  // none: they have not come yet
   files::PieceSet have;
+  std::optional<files::Basis> basis{};  // only while it is fetched
 };
 
 class Store {

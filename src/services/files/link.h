@@ -19,6 +19,7 @@ struct Link {
   struct Pending {
     std::uint32_t piece = 0;
     Time since{};
+    bool only_chunks = false;  // its list of chunks has come, but none of its bytes
   };
   std::string peer;
   bool far = false;      // the peer is in another zone
@@ -29,6 +30,7 @@ struct Link {
   Duration piece_time{};   // how long a piece takes, on average; 0: none has come
   Time idle_since{};       // both sides have the file since then; Time{}: they have not
   std::uint32_t owed = 0;  // requests of the peer that are not answered yet
+  bool can_chunk = false;  // the peer has sent wire::FileCanChunk
 
   // Only at the origin (seeding.h).
   std::vector<Pending> offers{};  // until the peer has the piece

@@ -21,12 +21,18 @@ class RateLimit {
   Time free_at() const { return free_at_; }
   // `slack`: how much unused time may be made up for, because the caller comes only so often.
   void take(Time now, std::uint32_t bytes, Duration slack) {
-    if (rate_ == 0) return;
-    const Duration cost(static_cast<Duration::rep>(std::uint64_t{bytes} * 1'000'000'000 / rate_));
-    free_at_ = std::max(free_at_, now - slack) + cost;
+    if (rate_ != 0) free_at_ = std::max(free_at_, now - slack) + cost_of(bytes);
+  }
+  // These bytes were taken, but are not needed after all.
+  void give_back(std::uint32_t bytes) {
+    if (rate_ != 0) free_at_ -= cost_of(bytes);
   }
 
  private:
+  Duration cost_of(std::uint32_t bytes) const {
+    return Duration(static_cast<Duration::rep>(std::uint64_t{bytes} * 1'000'000'000 / rate_));
+  }
+
   std::uint64_t rate_ = 0;
   Time free_at_{};
 };

@@ -31,6 +31,7 @@ void add_to_average(Duration& average, Duration value) {
 Swarm::Swarm(Time now, Start start, base::Rng rng, RateLimit& incoming)
     : self_(start.place.self),
       piece_bytes_(start.piece_bytes),
+      has_basis_(start.has_basis),
       rng_(rng),
       incoming_(incoming),
       neighbours_(start.place, rng.fork("neighbours")),
@@ -149,15 +150,15 @@ bool Swarm::on_message(Time now, LinkId id, const wire::FileMessage& message) {
     close(now, id);
     return false;
   }
-  if (!std::holds_alternative<wire::FileData>(message)) pump(now, id, link);
+  if (!std::holds_alternative<wire::FileData>(message) && !std::holds_alternative<wire::FileChunks>(message))
+    pump(now, id, link);
   return true;
 }
 
 bool Swarm::take(Time now, LinkId id, Link& link, const wire::FileMessage& message) {
-  if (const auto* data = std::get_if<wire::FileData>(&message)) {
-    link.heard = progress_ = now;
-    return !link.asked.empty() && link.asked.front().piece == data->piece;
-  }
+  if (const auto* data = std::get_if<wire::FileData>(&message)) return take_answer(now, link, data->piece, false);
+  if (const auto* list = std::get_if<wire::FileChunks>(&message)) return take_answer(now, link, list->piece, true);
+  if (std::holds_alternative<wire::FileCanChunk>(message)) return !std::exchange(link.can_chunk, true);
   if (const auto* bitmap = std::get_if<wire::FileBitmap>(&message)) return take_bitmap(link, *bitmap);
   if (const auto* have = std::get_if<wire::FileHave>(&message)) {
     if (have->piece >= have_.size()) return false;
@@ -167,17 +168,32 @@ bool Swarm::take(Time now, LinkId id, Link& link, const wire::FileMessage& messa
   const auto is_ours = [&](std::uint32_t piece) {
     return piece == wire::kHashListPiece ? has_hashes_ : piece < have_.size() && have_.has(piece);
   };
-  if (const auto* request = std::get_if<wire::FileRequest>(&message)) {
-    if (!is_ours(request->piece) || ++link.owed > kOwedMax) return false;
-    actions_.emplace_back(Upload{id, request->piece});
+  const auto owe = [&](Upload upload) {
+    if (!is_ours(upload.piece) || ++link.owed > kOwedMax) return false;
+    actions_.emplace_back(std::move(upload));
     return true;
-  }
+  };
+  if (const auto* request = std::get_if<wire::FileRequest>(&message))
+    return owe({id, request->piece, request->ranges});
+  if (const auto* request = std::get_if<wire::FileChunksRequest>(&message))
+    return request->piece != wire::kHashListPiece && owe({id, request->piece, {}, true});
   if (const auto* wrong = std::get_if<wire::FileWrong>(&message)) {
     if (is_ours(wrong->piece)) actions_.emplace_back(Recheck{wrong->piece});
     return false;  // one check for each connection
   }
   if (!std::holds_alternative<wire::FileStarving>(message)) return false;
   if (seeding_) Seeding::on_starving(link);
+  return true;
+}
+
+// Moves the request to the front, where on_piece finds it.
+bool Swarm::take_answer(Time now, Link& link, std::uint32_t piece, bool only_chunks) {
+  const auto request = std::ranges::find(link.asked, piece, &Link::Pending::piece);
+  if (request == link.asked.end() || (!uses_chunks(link, piece) && (only_chunks || request != link.asked.begin())))
+    return false;
+  request->only_chunks = only_chunks;
+  std::rotate(link.asked.begin(), request, request + 1);
+  link.heard = progress_ = now;
   return true;
 }
 
@@ -214,8 +230,11 @@ void Swarm::on_piece(Time now, LinkId id, bool good) {
     return pump(now);
   }
   --asked_[request.piece];
-  add_to_average(link.piece_time, now - request.since);
-  if (!link.far) add_to_average(piece_time_, now - request.since);
+  // Compared with pieces from our own disk, all others would seem late, and be fetched twice.
+  if (!request.only_chunks) {
+    add_to_average(link.piece_time, now - request.since);
+    if (!link.far) add_to_average(piece_time_, now - request.since);
+  }
   if (!have_.has(request.piece)) {
     have_.add(request.piece);
     for (const auto& [other, unused] : links_) actions_.emplace_back(Send{other, wire::FileHave{request.piece}});
@@ -293,10 +312,18 @@ std::optional<std::uint32_t> Swarm::pick_late(Time now, const Link& link) const 
   return std::nullopt;
 }
 
+bool Swarm::uses_chunks(const Link& link, std::uint32_t piece) const {
+  return has_basis_ && link.can_chunk && piece != wire::kHashListPiece;
+}
+
 void Swarm::ask(Time now, LinkId id, Link& link, std::uint32_t piece) {
   if (link.asked.empty()) link.heard = now;
   link.asked.push_back({piece, now});
-  actions_.emplace_back(Send{id, wire::FileRequest{piece}});
+  if (uses_chunks(link, piece)) {
+    actions_.emplace_back(Send{id, wire::FileChunksRequest{piece}});
+  } else {
+    actions_.emplace_back(Send{id, wire::FileRequest{piece}});
+  }
   if (piece == wire::kHashListPiece) {
     ++hashes_asked_;
   } else {

@@ -8,6 +8,9 @@
 // its neighbours have. If a piece is slow to come, it asks an idle neighbour for it, too. Another zone is asked
 // only for pieces that no near neighbour has.
 //
+// A member with a basis (basis.h) asks for the list of a piece's chunks instead, and its driver then requests the
+// ranges that it lacks. Such pieces may be complete in another order than they were asked for.
+//
 // Invariants: only checked pieces are announced or sent. A peer has one link at most.
 #pragma once
 
@@ -44,6 +47,8 @@ class Swarm {
   struct Upload {
     LinkId link = 0;
     std::uint32_t piece = 0;
+    std::vector<wire::FileRange> ranges{};  // as in wire::FileRequest; they may exceed the piece
+    bool only_chunks = false;               // send the list of its chunks instead
   };
   // No input about this link may follow.
   struct Close {
@@ -60,6 +65,7 @@ class Swarm {
     PieceSet have;
     bool has_hashes = false;  // the list of the pieces' hashes; true if `have` is not empty
     std::uint32_t piece_bytes = 0;
+    bool has_basis = false;
   };
   // `incoming` limits what all swarms of this member ask for, and outlives them.
   Swarm(Time now, Start start, base::Rng rng, RateLimit& incoming);
@@ -68,9 +74,10 @@ class Swarm {
   void on_link(Time now, LinkId id, const std::string& peer, bool dialled);
   void on_dial_failed(Time now, const std::string& peer) { neighbours_.on_lost(now, peer); }
   void on_closed(Time now, LinkId id);
-  // For FileData, only the time counts. False: the peer has broken the protocol, and the link is closed.
+  // For FileData and FileChunks, only the piece and the time count. False: the peer has broken the protocol, and
+  // the link is closed.
   bool on_message(Time now, LinkId id, const wire::FileMessage& message);
-  // The piece that was asked for first on this link is whole. `good`: it matches its hash, and is kept.
+  // The piece of the last such message on this link is whole. `good`: it matches its hash, and is kept.
   void on_piece(Time now, LinkId id, bool good);
   void on_sent(LinkId id);
   void on_time(Time now);
@@ -91,6 +98,7 @@ class Swarm {
 
  private:
   bool take(Time now, LinkId id, Link& link, const wire::FileMessage& message);
+  bool take_answer(Time now, Link& link, std::uint32_t piece, bool only_chunks);
   bool take_bitmap(Link& link, const wire::FileBitmap& bitmap);
   void note_piece(Link& link, std::uint32_t piece);
   void close(Time now, LinkId id);
@@ -104,10 +112,12 @@ class Swarm {
   std::size_t window_of(const Link& link) const;
   std::optional<std::uint32_t> pick_rarest(const Link& link);
   std::optional<std::uint32_t> pick_late(Time now, const Link& link) const;
+  bool uses_chunks(const Link& link, std::uint32_t piece) const;
   void ask(Time now, LinkId id, Link& link, std::uint32_t piece);
 
   const std::string self_;
   const std::uint32_t piece_bytes_;
+  const bool has_basis_;
   base::Rng rng_;
   RateLimit& incoming_;
   Neighbours neighbours_;

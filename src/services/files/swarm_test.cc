@@ -77,6 +77,27 @@ TEST_F(FileSwarm, of_two_connections_that_of_the_smaller_name_stays) {
   EXPECT_EQ(asked(), (Asked{{1, 99}, {4, 99}}));
 }
 
+TEST_F(FileSwarm, chunks_that_nobody_asked_for_end_a_link) {
+  swarm_.on_message(now_, 1, wire::FileCanChunk{});
+  swarm_.on_message(now_, 1, wire::FileHave{3});
+  EXPECT_FALSE(swarm_.on_message(now_, 1, wire::FileChunks{3}));
+}
+
+TEST_F(FileSwarm, with_a_basis_only_able_peers_are_asked_for_chunks_and_may_finish_in_any_order) {
+  for (const bool is_able : {false, true}) {
+    Swarm swarm(now_, {{1, "m"}, PieceSet(4), true, 1000, true}, base::Rng(1), limit_);
+    swarm.on_link(now_, 1, "a", false);
+    if (is_able) swarm.on_message(now_, 1, wire::FileCanChunk{});
+    for (const std::uint32_t piece : {0u, 1u}) swarm.on_message(now_, 1, wire::FileHave{piece});
+    const auto actions = swarm.take_actions();
+    EXPECT_EQ(std::holds_alternative<wire::FileChunksRequest>(std::get<Swarm::Send>(actions.back()).message),
+              is_able);
+    ASSERT_EQ(swarm.on_message(now_, 1, wire::FileChunks{1}), is_able);
+    if (is_able) swarm.on_piece(now_, 1, true);
+    EXPECT_EQ(swarm.have().has(1), is_able);
+  }
+}
+
 TEST(FileNeighbours, everybody_has_eight_and_they_agree) {
   std::map<std::string, std::set<std::string>> dials;
   for (int self = 0; self < 50; ++self) {

@@ -71,6 +71,8 @@ void FileFigures::fields(Fields& to) const {
   to.number("bytes_held", bytes_held, "bytes of the whole files");
   to.number("bytes_sent_total", bytes_sent, "bytes of pieces sent since the start");
   to.number("bytes_received_total", bytes_received, "bytes of pieces received since the start");
+  to.number("bytes_reused_total", bytes_reused,
+            "bytes of pieces taken from other versions on this disk since the start");
   to.number("wrong_pieces_total", wrong_pieces, "pieces received since the start that did not match their hash");
   to.number("connections_refused_total", connections_refused,
             "connections for files ended since the start: broken, with another key, or too many");

@@ -52,7 +52,7 @@ TEST_F(FileView, a_report_from_before_a_file_was_put_again_does_not_count) {
 
 TEST_F(FileView, a_file_is_found_among_many) {
   OwnProgress many;
-  for (std::uint8_t id = 0; id < 20; ++id) many[{1000, {id}}] = held_;
+  for (std::uint8_t id = 1; id <= 20; ++id) many[{1000, {id}}] = held_;
   add("n2", {}).held = held_text(many);
   many.erase(contents_);
   add("n3", {}).held = held_text(many);
