@@ -6,7 +6,6 @@
 #include "fuzz/fuzz.h"
 #include "services/files/basis.h"
 #include "services/files/chunks.h"
-#include "services/files/keep_list.h"
 #include "services/files/swarm.h"
 #include "services/files/view.h"
 
@@ -44,8 +43,6 @@ void check_message(ByteView bytes) {
 void check_texts(std::string_view text) {
   const auto record = decode_record(text);
   if (record && decode_record(encode(*record)) != record) std::abort();
-  const std::string kept = encode_keep_list(decode_keep_list(text));
-  if (encode_keep_list(decode_keep_list(kept)) != kept) std::abort();
   View view{{{"app", Record{}, {}}},
             {{Member{}, "", "v1", ""}, {Member{}, "", std::string(text), std::string(text)}}};
   view.members[0].member.is_self = true;

@@ -1,4 +1,4 @@
-"""Earlier versions of files: history, rollback and keep lists (docs/files.md)."""
+"""Earlier versions of files: history, rollback and what rollouts keep (docs/files.md)."""
 import urllib.request
 
 from support.cluster import wait_until
@@ -14,8 +14,9 @@ def on_disk(agent, file):
 
 
 def keep(agent, *files):
-    entry = "{name}\nhearsay-file 1\nsize {size}\nmode {mode}\nsha256 {sha256}\nid {id}\n\n"
-    agent.ask("kv", "put", "_kept_files/test", "".join(entry.format(**file) for file in files), "--wait", "all")
+    entry = "hearsay-file 1\nsize {size}\nmode {mode}\nsha256 {sha256}\nid {id}\n"
+    for number, file in enumerate(files):
+        agent.ask("kv", "put", f"_rollouts/_files///good/{number}", entry.format(**file), "--wait", "all")
 
 
 def contents(agent, file):
@@ -60,7 +61,7 @@ def test_the_version_before_gives_way_when_that_makes_enough_room(cluster):
     assert "still has an earlier version" in n1.ask("file", "rollback", "app.bin", check=False).stderr
 
 
-def test_a_keep_list_outlives_the_name_and_reaches_new_members(cluster):
+def test_a_kept_file_outlives_the_name_and_reaches_new_members(cluster):
     n1, n2 = holders(cluster, 2)
     good = put(n1, b"good")
     keep(n1, good)
@@ -71,11 +72,11 @@ def test_a_keep_list_outlives_the_name_and_reaches_new_members(cluster):
     n3 = holder(cluster, "n3", "--join", n1.address).start()
     wait_until("all have it", lambda: all(contents(agent, good) == b"good" for agent in (n1, n2, n3)))
     assert n3.json("file", "list")["files"] == []
-    n1.ask("kv", "delete", "_kept_files/test")
+    n1.ask("kv", "delete", "--prefix", "_rollouts/")
     wait_until("the disks are empty", lambda: not list(cluster.directory.glob("n*/files/*")))
 
 
-def test_a_wrong_keep_list_harms_no_file(cluster):
+def test_a_wrong_copy_of_a_rollout_harms_no_file(cluster):
     n1, n2 = holders(cluster, 2)
     old, new = put(n1, b"old"), put(n1, b"new")
     keep(n1, {**old, "size": 1}, {**new, "size": 1}, {**new, "id": "a" * 64})

@@ -9,7 +9,7 @@
 #include "agent/text.h"
 #include "runtime/transfer/upload.h"
 #include "runtime/transfer/waiting.h"
-#include "services/files/keep_list.h"
+#include "services/files/kept.h"
 #include "services/files/versions.h"
 
 namespace hearsay::agent {
@@ -128,8 +128,8 @@ class FileRoutes {
     });
   }
 
-  // Several files may have the same contents. Those that no name has now belong to the names that had them. A keep
-  // list comes last, because its writer may give them any name.
+  // Several files may have the same contents. Those that no name has now belong to the names that had them. The
+  // copy of a rollout comes last, because its writer may give them any name.
   Needs needs_of_contents(const api::FileRange& request) const {
     const auto hash = services::files::hash_of_hex(request.id);
     const auto read = reader_of(cluster_);

@@ -9,28 +9,12 @@
 #include "runtime/net/signature.h"
 #include "runtime/transfer/hashing.h"
 #include "runtime/transfer/waiting.h"
-#include "services/files/keep_list.h"
 
 namespace hearsay::cli {
 namespace {
 
 constexpr std::chrono::seconds kTroubleMax{15};
 constexpr int kStatusPauseMs = 100;
-
-// The tags for which this version was put, so that keeping it brings it to no other members. If neither the list
-// nor the agent knows the version, they are those of the present one.
-Result<Tags> where_of_kept(const ApiClient& client, const api::FileInfo& file,
-                           const std::vector<services::files::Announced>& listed) {
-  for (const auto& one : listed) {
-    if (one.name == file.name && services::files::to_hex(one.record.contents.id) == file.id)
-      return one.record.where;
-  }
-  const auto history = client.call(api::kGetFileHistory, {file.name});
-  if (!history && history.error().code != Errc::not_found) return Failure(history.error());
-  if (!history || history->versions.empty()) return file.where;
-  const auto same = std::ranges::find(history->versions, file.id, &api::FileInfo::id);
-  return same != history->versions.end() ? same->where : history->versions.front().where;
-}
 
 }  // namespace
 
@@ -132,30 +116,6 @@ Result<void> fetch_contents(const ApiClient& client, const api::FileInfo& file,
 
 mode_t mode_of_file(const api::FileInfo& file) {
   return static_cast<mode_t>(std::strtoul(file.mode.c_str(), nullptr, 8) & 0777);
-}
-
-Result<void> keep_files(const ApiClient& client, const std::string& label,
-                        const std::vector<api::FileInfo>& files) {
-  const std::string key = std::string(services::files::kKeepKeyPrefix) + label;
-  const auto stored = client.fetch(api::call_of(api::kGetKv, {key}));
-  if (!stored && stored.error().code != Errc::not_found) return Failure(stored.error());
-  const std::string before = stored ? stored->body : "";
-  const auto listed = services::files::decode_keep_list(before);
-  std::vector<services::files::Announced> list;
-  for (const api::FileInfo& file : files) {
-    const auto id = services::files::hash_of_hex(file.id), sha256 = services::files::hash_of_hex(file.sha256);
-    if (!id || !sha256 || fault_of_file_name(file.name))
-      return fail(Errc::invalid_argument, "cannot keep " + file.name + ": its name, ID or SHA-256 is not valid");
-    const auto where = where_of_kept(client, file, listed);
-    if (!where) return Failure(where.error());
-    list.push_back({file.name, {{file.size, *id}, *sha256, mode_of_file(file), "", "", *where}, {}});
-  }
-  const std::string text = encode_keep_list(list);
-  if (text == before) return {};
-  if (!text.empty()) return client.call(api::kPutKv, {.target = {key}, .value = text}).without_answer();
-  const auto deleted = client.call(api::kDeleteKv, {key});
-  if (!deleted && deleted.error().code != Errc::not_found) return Failure(deleted.error());
-  return {};
 }
 
 Result<void> write_signed_key(const ApiClient& client, const std::string& key_file, const std::string& key,

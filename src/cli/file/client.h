@@ -5,7 +5,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "base/size_text.h"
 #include "cli/client/api_client.h"
@@ -57,12 +56,6 @@ Result<void> fetch_contents(const ApiClient& client, const api::FileInfo& file,
                             const console::Interrupts& interrupts,
                             const std::function<Result<void>(std::string_view)>& write);
 mode_t mode_of_file(const api::FileInfo& file);
-
-// Makes all members keep these contents, and fetch them if they join later, even if the files are replaced or
-// deleted. fetch_contents works for them once they have arrived. Only name, size, mode, sha256 and id are read. A
-// later call with the same label replaces the list, and an empty list ends it. Errors: invalid_argument, and those
-// of writing the key `_kept_files/LABEL`.
-Result<void> keep_files(const ApiClient& client, const std::string& label, const std::vector<api::FileInfo>& files);
 
 // Signs a value of this key with the private key in this file, and writes it. No value: a deletion.
 Result<void> write_signed_key(const ApiClient& client, const std::string& key_file, const std::string& key,

@@ -6,6 +6,7 @@
 #include <boost/json/value.hpp>
 
 #include "cli/file/client.h"
+#include "cli/rollout/follow.h"
 #include "experiments/numbers.h"
 #include "hearsay/files.h"
 #include "runtime/net/signature.h"
@@ -30,7 +31,8 @@ struct FilePutOptions : ClientOptions {
 
 void add_announce_options(CLI::App& app, FilePutOptions& options) {
   app.add_option("--key", options.key_file, "sign it with this private key, for kv.signers")->type_name("FILE");
-  auto* wait = app.add_option("--wait", options.wait, "return when this many members have it: all, 95%, 2")
+  auto* wait = app.add_option("--wait", options.wait,
+                              "return when this many members have it: all, 95%, 2; applied: when its rollout ends")
                    ->type_name("SHARE");
   app.add_option("--timeout", options.timeout, "how long to wait (default: while there is progress)")
       ->type_name("TIME")
@@ -62,7 +64,9 @@ Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::str
   if (mode.size() != 3 || mode.find_first_not_of("01234567") != std::string::npos)
     return fail(Errc::invalid_argument, "\"" + mode + "\" is not a three-digit mode",
                 "write for example --mode 755; special bits do not travel");
-  if (const auto wanted = parse_holders(options.wait.value_or("all")); !wanted) return Failure(wanted.error());
+  if (const auto wanted = parse_holders(options.wait.value_or("all"));
+      !wanted && !is_wait_for_applied(options.wait))
+    return Failure(wanted.error());
   return pairs_of(options.where, "--where role=web").map([&](const Tags& where) {
     return api::UploadRequest{.name = name, .where = where, .signed_ = !options.key_file.empty()};
   });
@@ -150,6 +154,14 @@ int await_announced(const ApiClient& client, const char* command, const std::str
   return awaited->failure ? failed(*awaited->failure) : kDone;
 }
 
+// None without `--wait applied`.
+Result<std::optional<RolloutWait>> rollout_wait_for(const ApiClient& client, const std::string& name,
+                                                    const FilePutOptions& options) {
+  if (!is_wait_for_applied(options.wait)) return std::optional<RolloutWait>();
+  return RolloutWait::of_keys(client, {std::string(kFileKeyPrefix) + name}, options.timeout)
+      .map([](const RolloutWait& wait) { return std::optional(wait); });
+}
+
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, "file put", error); };
   auto source = options.path == "-" ? transfer::Source::standard_input() : transfer::Source::open(options.path);
@@ -162,8 +174,11 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   if (!options.key_file.empty()) {
     if (const auto signer = net::Signer::load(options.key_file); !signer) return failed(signer.error());
   }
+  const auto rollout = rollout_wait_for(client, name, options);
+  if (!rollout) return failed(rollout.error());
   if (const auto put = upload(client, options, *plan, *std::move(source), terminal); !put)
     return failed(put.error());
+  if (*rollout) return (*rollout)->follow(client, "file put", options.json, terminal);
   return await_announced(client, "file put", name, options, *timeout, terminal);
 }
 
@@ -179,13 +194,17 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const auto timeout = file_timeout(options.timeout);
   if (const auto fault = timeout ? fault_of_file_name(name) : timeout.error())
     return wrong_usage(terminal, command, *fault);
-  if (const auto wanted = parse_holders(options.wait.value_or("all")); !wanted)
+  if (const auto wanted = parse_holders(options.wait.value_or("all"));
+      !wanted && !is_wait_for_applied(options.wait))
     return wrong_usage(terminal, command, wanted.error());
+  const auto rollout = rollout_wait_for(client, name, options);
+  if (!rollout) return report(terminal, command, rollout.error());
   const bool signs = !options.key_file.empty();
   const auto stored = client.call(api::kRollBackFile, {name, signs});
   const auto announced = stored && signs ? write_signed_key(client, options.key_file, stored->key, stored->value)
                                          : stored.without_answer();
   if (!announced) return report(terminal, command, announced.error());
+  if (*rollout) return (*rollout)->follow(client, command, options.json, terminal);
   return await_announced(client, command, name, options, *timeout, terminal);
 }
 

@@ -128,8 +128,8 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
     if (!record || !is_wanted(*record, own->tags)) continue;
     const api::FileInfo file{prefix + name, record->contents.size, fmt::format("{:03o}", record->mode),
                              services::files::to_hex(record->sha256), services::files::to_hex(record->contents.id)};
-    if (const auto end = client.fetch(api::call_of(api::kGetFileContents, {file.id})); !end)
-      return fail(end.error().code, file.name + ": " + end.error().cause);
+    if (const auto first = client.fetch(api::call_of(api::kGetFileContents, {file.id})); !first)
+      return fail(first.error().code, file.name + ": " + first.error().cause);
     files[name] = api::serialize(file);
   }
   return files;

@@ -41,7 +41,7 @@ void Copies::on_view() {
   choose_spares();
 }
 
-// Keep lists are not signed, so they must not harm announced files: by taking their room, or by naming their id
+// Kept files are not verified, so they must not harm announced files: by taking their room, or by naming their id
 // with a wrong size, which would truncate the copy.
 void Copies::add_kept(Wanted& wanted) const {
   const files::View& view = context_.view;

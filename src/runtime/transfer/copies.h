@@ -1,7 +1,7 @@
 // All copies of a member: which are made, which are fetched now, and which are removed.
 //
 // Three files are fetched at a time, the newest first. One that is stalled does not count. A file is removed when
-// neither an announcement nor a keep list names it, but the version before the present one stays as a spare until
+// neither an announcement nor a rollout names it, but the version before the present one stays as a spare until
 // its room is needed. Files that are found at the start without an announcement stay for a while, because the
 // configuration may still be coming.
 #pragma once

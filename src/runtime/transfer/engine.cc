@@ -9,7 +9,7 @@
 
 #include "hearsay/zones.h"
 #include "runtime/net/thread.h"
-#include "services/files/keep_list.h"
+#include "services/files/kept.h"
 #include "services/files/versions.h"
 
 namespace hearsay::transfer {

@@ -61,7 +61,7 @@ struct View {
   std::vector<Announced> files;      // by name
   std::vector<MemberFiles> members;  // by name
   WallTime at{};
-  std::vector<Announced> kept{};  // by keep lists (keep_list.h); read_view leaves it empty
+  std::vector<Announced> kept{};  // for rollouts (kept.h); read_view leaves it empty
   const Announced* find(std::string_view name) const;
   const MemberFiles* find_member(std::string_view name) const;
   // REQUIRES: the view has members.
