@@ -22,7 +22,7 @@ namespace hearsay {
 
 // What a member may write for the whole cluster. Every member reads everything.
 struct MemberRole {
-  std::string name = "full";
+  std::string name = "full";  // only a label: set `write`, too
   // "*", or KIND:NAME, where a * may end the name. The kinds are service, kv, event, query, file and leader.
   std::vector<std::string> write{"*"};
   bool operator==(const MemberRole&) const = default;

@@ -81,8 +81,8 @@ struct ListRollouts {
 
 // What this member should have.
 struct RolloutTask {
-  std::string id{};  // empty: leave everything as it is
-  std::string version{};
+  std::string id{};       // empty: leave everything as it is
+  std::string version{};  // empty: there is no good one
   bool is_trial = false;  // a failure halts the rollout, so do not try again
   std::string memory{};   // save it before you act, so that a crash counts as a failure
 };

@@ -143,6 +143,15 @@ def test_a_halt_outlasts_restarts_and_a_newcomer_gets_the_last_good_version(flee
     assert "done: 4 members" in run(new, "kv put web/conf 2 --wait applied")
 
 
+def test_a_sync_goes_back_by_itself_if_the_records_are_deleted(fleet):
+    first, second = fleet.in_order(2)
+    deletions = [{"key": f"_rollouts/web///{key}", "delete": True} for key in ("last", "good/conf")]
+    second.api("POST", "/v1/kv", {"changes": [*deletions, {"key": "web/conf", "value": "bad"}]})
+    wait_until("it has gone back", lambda: seen(first) == "12bad2")
+    run(second, "rollout status web --wait", 1)
+    assert seen(second) == "12"
+
+
 def test_a_member_that_dies_halts_it_and_one_that_was_down_is_skipped(fleet):
     first, second, *others = fleet.in_order(4, soak="4s")
     run(second, "kv put web/conf 3")

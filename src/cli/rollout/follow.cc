@@ -41,7 +41,8 @@ std::vector<std::string> not_back(const api::Rollout& rollout) {
 }
 
 std::string result_line(const api::Rollout& rollout) {
-  if (rollout.good.empty()) return "there is no earlier version to go back to\n";
+  if (rollout.good.empty())
+    return "the cluster has no good version; members go back only if their sync has applied one\n";
   const auto good =
       members_with(rollout, [&](const auto& one) { return one.state != "down" && one.version == rollout.good; });
   const std::string have = counted(good.size(), "member has", "members have");

@@ -27,23 +27,33 @@ class StagedSync {
   }
 
   bool has_begun() const { return has_begun_; }
+  // The agent does not answer, perhaps because of the version.
+  void on_no_answer() {
+    if (!step_.fault.empty()) go_back_alone();
+  }
 
   // True: it has applied a version, so the next step should follow at once.
   Result<bool> step() {
     if (auto read = read_health(); !read) return Failure(read.error());
-    step_.fault = sync_.fault();
+    if (tried_.empty()) step_.fault = sync_.fault();
     step_.not_ready = source_.not_ready();
     const auto task = client_.call(api::kStepRollout, step_);
     if (!task) return Failure(task.error());
     has_begun_ = true;
     if (std::exchange(step_.memory, task->memory) != task->memory || !saved_)
       saved_ = disk::replace_file(memory_path(), step_.memory, "directory");
+    if (task->version.empty()) go_back_alone();
     if (task->id.empty()) return false;
     if (task->id == step_.done) {
+      if (!task->trial && on_trial_) {
+        good_ = *std::exchange(on_trial_, std::nullopt);
+        tried_.clear();
+      }
       if (!task->trial && sync_.again() && *sync_.again() <= std::chrono::steady_clock::now()) sync_.try_again();
       return false;
     }
     const auto version = client_.call(api::kGetRolloutValues, {step_.prefix, task->version}, kLong);
+    if (!version && !task->trial && task->version != tried_) go_back_alone();
     if (!version) return Failure(version.error());
     Files values;
     for (const auto& [name, value] : version->values) values[name] = value_of(value);
@@ -56,11 +66,22 @@ class StagedSync {
     tried_ = task->trial ? task->version : "";
     sync_.replace_now(*files, !task->trial);
     step_.done = task->id;
+    step_.fault = sync_.fault();
+    on_trial_ = task->trial ? std::optional(*files) : std::nullopt;
+    if (!task->trial) good_ = *files;
     return true;
   }
 
  private:
   std::string memory_path() const { return sync_.path() + "/..rollout"; }
+
+  // For when the agent cannot give the last good version.
+  void go_back_alone() {
+    if (good_.empty() || !std::exchange(on_trial_, std::nullopt)) return;
+    sync_.complain("going back to the files from before version " + tried_);
+    sync_.replace_now(good_, false);
+    if (step_.fault.empty()) step_.done.clear();
+  }
 
   Result<void> read_health() {
     step_.unhealthy.clear();
@@ -96,7 +117,9 @@ class StagedSync {
   DirSync& sync_;
   api::RolloutStep step_;
   Result<void> saved_;
-  std::string tried_;
+  std::string tried_;              // the version of the last task, if that was a trial
+  std::optional<Files> on_trial_;  // its files, while the directory may have them
+  Files good_;
   bool has_begun_ = false;
 };
 
@@ -121,6 +144,7 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
         has_applied || has_applied.error().code == Errc::unreachable || has_applied.error().code == Errc::timed_out;
     if (!may_pass && !staged.has_begun()) return report(terminal, source.command, has_applied.error());
     if (std::exchange(told, trouble) != trouble && !trouble.empty()) sync.complain("waiting: " + trouble);
+    if (!has_applied) staged.on_no_answer();
     if (interrupts.wait(has_applied && *has_applied ? 0 : kStepPauseMs)) return kDone;
   }
 }

@@ -182,13 +182,13 @@ class Judge {
     }
     out_.stage = out_.stages;
     verdict_.due = Verdict::Due::good;
-    return say(State::running, "all have passed");
+    return say(State::running, "all have passed; a member that may write the prefix records that");
   }
 
   const Facts& facts_;
   const std::string trial_ = facts_.trial();
   const std::set<std::string> skipped_{facts_.orders.skipped.begin(), facts_.orders.skipped.end()};
-  const Participant unknown_{};
+  const Participant unknown_{.report = {.note = "it has no sync, is down, or was removed or revoked"}};
   Verdict verdict_{{facts_.prefix, facts_.version, facts_.good.version}};
   Rollout& out_ = verdict_.rollout;
   std::uint32_t latest_stage_ = 0;  // in which a member has begun

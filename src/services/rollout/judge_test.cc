@@ -113,6 +113,17 @@ TEST_F(RolloutJudge, a_fix_has_the_soak_time_to_make_a_member_healthy) {
   EXPECT_EQ(run(session, 1), "old");
 }
 
+TEST_F(RolloutJudge, a_good_version_is_applied_once) {
+  Session session("a", step);
+  run(session, 40);
+  const std::string trial = step.done;
+  facts.good = {"new", "2"};
+  EXPECT_EQ(run(session, 3), "new");
+  Session restarted("a", step);
+  run(restarted, 3);
+  EXPECT_EQ(step.done, trial);
+}
+
 TEST_F(RolloutJudge, a_restart_during_a_trial_is_a_failure_until_it_is_resumed) {
   Session before("a", step);
   EXPECT_EQ(run(before, 5), "new");

@@ -17,7 +17,7 @@ Result<Orders> orders_after(const ControlRollout& control, const Facts& facts, c
   if (!facts.obstacle.empty()) return fail(Errc::wrong_state, facts.obstacle);
   if (verdict.is_for_all || facts.version.empty())
     return fail(Errc::wrong_state, "no version of " + facts.prefix + " is being rolled out",
-                "to go back, write the earlier values again");
+                "a write of other values begins a rollout");
   Orders orders = facts.orders;
   if (control.action == Action::abort) {
     orders.is_aborted = true;
@@ -68,10 +68,10 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const auto [place, is_new] = sessions_.try_emplace(step.prefix, self, step);
   Session& session = place->second;
   if (!is_new && !session.report().is_stopped && session.holder() != step.holder)
-    return refuse(
-        context, id,
-        {Errc::wrong_state, "this member takes part in " + step.prefix + " already, with " + session.holder(),
-         "stop that, and wait 10 s"});
+    return refuse(context, id,
+                  {Errc::wrong_state,
+                   "this member takes part in " + step.prefix + " already, as " + base::in_quotes(session.holder()),
+                   "stop that, and wait 10 s"});
   if (is_new) tracker->on_report(context, self, session.report());
   tracker->refresh(context);
   const RolloutTask task =

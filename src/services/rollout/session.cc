@@ -45,7 +45,11 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
       was_healthy_ = step.unhealthy.empty();
       was_alone_ = is_alone;
     }
+    const bool knows_its_version = (is_done || task_.id.empty()) && !step.done.empty() && step.fault.empty();
     task_ = choose_task(now, facts, verdict);
+    // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
+    if (knows_its_version && !task_.is_trial && !task_.id.empty() && task_.version == report_.has)
+      task_.id = step.done;
   }
   const bool is_busy = !task_.id.empty() && step.done != task_.id;
   if (report_.phase != Phase::failed) {
@@ -63,7 +67,9 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
       report_.note = verdict.rollout.reason;
   }
   deadline_ = later(now, is_busy ? step.task_max : kStepMax);
-  task_.memory = encode(report_);
+  Report memory = report_;
+  if (is_busy) memory.has.clear();
+  task_.memory = encode(memory);
   return task_;
 }
 
@@ -91,7 +97,7 @@ RolloutTask Session::choose_task(Time now, const Facts& facts, const Verdict& ve
   if (verdict.is_for_all) return {facts.version, facts.version};
   if (is_trying(report_.phase) && (report_.phase != Phase::applying || now - since_ >= kAnnouncement))
     return {report_.trial, facts.version, true};
-  if (!passed_.empty() && passed_ == report_.has && passed_ != facts.good.version) return {};
+  if (!passed_.empty() && passed_ == report_.has && passed_ != facts.good.version) return {"", passed_};
   return {facts.good.version, facts.good.version};
 }
 

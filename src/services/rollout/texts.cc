@@ -11,7 +11,10 @@ std::optional<Error> fault_of(const StepRollout& step) {
   const std::string& prefix = step.prefix;
   if (!prefix.ends_with('/') || prefix.size() > 256 || prefix.find("//") != std::string::npos ||
       prefix.starts_with(kRolloutKeyPrefix) || fault_of_kv_key(prefix))
-    return wrong("a rollout needs a prefix of up to 256 bytes that ends with one slash", "give one such as web/");
+    return wrong(
+        "a rollout needs a prefix of up to 256 bytes that ends with one slash, is a valid key, and is not under "
+        "_rollouts/",
+        "give one such as web/");
   if (step.soak < Duration{} || step.soak > std::chrono::hours(24 * 7))
     return wrong("the soak time is out of range", "use 0s to 7d");
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");

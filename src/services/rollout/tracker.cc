@@ -104,7 +104,7 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
     return certificate != nullptr && trust::allows(certificate->role, trust::kv_subject(key));
   };
   if (!may_write(context.members.self())) return std::nullopt;
-  if (writer_ == context.config.name) return kSettling;
+  if (writer_ == context.config.name) return verdict_.due == Verdict::Due::halt ? Duration{} : kSettling;
   unsigned before = 0;
   for (const MemberId id : context.members.order()) {
     if (context.members.is_self(id)) break;
