@@ -18,7 +18,8 @@ from redis_server import Mark, Refusal, Server, View, cure_for, is_wrong_passwor
 EPOCHS_PER_TERM = 1000  # the coordinator of term 7 gives out the epochs 7000 to 7999
 WITNESS_SECONDS = 2  # a primary lives if a replica has heard of it within this time
 READY_SECONDS = 3  # a replica that has not heard of its primary for longer is not ready
-CANNOT_SAVE = "cannot save, so it takes no writes as a primary; look at its disk"
+CANNOT_SAVE = ("cannot save, so it takes no writes as a primary; repair its disk, or continue without it: "
+               "CONFIG SET stop-writes-on-bgsave-error no appendonly no")
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
 
 
@@ -98,7 +99,7 @@ class Coordinator:
         return {view.name: view for view in by_run.values()}
 
     def write_mark(self, name: str, mark: Mark) -> View | None:
-        return self.ask(name, lambda server: server.write_mark(mark, self.group.wait))
+        return self.ask(name, lambda server: server.write_mark(mark))
 
     # ---- a round ----
 
@@ -221,10 +222,10 @@ class Coordinator:
         if not best:
             return self.explain_wait(views, reason)
         mark = Mark(self.next_epoch, best.name, {name: view.run for name, view in views.items()})
-        primary = self.ask(best.name, lambda server: server.promote(mark, self.group.wait))
+        primary = self.ask(best.name, lambda server: server.promote(mark))
         if not primary:
             self.next_epoch += 1  # it may have arrived all the same
-            self.tell(f"no primary: {best.name} was not promoted: {self.errors[best.name]}")
+            self.tell(f"no primary: {best.name} was not promoted: {self.errors[best.name]}" + ("" if best.can_save else f"; it {CANNOT_SAVE}"))
             return time.sleep(1)
         how = "a loss was accepted" if is_forced else "it has the newest data" if best.has_offset else "it should have the newest data"
         self.begin_epoch(primary, f"{best.name} is promoted, because {reason}; {how} among {', '.join(map(str, views.values()))}")

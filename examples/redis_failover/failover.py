@@ -17,7 +17,7 @@ from pathlib import Path
 
 from coordinator import CANNOT_SAVE, Coordinator, Group, log
 from local_agent import Agent
-from redis_server import Server, cure_for
+from redis_server import ALLOW_COMMANDS, Server, cure_for
 from watchdog import Watchdog
 
 ROUND_SECONDS = 0.1
@@ -42,6 +42,10 @@ def check(group: Group, agent: Agent, watchdog_port: int) -> list[str]:
         try:
             with closing(Server(name, agent.ip_of(name), group.port, group.password)) as server:
                 server.log_in()
+                if missing := server.missing_commands():
+                    version = "; functions need version 7 or later" if "FCALL_RO" in missing else ""
+                    faults.append(f"{name}: it lacks {', '.join(missing)}; {ALLOW_COMMANDS}{version}")
+                    continue
                 if not server.look().can_save:
                     faults.append(f"{name}: it {CANNOT_SAVE}")
                 faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]

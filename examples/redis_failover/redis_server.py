@@ -18,6 +18,13 @@ from typing import Any
 ANSWER_SECONDS = 1.0
 NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica
 Command = tuple[str | int, ...]
+NO_LIMITS = ("min-replicas-to-write", "0", "maxmemory", "0", "stop-writes-on-bgsave-error", "no")
+BARRIER = ("PUBLISH", "hearsay:mark", "")
+ALLOW_COMMANDS = "remove rename-command for that, or allow it in the ACL"
+# All that a failover needs, each with arguments.
+NEEDED = {"REPLICAOF": "NO ONE", "CONFIG GET": "a", "CONFIG SET": "a b", "INFO": "", "FUNCTION LOAD": "a", "FCALL_RO": "a 0",
+          "PUBLISH": "hearsay:mark a", "CLIENT SETNAME": "a", "CLIENT ID": "", "CLIENT LIST": "", "CLIENT KILL": "ID 1",
+          "CLIENT PAUSE": "0", "CLIENT UNPAUSE": ""}
 
 
 class Refusal(OSError):
@@ -28,7 +35,13 @@ def is_wrong_password(error: OSError) -> bool:
     return isinstance(error, Refusal) and str(error).startswith(("WRONGPASS", "NOAUTH", "ERR AUTH"))
 
 
+def is_missing_command(error: OSError) -> bool:
+    return isinstance(error, Refusal) and str(error).lower().startswith(("err unknown", "noperm"))
+
+
 def cure_for(error: OSError, port: int) -> str:
+    if is_missing_command(error):
+        return ALLOW_COMMANDS
     if is_wrong_password(error):
         return "give --password-file a file with the servers' requirepass alone, without quotes or spaces around it"
     if isinstance(error, (ConnectionResetError, BrokenPipeError)) or str(error).startswith("DENIED"):
@@ -130,6 +143,19 @@ class Server:
         if not still_leads():
             raise OSError("this program does not coordinate any more")
 
+    def missing_commands(self) -> list[str]:
+        """A transaction checks the name and the permission of each command when it is queued. None of them runs."""
+        self.call(("MULTI",))
+        missing = []
+        for name, arguments in NEEDED.items():
+            try:
+                self.call((*name.split(), *arguments.split()))
+            except Refusal as error:
+                if is_missing_command(error):
+                    missing.append(name)
+        self.call(("DISCARD",))
+        return missing
+
     def faults(self, wait: int) -> list[str]:
         """Settings that would spoil a failover."""
         found = []
@@ -161,14 +187,17 @@ class Server:
         return self.look(("REPLICAOF", *NOBODY), ("CLIENT", "KILL", "TYPE", "normal"), ("CLIENT", "KILL", "TYPE", "pubsub"),
                          ("CLIENT", "UNPAUSE"))
 
-    def write_mark(self, mark: Mark, wait: int, *first: Command) -> View:
-        """Works without replicas and with a full memory, where other writes are refused."""
+    def write_mark(self, mark: Mark, *first: Command) -> View:
+        """Works without replicas, with a full memory and after a failed snapshot, where other writes are refused.
+
+        For that, the server lifts these limits and restores them within one packet, which it runs without interruption.
+        Only CLIENT PAUSE could stop it halfway. That stops PUBLISH, too, so the packet waits before anything has changed.
+        """
         code = ("#!lua name=hearsay\nredis.register_function{function_name='hearsay_mark', flags={'no-writes', 'allow-stale'}, "
                 f"callback=function() return {json.dumps(json.dumps(asdict(mark)))} end}}")
-        limit = self.setting("maxmemory")
-        self.call(("CONFIG", "SET", "min-replicas-to-write", 0, "maxmemory", 0), *first, ("FUNCTION", "LOAD", "REPLACE", code),
-                  ("CONFIG", "SET", "min-replicas-to-write", wait, "maxmemory", limit))
+        before, = self.call(("CONFIG", "GET", *NO_LIMITS[::2]))
+        self.call(BARRIER, ("CONFIG", "SET", *NO_LIMITS), *first, ("FUNCTION", "LOAD", "REPLACE", code), ("CONFIG", "SET", *before))
         return self.look()
 
-    def promote(self, mark: Mark, wait: int) -> View:
-        return self.write_mark(mark, wait, ("REPLICAOF", "NO", "ONE"))
+    def promote(self, mark: Mark) -> View:
+        return self.write_mark(mark, ("REPLICAOF", "NO", "ONE"))

@@ -410,6 +410,46 @@ def test_a_server_that_was_added_counts_and_one_that_was_removed_does_not(make_g
     group.verify(group.others(primary))
 
 
+def test_a_paused_primary_keeps_its_limits_and_a_server_that_cannot_save_is_promoted(make_group):
+    group = make_group()
+    primary = group.start()
+    full, restarted = group.others(primary)
+    primary.call("CONFIG", "SET", "maxmemory", 10**8)
+    primary.call("CLIENT", "PAUSE", 60_000, "WRITE")
+    restarted.kill_server()
+    restarted.start_server()
+    wait_until("the mark waits", lambda: any("takes no mark" in node.log() for node in group.servers))
+    assert [primary.call("CONFIG", "GET", name)[1] for name in ("maxmemory", "min-replicas-to-write")] == [str(10**8), "1"]
+    primary.call("CLIENT", "UNPAUSE")
+    assert group.settled() is primary
+
+    (full.directory / "dump.rdb").unlink(missing_ok=True)
+    (full.directory / "dump.rdb").mkdir()
+    full.call("CONFIG", "SET", "save", "3600 1", "replica-ignore-disk-write-errors", "yes")  # or Redis would exit
+    full.save("BGSAVE")
+    group.says(full, f"{full.name} cannot save")
+    restarted.kill_server(lose_files=True)
+    counts_on(group)
+    primary.kill_server(lose_files=True)
+    for node in (restarted, primary):
+        node.start_server()
+    full.call(*re.search("CONFIG SET [^;\n]*", group.says(full, f"{full.name} is the primary", "cannot save"))[0].split())
+    assert group.verify() is full
+
+
+def test_the_check_names_commands_that_are_renamed_or_forbidden(make_group):
+    a, b, c = make_group().servers
+    for node, renamed in ((a, "REPLICAOF"), (b, "CONFIG"), (c, "FLUSHALL")):
+        node.configure("abc")
+        node.agent.start()
+        node.start_server("--rename-command", renamed, "hidden")
+    a.agent.join(b.agent, c.agent)
+    c.call("ACL", "SETUSER", "default", "-client|kill")
+    said = subprocess.run([*a.agent.prefix, *a.command("--check")], capture_output=True, text=True, timeout=60).stderr
+    assert re.findall("it lacks (.*?);", said) == ["REPLICAOF", "CONFIG GET, CONFIG SET", "CLIENT KILL"]
+    assert c.info()["role"] == "slave"
+
+
 def test_without_wait_the_last_server_takes_over(make_group):
     group = make_group(wait=0)
     first = group.start()
