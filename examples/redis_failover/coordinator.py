@@ -65,6 +65,7 @@ class Coordinator:
         self.epoch = 0  # of that announcement
         self.announced = self.switched = -float("inf")
         self.status = ""
+        self.asked_to_yield = ""  # the primary, after SENTINEL FAILOVER
 
     def close(self) -> None:
         self.threads.shutdown()
@@ -91,7 +92,7 @@ class Coordinator:
             return None
         self.errors.pop(name, None)
         self.answered[name] = time.monotonic()
-        return view
+        return replace(view, priority=0) if name == self.asked_to_yield else view
 
     def ask_all(self, names: Iterable[str], question: Callable[[Server], View]) -> dict[str, View]:
         # A server counts once, also if it has taken over the address of a member that is gone.
@@ -129,6 +130,7 @@ class Coordinator:
             self.tell(f"{mark.primary} is the primary, and does not answer the coordinator{self.absent()}")
         if self.primary and time.monotonic() > self.announced + 1:
             self.announce(self.primary, is_new=False)
+            self.asked_to_yield = self.primary.name if self.agent.noted("switch") == str(self.epoch) else ""
         if primary and primary.priority == 0:
             self.maybe_switch(primary, views)
 
@@ -241,13 +243,14 @@ class Coordinator:
         while paused and time.monotonic() < self.switched + 1:
             if any(view.position >= paused.position for view in self.ask_all(willing, Server.look).values()):
                 self.switched = -float("inf")
-                return self.fail_over(views, f"{primary.name} has replica-priority 0")
+                return self.fail_over(views, "a client has asked for it" if self.asked_to_yield else f"{primary.name} has replica-priority 0")
             time.sleep(0.01)
 
     # ---- what the members are told ----
 
     def begin_epoch(self, primary: View, why: str) -> None:
         self.epoch, self.next_epoch = self.next_epoch, self.next_epoch + 1
+        self.asked_to_yield = ""
         self.announce(primary, is_new=True)
         voters = ", ".join(self.agent.standing()["support"])
         line = f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {why}; decided by {self.agent.member} with the votes of {voters}"

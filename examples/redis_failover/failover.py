@@ -6,6 +6,7 @@ Run it beside each voter's agent. The voters elect one of these programs, which 
   coordinator.py    decides who is the primary
   redis_server.py   talks to a server
   local_agent.py    talks to hearsay
+  sentinel_*.py     answer the clients of Sentinel
   watchdog.py       gives the lease back if this program hangs
 """
 import argparse
@@ -18,6 +19,7 @@ from pathlib import Path
 from coordinator import CANNOT_SAVE, Coordinator, Group, log
 from local_agent import Agent
 from redis_server import ALLOW_COMMANDS, Server, cure_for
+from sentinel_port import start_sentinel_port
 from watchdog import Watchdog
 
 ROUND_SECONDS = 0.1
@@ -89,6 +91,8 @@ def main() -> None:
     words.add_argument("--password-file", type=Path, metavar="FILE", help="the servers' requirepass and masterauth")
     words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that hangs (default: 10)")
     words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
+    words.add_argument("--sentinel", metavar="IP:PORT", help="answer the clients of Sentinel here, such as 0.0.0.0:26379")
+    words.add_argument("--sentinel-password-file", type=Path, metavar="FILE", help="the password that those clients need")
     words.add_argument("--check", action="store_true", help="only say what is wrong with the servers")
     given = words.parse_args()
     members = sorted(" ".join(given.members).replace(",", " ").split())
@@ -96,11 +100,18 @@ def main() -> None:
         words.error(f"{twice} is named twice; is another member missing?")
     if not 0 <= given.wait < len(members):
         words.error(f"{len(members)} servers cannot confirm a write {given.wait} times; choose --wait 0 to {len(members) - 1}")
+    if given.sentinel_password_file and not given.sentinel:
+        words.error("--sentinel-password-file needs --sentinel")
     try:
+        sentinel_password = read_password(given.sentinel_password_file) if given.sentinel_password_file else ""
+        if given.sentinel_password_file and not sentinel_password:
+            raise OSError(f"{given.sentinel_password_file} is empty")
         password = read_password(given.password_file) if given.password_file else ""
         group, agent = Group(given.name, members, given.port, password, given.wait, given.patience), Agent(given.name)
         if given.check:
             sys.exit("\n".join(check(group, agent, given.watchdog_port)) or 0)
+        if given.sentinel is not None:
+            start_sentinel_port(given.sentinel, sentinel_password, group)
         serve(group, agent, Watchdog(given.watchdog_port))
     except OSError as error:
         sys.exit(str(error))

@@ -86,3 +86,7 @@ class Agent:
 
     def noted(self, key: str) -> str:
         return str(self.call("GET", f"/v1/kv/leaders/{self.name}/{key}") or "").strip()
+
+    def ask_for_switch(self, epoch: int) -> None:
+        """Tells the coordinator to replace the primary of this epoch, if it can within half a minute."""
+        self.call("PUT", f"/v1/kv/leaders/{self.name}/switch?ttl=30s", str(epoch))

@@ -1,0 +1,108 @@
+"""The Sentinel port of examples/redis_failover, with real clients, and beside a real Sentinel."""
+import subprocess
+import sys
+from contextlib import closing
+
+import pytest
+
+from support import foreign
+from support.cluster import wait_until
+from support.redis_group import Client, Group, end, server_program
+
+REDIS_PY = """
+import sys, time
+sys.path.insert(0, sys.argv[1])
+import redis
+primary = redis.Sentinel([("127.0.0.1", 26379)], min_other_sentinels=2, sentinel_kwargs={"password": "pw"}).master_for("redis")
+while not time.sleep(0.1):
+    try:
+        primary.incr("redis-py")
+    except redis.RedisError as error:
+        print(error, flush=True)
+"""
+IOREDIS = """
+const client = new (require(process.argv[1]))({ sentinels: [{ host: "127.0.0.1", port: 26379 }], name: "redis", sentinelPassword: "pw",
+                                                failoverDetector: true });
+setInterval(() => client.incr("ioredis").catch(console.log), 100);
+"""
+REDIS_CLI = """while sleep 0.3; do
+  redis-cli -h "$(redis-cli -3 -p 26379 -a pw sentinel get-master-addr-by-name redis | head -1)" incr redis-cli
+done"""
+
+
+@pytest.fixture
+def group(network_cluster, tmp_path):
+    (tmp_path / "pw").write_text("pw\n")
+    made = Group(network_cluster, flags=["--sentinel", "0.0.0.0:26379", "--sentinel-password-file", tmp_path / "pw"])
+    made.clients = []
+    yield made
+    for process in made.clients:
+        end(process)
+    made.close()
+    made.dump_logs()
+
+
+def ask(node, *words):
+    with closing(Client(node.agent, "pw", 26379)) as client:
+        return client.call(*words)
+
+
+def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
+    python = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
+    ioredis = foreign.npm("ioredis", "5.4.1") / "ioredis"
+    first = group.start()
+    for command in ([sys.executable, "-c", REDIS_PY, python], ["node", "-e", IOREDIS, ioredis], ["sh", "-c", REDIS_CLI]):
+        group.clients.append(first.spawn("clients.log", *command))
+
+    def all_write_on(node):
+        for key in ("redis-py", "ioredis", "redis-cli"):
+            before = node.call("GET", key)
+            wait_until(f"{key} writes", lambda: node.call("GET", key) != before)
+
+    all_write_on(first)
+    with closing(Client(first.agent, "pw", 26379, timeout=60)) as listener:
+        listener.call("SUBSCRIBE", "+switch-master")
+        wait_until("it takes the order", lambda: ask(first, "SENTINEL", "FAILOVER", "redis"))
+        message = listener.read()
+    second = group.settled()
+    assert message == ["message", "+switch-master", f"redis {first.agent.ip} 6379 {second.agent.ip} 6379"]
+    all_write_on(second)
+    second.kill_server()
+    all_write_on(third := group.settled(group.others(second)))
+    group.verify(group.others(second))
+    for node in group.servers:
+        node.agent.kill()
+    assert ask(first, "SENTINEL", "get-master-addr-by-name", "redis") == [third.agent.ip, "6379"]
+
+
+def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
+    node = group.start()
+    (node.directory / "sentinel.conf").write_text(f"port 26400\nrequirepass pw\nsentinel monitor redis {node.agent.ip} 6379 2\n"
+                                                  "sentinel down-after-milliseconds redis 10000\n")
+    group.clients.append(node.spawn("sentinel.log", server_program(node.directory), "sentinel.conf", "--sentinel"))
+
+    def replicas(port):
+        with closing(Client(node.agent, "pw", port)) as client:
+            found = [client.call("SENTINEL", "master", "redis"), *sorted(client.call("SENTINEL", "slaves", "redis"))]
+        return [{pair for pair in zip(one[::2], one[1::2]) if pair[0] not in ("slave-repl-offset", "config-epoch", "num-other-sentinels")}
+                for one in found]
+
+    wait_until("the fields are the same", lambda: [ours - real for ours, real in zip(replicas(26379), replicas(26400))] == [set()] * 3)
+
+    def answers(port, text):
+        with closing(Client(node.agent, port=port)) as client:
+            client.socket.sendall(text.encode())
+            return client.answers.read().split(b"modules")[-1]
+
+    script = ("ping\r\nping a\r\nrole\r\nclient setname a\r\nsentinel get-master-addr-by-name redis\r\nsentinel get-master-addr-by-name b\r\n"
+              "sentinel master b\r\nhello 4\r\nunsubscribe\r\nsubscribe a b\r\npsubscribe *\r\nping\r\nunsubscribe a\r\n*x\r\n")
+    for start in ("ping\r\nauth no\r\nauth pw\r\n", "hello 3 auth default pw setname a\r\n"):
+        ours, real = (answers(port, start + script).partition(b"-ERR Protocol error")[:2] for port in (26379, 26400))
+        assert ours == real
+    for junk in ("*99999999999\r\n", "*1\r\n$2000000000\r\n", "x" * 5000, "POST / HTTP/1.1\r\n"):
+        assert answers(26379, junk).startswith(b"-ERR Protocol error")
+    with pytest.raises(ValueError, match="'SENTINEL MONITOR'"):
+        ask(node, "SENTINEL", "MONITOR", "a")
+    assert ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 3 usable")
+    twice = subprocess.run([*node.agent.prefix, *node.command()], capture_output=True, text=True, timeout=60)
+    assert twice.returncode == 1 and "26379" in twice.stderr
