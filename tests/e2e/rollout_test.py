@@ -145,6 +145,7 @@ def test_a_halt_outlasts_restarts_and_a_newcomer_gets_the_last_good_version(flee
 
 def test_a_sync_goes_back_by_itself_if_the_records_are_deleted(fleet):
     first, second = fleet.in_order(2)
+    wait_until("the trial is over", lambda: "phase" not in (first.home / "web/..rollout").read_text())
     deletions = [{"key": f"_rollouts/web///{key}", "delete": True} for key in ("last", "good/conf")]
     second.api("POST", "/v1/kv", {"changes": [*deletions, {"key": "web/conf", "value": "bad"}]})
     wait_until("it has gone back", lambda: seen(first) == "12bad2")

@@ -23,6 +23,8 @@ void Tracker::note_change(const Context& context) {
 
 void Tracker::on_report(const Context& context, const std::string& member, std::optional<Report> report) {
   if (report) {
+    // The halt must be in the history before a script writes the next version.
+    if (report->phase == Phase::failed) due_ = context.now.steady;
     if (facts_.members[member].report != *report) reported_at_[member] = context.now.steady;
     facts_.members[member].report = *std::move(report);
   } else {

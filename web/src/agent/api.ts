@@ -245,6 +245,9 @@ export interface Extreme {
   value: number;
   member: string;
 }
+export interface FileHistory {
+  versions: FileInfo[];
+}
 export interface FileInfo {
   name: string;
   size: number;
@@ -272,6 +275,10 @@ export interface FileNotice {
   size: number;
   sha256: string;
   origin: string;
+}
+export interface FileRollback {
+  name: string;
+  signed?: boolean;
 }
 export interface FileStatus {
   file: FileInfo;
