@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
 from local_agent import Agent
-from redis_server import Mark, Refusal, Server, View, cure_for, is_wrong_password
+from redis_server import Login, Mark, Refusal, Server, View, cure_for, is_wrong_password
 
 EPOCHS_PER_TERM = 1000  # the coordinator of term 7 gives out the epochs 7000 to 7999
 WITNESS_SECONDS = 2  # a primary lives if a replica has heard of it within this time
@@ -28,7 +28,7 @@ class Group:
     name: str
     members: list[str]
     port: int
-    password: str
+    login: Login
     wait: int
     patience: float
 
@@ -75,7 +75,7 @@ class Coordinator:
     # ---- the servers ----
 
     def connect(self, name: str) -> Server:
-        server = self.servers[name] = Server(name, self.agent.ip_of(name), self.group.port, self.group.password)
+        server = self.servers[name] = Server(name, self.agent.ip_of(name), self.group.port, self.group.login)
         server.log_in()
         server.fence(self.term, lambda: self.agent.term() == self.term)
         for fault in server.faults(self.group.wait):

@@ -11,6 +11,7 @@ Run it beside each voter's agent. The voters elect one of these programs, which 
 """
 import argparse
 import codecs
+import ssl
 import sys
 import time
 from contextlib import closing
@@ -18,7 +19,7 @@ from pathlib import Path
 
 from coordinator import CANNOT_SAVE, Coordinator, Group, log
 from local_agent import Agent
-from redis_server import ALLOW_COMMANDS, Server, cure_for
+from redis_server import ALLOW_COMMANDS, Login, Server, cure_for
 from sentinel_port import start_sentinel_port
 from watchdog import Watchdog
 
@@ -34,6 +35,19 @@ def read_password(file: Path) -> str:
         raise OSError(f"{file} is no text; save it as UTF-8") from error
 
 
+def make_tls(authority: str, certificate: str | None, key: str | None) -> ssl.SSLContext:
+    """As between Redis servers, the certificate must be of this authority, and may have any name."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    try:
+        context.load_verify_locations(authority)
+        if certificate:
+            context.load_cert_chain(certificate, key, password="")
+    except OSError as error:
+        raise OSError(f"cannot use {', '.join(filter(None, (authority, certificate, key)))} for TLS: {error}") from error
+    return context
+
+
 def check(group: Group, agent: Agent, watchdog_port: int) -> list[str]:
     """What is wrong with the election and with the servers."""
     agent.standing()
@@ -42,7 +56,7 @@ def check(group: Group, agent: Agent, watchdog_port: int) -> list[str]:
         faults.append(f'the [[leader]] {agent.election} needs address = "127.0.0.1:{watchdog_port}" (--watchdog-port) and stand = "while_listening"')
     for name in group.members:
         try:
-            with closing(Server(name, agent.ip_of(name), group.port, group.password)) as server:
+            with closing(Server(name, agent.ip_of(name), group.port, group.login)) as server:
                 server.log_in()
                 if missing := server.missing_commands():
                     version = "; functions need version 7 or later" if "FCALL_RO" in missing else ""
@@ -89,6 +103,10 @@ def main() -> None:
     words.add_argument("--name", default="redis", help="for `hearsay leader` and DNS; the election is NAME-failover (default: redis)")
     words.add_argument("--port", type=int, default=6379, help="of the servers (default: 6379)")
     words.add_argument("--password-file", type=Path, metavar="FILE", help="the servers' requirepass and masterauth")
+    words.add_argument("--user", default="", help="the ACL user whose password that is")
+    words.add_argument("--tls-ca-file", metavar="FILE", help="use TLS, and trust the servers that this authority has signed")
+    words.add_argument("--tls-cert-file", metavar="FILE", help="this program's certificate, for tls-auth-clients")
+    words.add_argument("--tls-key-file", metavar="FILE", help="its key, if that is in another file")
     words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that hangs (default: 10)")
     words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
     words.add_argument("--sentinel", metavar="IP:PORT", help="answer the clients of Sentinel here, such as 0.0.0.0:26379")
@@ -100,14 +118,16 @@ def main() -> None:
         words.error(f"{twice} is named twice; is another member missing?")
     if not 0 <= given.wait < len(members):
         words.error(f"{len(members)} servers cannot confirm a write {given.wait} times; choose --wait 0 to {len(members) - 1}")
-    if given.sentinel_password_file and not given.sentinel:
-        words.error("--sentinel-password-file needs --sentinel")
+    for option, needed in (("sentinel_password_file", "sentinel"), ("tls_cert_file", "tls_ca_file"), ("tls_key_file", "tls_cert_file")):
+        if getattr(given, option) and not getattr(given, needed):
+            words.error(f"--{option} needs --{needed}".replace("_", "-"))
     try:
         sentinel_password = read_password(given.sentinel_password_file) if given.sentinel_password_file else ""
         if given.sentinel_password_file and not sentinel_password:
             raise OSError(f"{given.sentinel_password_file} is empty")
         password = read_password(given.password_file) if given.password_file else ""
-        group, agent = Group(given.name, members, given.port, password, given.wait, given.patience), Agent(given.name)
+        tls = None if given.tls_ca_file is None else make_tls(given.tls_ca_file, given.tls_cert_file, given.tls_key_file)
+        group, agent = Group(given.name, members, given.port, Login(password, given.user, tls), given.wait, given.patience), Agent(given.name)
         if given.check:
             sys.exit("\n".join(check(group, agent, given.watchdog_port)) or 0)
         if given.sentinel is not None:

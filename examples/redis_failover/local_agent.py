@@ -3,6 +3,7 @@ import http.client
 import json
 import os
 import re
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
@@ -20,9 +21,13 @@ class Agent:
 
     def call(self, method: str, path: str, body: dict[str, Any] | str = "") -> Any:
         """None: there is no such thing."""
+        headers = {}
+        if file := os.environ.get("HEARSAY_HTTP_TOKEN_FILE"):  # read each time, so that it can be replaced
+            token = re.search(r"[!-~]+", Path(file).read_text(encoding="latin-1").replace("\0", ""))
+            headers = {"Authorization": f"Bearer {token[0]}"} if token else {}
         connection = http.client.HTTPConnection(self.address, timeout=2)
         try:
-            connection.request(method, quote(path, safe="/?=:"), (json.dumps(body) if isinstance(body, dict) else body).encode())
+            connection.request(method, quote(path, safe="/?=:"), (json.dumps(body) if isinstance(body, dict) else body).encode(), headers)
             answer = connection.getresponse()
             text = answer.read().decode(errors="replace")
         except (OSError, http.client.HTTPException) as error:

@@ -11,6 +11,7 @@ leads. So the commands of one that stood still either come before those of its s
 import json
 import re
 import socket
+import ssl
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
@@ -40,13 +41,22 @@ def is_missing_command(error: OSError) -> bool:
 
 
 def cure_for(error: OSError, port: int) -> str:
+    if isinstance(error, ssl.SSLError):
+        return "--tls-ca-file must have signed its certificate, and with tls-auth-clients it wants --tls-cert-file"
     if is_missing_command(error):
         return ALLOW_COMMANDS
     if is_wrong_password(error):
-        return "give --password-file a file with the servers' requirepass alone, without quotes or spaces around it"
+        return "give --password-file a file with the servers' requirepass alone, without quotes or spaces around it, or with the password of --user"
     if isinstance(error, (ConnectionResetError, BrokenPipeError)) or str(error).startswith("DENIED"):
-        return "it may be in protected mode: give it a password, or set protected-mode no"
+        return "it may be in protected mode: give it a password, or set protected-mode no; or it wants TLS (--tls-ca-file)"
     return f"it needs a server of version 7 or later on port {port} of its member's address (bind)"
+
+
+@dataclass(frozen=True)
+class Login:
+    password: str = ""
+    user: str = ""  # of the ACL; empty: the default one
+    tls: ssl.SSLContext | None = None
 
 
 @dataclass(frozen=True)
@@ -93,9 +103,11 @@ class View:
 class Server:
     """A connection to a server. All methods raise OSError; after that it must be closed."""
 
-    def __init__(self, name: str, ip: str, port: int, password: str):
-        self.name, self.ip, self.password = name, ip, password
+    def __init__(self, name: str, ip: str, port: int, login: Login):
+        self.name, self.ip, self.login = name, ip, login
         self.socket = socket.create_connection((ip, port), ANSWER_SECONDS)
+        if login.tls:
+            self.socket = login.tls.wrap_socket(self.socket)
         self.answers = self.socket.makefile("rb")
 
     def close(self) -> None:
@@ -130,8 +142,10 @@ class Server:
         return str(self.call(("CONFIG", "GET", name))[0][1])
 
     def log_in(self) -> None:
-        if self.password:
-            self.call(("AUTH", self.password))
+        if self.login.user:
+            self.call(("AUTH", self.login.user, self.login.password))
+        elif self.login.password:
+            self.call(("AUTH", self.login.password))
 
     def fence(self, term: int, still_leads: Callable[[], bool]) -> None:
         """Also closes this coordinator's own former connections, in which commands may still wait."""
@@ -159,7 +173,9 @@ class Server:
     def faults(self, wait: int) -> list[str]:
         """Settings that would spoil a failover."""
         found = []
-        if self.setting("masterauth") != self.password:
+        if self.login.tls and self.setting("tls-replication") != "yes":
+            found.append("it would follow a primary without TLS; set tls-replication yes")
+        if self.setting("masteruser") == self.login.user and self.setting("masterauth") != self.login.password:
             found.append("masterauth is not the password, so it cannot follow a primary; set it like requirepass")
         if (has := self.setting("min-replicas-to-write")) != str(wait):
             found.append(f"min-replicas-to-write is {has}, and --wait is {wait}; make them equal")

@@ -62,7 +62,7 @@ class GroupView:
             ip = self.agent.ip_of(name)
         try:
             if ip:
-                with closing(Server(name, ip, self.group.port, self.group.password)) as server:
+                with closing(Server(name, ip, self.group.port, self.group.login)) as server:
                     server.log_in()
                     self.servers[name] = (server.look(), True)
         except OSError:

@@ -450,6 +450,30 @@ def test_the_check_names_commands_that_are_renamed_or_forbidden(make_group):
     assert c.info()["role"] == "slave"
 
 
+def test_it_fails_over_with_tls_an_acl_user_and_a_token(make_group, tmp_path, monkeypatch):
+    certificate, key, token = (tmp_path / name for name in ("certificate", "key", "token"))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=redis", "-keyout", key, "-out", certificate], check=True)
+    token.write_text("t" * 20 + "\n")
+    monkeypatch.setenv("HEARSAY_HTTP_TOKEN_FILE", str(token))
+    files = ["--tls-cert-file", certificate, "--tls-key-file", key]
+    group = make_group(password="of clients", flags=["--port", "6380", "--user", "failover", "--tls-ca-file", certificate, *files])
+    group.password_file.write_text("own")
+    for node in group.servers:
+        node.configure("abc")
+        node.config.write_text(f'http_read_token_file = "{token}"\n' + node.config.read_text())
+        node.agent.start()
+        node.start_server("--tls-port", 6380, "--tls-replication", "yes", "--tls-ca-cert-file", certificate, *files)
+        node.call("ACL", "SETUSER", "failover", "on", ">own", "&hearsay:*",
+                  *"+replicaof +config +info +function|load +fcall_ro +publish +client +multi +discard".split())
+        node.start_program()
+    a, b, c = group.servers
+    a.agent.join(b.agent, c.agent)
+    subprocess.run([*a.agent.prefix, *a.command("--check")], check=True, timeout=60)
+    name = wait_until("all are ready", lambda: re.match(r"(.) is the primary; replicas: ., .", a.note("status")))[1]
+    group.servers["abc".index(name)].kill_server()
+    wait_until("another one is promoted", lambda: re.match(rf"[^{name}] is the primary; replicas: [abc];", a.note("status")))
+
+
 def test_without_wait_the_last_server_takes_over(make_group):
     group = make_group(wait=0)
     first = group.start()
