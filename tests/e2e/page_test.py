@@ -265,6 +265,26 @@ def test_names_and_values_stay_text(cluster: Cluster, browser: Browser) -> None:
     assert browser.run("return document.querySelectorAll('img, div script').length") == 0
 
 
+def test_a_halted_rollout_shows_its_reason_and_history(cluster: Cluster, browser: Browser) -> None:
+    agent = cluster.hearsay("ada").start()
+    step = {"prefix": "web/", "stages": "1", "soak_ms": 0, "fault": "<b>502</b>"}
+
+    def steps_until(state: str) -> bool:
+        step["done"] = agent.api("POST", "/v1/rollouts/steps", step)["id"]
+        return state in agent.ask("rollout", "status").stdout
+
+    wait_until("it takes part", lambda: steps_until("done"))
+    steps_until("done")
+    agent.ask("kv", "put", "web/conf", "1")
+    wait_until("it is halted", lambda: steps_until("halted"))
+    browser.open(page_of(agent))
+    browser.choose("view=configuration")
+    browser.shows("main", "halted in stage 1 of 1: ada: <b>502</b>")
+    browser.click("summary", "History")
+    browser.shows("details", "halted")
+    browser.keep_screenshot("rollout")
+
+
 def test_odd_names_get_commands_that_work(cluster: Cluster, browser: Browser) -> None:
     agent = cluster.hearsay("ada").start()
     for key in ("--help", ".."):

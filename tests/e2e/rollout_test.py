@@ -202,6 +202,26 @@ def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_pa
     assert sorted("bad" in seen(one) for one in agents) == [False, True]
 
 
+def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_back(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+
+    def put(text, more, status=0):
+        (tmp_path / "conf").write_text(text)
+        return run(n1, f"file put {tmp_path}/conf --as web/conf {more}", status)
+
+    put("1", "--wait 2")
+    for one in (n1, n2):
+        fleet.sync(one, kind="file")
+    fleet.settle()
+    put("2", "--where r=1")
+    wait_until("it is named", lambda: "n2: it cannot try web/conf" in rollout(n1)["reason"])
+    run(n1, "rollout skip web n2 --wait")
+    put("bad", "")
+    run(n1, "rollout skip web n1")
+    n1.ask("rollout", "resume", "web", check=False)  # in case n1 was quicker
+    wait_until("n2 has gone back", lambda: seen(n2).endswith("bad1"))
+
+
 def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tmp_path):
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key := tmp_path / "key"], check=True)
 

@@ -95,6 +95,7 @@ struct Wanted {
   std::string trouble{};
   std::uint64_t bytes_here = 0;
   bool is_refused = false;
+  std::string unwanted{};  // a file that is for other members
 };
 
 Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
@@ -106,6 +107,7 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   Wanted wanted;
   for (const auto& file : answer->files) {
     const std::string name = file.name, state = file.state;
+    if (state == "unwanted" && file.trouble.empty()) wanted.unwanted = name;
     if (!name.starts_with(prefix) || (state == "unwanted" && file.trouble.empty())) continue;
     wanted.bytes_here += file.bytes_here;
     if (state != "held" && wanted.trouble.empty()) {
@@ -138,6 +140,10 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
 StagedSource staged_files(const ApiClient& client, const std::string& prefix) {
   const auto not_ready = [&] {
     const Wanted wanted = read_wanted(client, prefix);
+    // A stage must not pass without the file.
+    if (!wanted.unwanted.empty())
+      return "it cannot try " + wanted.unwanted +
+             ", which is for other members (--where); skip it, or give each group a prefix";
     return wanted.waits_for.empty() ? "" : "it is waiting for " + wanted.waits_for;
   };
   return {"file sync", std::string(kFileKeyPrefix) + prefix, not_ready,

@@ -61,6 +61,8 @@ std::optional<Error> follow_rollout(const ApiClient& client, const std::string& 
   const console::Interrupts interrupts;
   auto seen_at = std::chrono::steady_clock::now();
   auto running_at = seen_at;
+  // Until then, a failure without stages may be that of the version before.
+  const auto fresh_from = seen_at + std::chrono::seconds(3);
   do {
     const auto now = std::chrono::steady_clock::now();
     if (now >= end)
@@ -77,7 +79,8 @@ std::optional<Error> follow_rollout(const ApiClient& client, const std::string& 
       return Error{Errc::outdated, "a newer version has replaced this one",
                    "`hearsay rollout status " + prefix + "` shows it"};
     if (last.now.version.empty())
-      return Error{Errc::not_found, last.now.reason + ", so the directories stay as they are", ""};
+      return Error{Errc::not_found,
+                   "the prefix is empty now, and that is never applied, so the directories stay as they are", ""};
     if (before.line != last.line && last.now.state != "done")
       print(printable(last.line) + "\n" + (last.now.state == "blocked" ? rollout_remarks(last) : ""));
     if (is_taken_back(last)) {
@@ -87,13 +90,15 @@ std::optional<Error> follow_rollout(const ApiClient& client, const std::string& 
     }
     running_at = now;
     for (const api::RolloutMember& one : last.members) {
-      if (one.state == "failed" && last.now.stages == 0)
+      if (one.state == "failed" && last.now.stages == 0 && now > fresh_from)
         return Error{Errc::wrong_state, one.name + ": " + one.note, "it tries again"};
     }
     if (last.now.state != "done" || !not_back(last).empty()) continue;
     print(result_line(last) + rollout_remarks(last));
     return std::nullopt;
   } while (!interrupts.wait(250));
+  if (is_taken_back(last))
+    return Error{Errc::wrong_state, "interrupted; not back yet: " + listed(not_back(last)), ""};
   return Error{Errc::wrong_state, "interrupted; the rollout continues",
                "`hearsay rollout abort " + prefix + "` takes it back"};
 }
@@ -121,7 +126,7 @@ Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vec
   }
   if (!wait.prefixes.empty()) return wait;
   return fail(Errc::not_found, "no member applies " + keys[0] + " in stages, so nothing was written",
-              "run the syncs with --stages, or use --wait all");
+              "`hearsay rollout status` lists the prefixes that have syncs with --stages");
 }
 
 int RolloutWait::follow(const ApiClient& client, std::string_view command, bool json, Terminal& terminal) const {

@@ -59,6 +59,11 @@ class StagedSync {
     for (const auto& [name, value] : version->values) values[name] = value_of(value);
     const auto files = source_.prepare(std::move(values));
     if (!files) return Failure(files.error());
+    if (files->empty() && !task->trial) {  // a directory is never emptied
+      go_back_alone();
+      if (on_trial_)
+        return fail(Errc::not_found, "the last good version has no file for this member, so it cannot go back");
+    }
     if (!saved_) sync_.complain(describe(saved_.error()));
     if (task->trial) sync_.complain("it is this member's turn to try version " + task->version);
     if (!task->trial && !tried_.empty() && tried_ != task->version)
@@ -68,7 +73,7 @@ class StagedSync {
     step_.done = task->id;
     step_.fault = sync_.fault();
     on_trial_ = task->trial ? std::optional(*files) : std::nullopt;
-    if (!task->trial) good_ = *files;
+    if (!task->trial && !files->empty()) good_ = *files;
     return true;
   }
 

@@ -182,7 +182,7 @@ class Judge {
     }
     out_.stage = out_.stages;
     verdict_.due = Verdict::Due::good;
-    return say(State::running, "all have passed; a member that may write the prefix records that");
+    return say(State::running, "all have passed, and the result is being recorded");
   }
 
   const Facts& facts_;

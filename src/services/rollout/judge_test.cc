@@ -124,6 +124,16 @@ TEST_F(RolloutJudge, a_good_version_is_applied_once) {
   EXPECT_EQ(step.done, trial);
 }
 
+TEST_F(RolloutJudge, a_member_has_no_version_while_it_changes_or_if_that_fails) {
+  Session session("a", step);
+  while (run(session, 1) != "new") continue;
+  EXPECT_EQ(session.report().has, "");
+  step.fault = "no reload";
+  run(session, 3);
+  EXPECT_EQ(session.report().has, "");
+  EXPECT_EQ(session.report().note, "going back has failed, too; no reload");
+}
+
 TEST_F(RolloutJudge, a_restart_during_a_trial_is_a_failure_until_it_is_resumed) {
   Session before("a", step);
   EXPECT_EQ(run(before, 5), "new");

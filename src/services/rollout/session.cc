@@ -29,6 +29,10 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   report_.is_stopped = false;
   const bool is_done = !task_.id.empty() && step.done == task_.id;
   if (is_done) report_.has = step.fault.empty() ? task_.version : "";
+  constexpr const char* kNotBack = "going back has failed, too; ";
+  if (is_done && !task_.is_trial && !step.fault.empty() && report_.phase == Phase::failed &&
+      !report_.note.starts_with(kNotBack))
+    fail(kNotBack + report_.note);
   if (is_trying(report_.phase)) watch(now, step, is_alone);
   if (report_.phase == Phase::failed || verdict.is_taken_back() || verdict.is_for_all) passed_.clear();
 
@@ -67,9 +71,8 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
       report_.note = verdict.rollout.reason;
   }
   deadline_ = later(now, is_busy ? step.task_max : kStepMax);
-  Report memory = report_;
-  if (is_busy) memory.has.clear();
-  task_.memory = encode(memory);
+  if (is_busy) report_.has.clear();
+  task_.memory = encode(report_);
   return task_;
 }
 
