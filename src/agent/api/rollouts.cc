@@ -1,9 +1,11 @@
 // /v1/rollouts: versions that members apply in stages.
-#include "hearsay/rollouts.h"
+#include <algorithm>
+
 #include "agent/api/all.h"
 #include "agent/api/views.h"
 #include "agent/text.h"
 #include "api/bytes.h"
+#include "hearsay/rollouts.h"
 
 namespace hearsay::agent {
 namespace {

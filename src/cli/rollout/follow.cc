@@ -1,5 +1,8 @@
 #include "cli/rollout/follow.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "agent/text.h"
 #include "base/ascii.h"
 #include "cli/console/interrupts.h"

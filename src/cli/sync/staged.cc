@@ -1,8 +1,10 @@
 #include "cli/sync/staged.h"
 
+#include <utility>
+
 #include "agent/handlers/orphans.h"
 #include "agent/text.h"
-#include "api/bytes.h"
+#include "cli/kv/copy.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/rollouts.h"
 #include "runtime/disk/file.h"

@@ -1,5 +1,7 @@
 #include "services/rollout/ledger.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
 #include "hearsay/kv_signed.h"
 #include "services/kv/questions.h"

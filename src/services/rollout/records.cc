@@ -1,5 +1,6 @@
 #include "services/rollout/records.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 

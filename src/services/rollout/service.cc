@@ -1,5 +1,7 @@
 #include "services/rollout/service.h"
 
+#include <algorithm>
+
 #include "base/utf8.h"
 #include "hearsay/state.h"
 #include "services/kv/questions.h"

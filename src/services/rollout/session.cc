@@ -1,5 +1,8 @@
 #include "services/rollout/session.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/duration_text.h"
 #include "services/rollout/stages.h"
 

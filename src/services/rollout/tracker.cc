@@ -1,6 +1,7 @@
 #include "services/rollout/tracker.h"
 
 #include <bit>
+#include <utility>
 
 #include "hearsay/state.h"
 #include "membership/trust/permissions.h"

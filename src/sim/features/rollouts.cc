@@ -1,4 +1,5 @@
 // All members apply a key in stages, as `kv sync --stages` does. Checks the promises of docs/rollouts.md.
+#include <algorithm>
 #include <map>
 #include <set>
 

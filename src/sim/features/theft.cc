@@ -1,6 +1,7 @@
 // A thief has a key with a limited role, and reads all datagrams. It lies with that key until long after an owner
 // has revoked it. Checks "With identities" of SECURITY.md. The other features find the harm that its lies do to
 // them.
+#include <algorithm>
 #include <map>
 #include <set>
 
