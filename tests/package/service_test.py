@@ -108,7 +108,7 @@ def test_three_machines_form_a_closed_cluster_with_the_commands_that_the_package
     others = [network_cluster.hearsay(name, "--data-dir", network_cluster.directory / f"{name}-data", encrypt=KEY).start()
               for name in ("n2", "n3")]
     for other in others:
-        other.ask(*debian.out(f"hearsay invite --name {other.name} --role full").split()[1:])
+        other.ask(*debian.out(f"hearsay invite --name {other.name} --role full 2>/dev/null").split()[1:])
     debian.sh("systemctl restart hearsay")
     all_see(others, "alive")
     assert "2 of 2 members" in debian.out("hearsay revoke n3 --wait all")
