@@ -79,7 +79,7 @@ TEST(FileBasis, a_sample_of_the_chunks_finds_bytes_that_have_moved_across_pieces
 TEST(FileBasis, parts_are_found_in_any_order) {
   const Bytes old = file_of_noise(std::size_t{2} * kPieceBytes, 6);
   Bytes file = old;
-  std::ranges::rotate(file, file.begin() + 700'001);
+  std::rotate(file.begin(), file.begin() + 700'001, file.end());
   EXPECT_LE(bytes_to_fetch(basis_in(old), file), kChunkBytesMax);
 }
 
