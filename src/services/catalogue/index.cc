@@ -1,6 +1,7 @@
 #include "services/catalogue/index.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "services/catalogue/codec.h"
 
@@ -8,6 +9,8 @@ namespace hearsay::catalogue {
 namespace {
 
 constexpr std::size_t kToldMax = 64;
+// The key in an instance's meta data (docs/services.md).
+constexpr const char* kEpochMeta = "hearsay-epoch";
 
 bool serves(Health member, Health instance) { return std::max(member, instance) != Health::critical; }
 
@@ -135,10 +138,28 @@ FoundInstance Index::found(const std::string& member, const MemberEntry& entry, 
 
 template <class F>
 void Index::each_of(const Service& service, F f) const {
-  for (const auto& [member, id] : service.instances) {
-    const MemberEntry& entry = members_.find(member)->second;
-    if (entry.standing.listed) f(member, entry, entry.instances.find(id)->second);
-  }
+  const auto each_listed = [&](auto visit) {
+    for (const auto& [member, id] : service.instances) {
+      const MemberEntry& entry = members_.find(member)->second;
+      if (entry.standing.listed) visit(member, entry, entry.instances.find(id)->second);
+    }
+  };
+  // The epoch's digits, the epoch, and the health. Among equals, the first member counts.
+  using Rank = std::tuple<std::size_t, std::string_view, bool, bool>;
+  std::map<std::string_view, std::pair<Rank, const Held*>> best;  // by id
+  each_listed([&](const std::string&, const MemberEntry& entry, const Held& held) {
+    const auto epoch = held.instance.meta.find(kEpochMeta);
+    if (epoch == held.instance.meta.end()) return;
+    const Health health = std::max(entry.standing.health(), held.instance.health);
+    const Rank rank{epoch->second.size(), epoch->second, health != Health::critical, health == Health::passing};
+    auto& so_far = best[held.instance.id];
+    if (so_far.second == nullptr || so_far.first < rank) so_far = {rank, &held};
+  });
+  each_listed([&](const std::string& member, const MemberEntry& entry, const Held& held) {
+    const auto winner = best.find(held.instance.id);
+    if (winner == best.end() || winner->second.second == &held || !held.instance.meta.contains(kEpochMeta))
+      f(member, entry, held);
+  });
 }
 
 std::string Index::name_of(const std::string& key, const Service& service) const {

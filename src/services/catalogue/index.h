@@ -109,7 +109,8 @@ class Index {
   // The service has changed. `listed`: the list of services may have changed, too.
   void touch(WallTime now, const std::string& service, bool listed);
   static FoundInstance found(const std::string& member, const MemberEntry& entry, const Held& held);
-  // Calls the function for each instance that is not hidden by the leave of its member.
+  // Calls the function for each instance that is not hidden by the leave of its member, or by another
+  // member's instance with the same id and an epoch.
   template <class F>
   void each_of(const Service& service, F f) const;
 

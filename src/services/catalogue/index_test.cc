@@ -39,6 +39,29 @@ struct CatalogueIndex : testing::Test {
   Index index;
 };
 
+TEST_F(CatalogueIndex, of_instances_with_one_id_and_epochs_only_the_newest_and_healthiest_counts) {
+  const auto report = [&](const std::string& member, const std::string& epoch, Health health) {
+    ServiceInstance primary = instance("db", "primary", health);
+    primary.meta["hearsay-epoch"] = epoch;
+    index.put(kNow, member, primary);
+  };
+  const auto listed = [&] {
+    std::string text;
+    for (const FoundInstance& one : index.view("db")->instances) text += one.member + "/" + one.id + " ";
+    return text;
+  };
+  report("n2", "9", Health::passing);
+  report("n1", "9", Health::passing);
+  EXPECT_EQ(listed(), "n1/primary n2/db ");
+  index.set_standing(kNow, "n1", at("10.0.0.1", Health::critical));
+  EXPECT_EQ(listed(), "n2/db n2/primary ");
+  report("n1", "10", Health::critical);
+  EXPECT_EQ(listed(), "n1/primary n2/db ");
+  EXPECT_EQ(index.summary("db").passing, 1U);
+  index.put(kNow, "n2", instance("db", "primary"));
+  EXPECT_EQ(listed(), "n1/primary n2/db n2/primary ");
+}
+
 TEST_F(CatalogueIndex, a_service_changes_alone) {
   const std::uint64_t web = version_of("web");
   const std::uint64_t db = version_of("db");
