@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/leader/notes.h"
 #include "cli/options.h"
+#include "hearsay/leader.h"
 #include "http/json.h"
 #include "http/message.h"
 
@@ -133,6 +134,19 @@ int report_no_leader(Terminal& terminal, const LeaderOptions& options, const Out
   return known ? kUnmet : status;
 }
 
+// Programs that keep a status, such as the failover of Redis, announce a leader on several members. If the one that
+// reports it has just failed, the report of the next one is on its way.
+Outcome<api::Leader> read_leader(const ApiClient& client, const std::string& name) {
+  constexpr int kRetries = 20;
+  for (int retries = 0;; ++retries) {
+    auto answer = client.call(api::kGetLeader, {name});
+    const bool may_continue = answer && !answer->leads && answer->latest.state != name_of(Leader::State::resigned);
+    if (!may_continue || retries == kRetries || (retries == 0 && read_leader_status(client, name).empty()))
+      return answer;
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+}
+
 int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& terminal) {
   if (options.history) return print_history(client, options, terminal);
   if (options.name.empty()) {
@@ -147,7 +161,7 @@ int run_leader(const ApiClient& client, const LeaderOptions& options, Terminal& 
                        "write for example --timeout 30s");
   const auto end = steady_clock::now() + *timeout;
   for (bool was_refused = false;;) {
-    const auto answer = client.call(api::kGetLeader, {options.name});
+    const auto answer = read_leader(client, options.name);
     if (!answer && answer.error().code == Errc::refused && !std::exchange(was_refused, true) &&
         (options.wait || !options.other_than.empty()))
       terminal.err("waiting: " + printable(answer.error().cause) + "\n");
