@@ -6,6 +6,7 @@ from support.answers import checked_answers
 from support.cluster import Cluster
 from support.disks import small_disk_for
 from support.namespaces import NetworkCluster
+from support.redis_group import Group
 from support.sites import SitesCluster
 
 
@@ -55,3 +56,14 @@ def network_cluster(tmp_path, request):
 def sites(tmp_path, request):
     """Three data centres."""
     yield from torn_down(SitesCluster(tmp_path), request)
+
+
+@pytest.fixture
+def make_group(network_cluster, request):
+    """Redis servers under the failover program."""
+    groups = []
+    yield lambda **options: groups.append(Group(network_cluster, **options)) or groups[-1]
+    for group in groups:
+        group.close()
+        if getattr(request.node, "call_failed", True):
+            group.dump_logs()

@@ -6,40 +6,29 @@ has all confirmed writes. That server is promoted. This is safe at any moment: a
 
 Each round begins with what the servers say. So a successor needs nothing from a coordinator that stopped halfway.
 """
-import sys
 import time
-from collections.abc import Callable, Iterable
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, replace
+from collections.abc import Iterable
+from dataclasses import replace
 
+from connections import Connections
+from liveness import Liveness
 from local_agent import Agent
-from redis_server import Login, Mark, Refusal, Server, View, cure_for, is_wrong_password
+from messages import log, option
+from redis_server import Mark, Server, View, advice_for, is_wrong_password
+from settings import Group
 
 EPOCHS_PER_TERM = 1000  # the coordinator of term 7 gives out the epochs 7000 to 7999
-WITNESS_SECONDS = 2  # a primary lives if a replica has heard of it within this time
 READY_SECONDS = 3  # a replica that has not heard of its primary for longer is not ready
 CANNOT_SAVE = ("cannot save, so it takes no writes as a primary; repair its disk, or continue without it: "
                "CONFIG SET stop-writes-on-bgsave-error no appendonly no")
+BLIND_SECONDS = 6  # by then, programs that reach no server have stopped naming the primary
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
 
 
-@dataclass(frozen=True)
-class Group:
-    name: str
-    members: list[str]
-    port: int
-    login: Login
-    wait: int
-    patience: float
-
-
-def log(text: str) -> None:
-    print(text, file=sys.stderr, flush=True)
-
-
-def best_of(views: Iterable[View]) -> View:
-    """The newest data wins. Among equals one that can save, then the priority decides, and then the last primary stays."""
-    return max(views, key=lambda view: (view.position, view.can_save, view.priority > 0, -view.priority, view.name == view.mark.primary))
+def best_of(views: Iterable[View], here: str = "") -> View:
+    """The newest data wins. Among equals: one that can save, the priority, the last primary, and one that is not `here`."""
+    return max(views, key=lambda view: (view.position, view.can_save, view.priority > 0, -view.priority,
+                                        view.name == view.mark.primary, view.name != here))
 
 
 def best_of_restarted(views: list[View]) -> View | None:
@@ -57,10 +46,8 @@ class Coordinator:
     def __init__(self, group: Group, agent: Agent, term: int):
         self.group, self.agent, self.term = group, agent, term
         self.next_epoch = term * EPOCHS_PER_TERM
-        self.threads = ThreadPoolExecutor(len(group.members))
-        self.servers: dict[str, Server] = {}  # fenced connections
-        self.errors: dict[str, OSError] = {}  # of the servers that did not answer last time
-        self.answered = dict.fromkeys(group.members, time.monotonic())
+        self.servers, self.liveness = Connections(group, agent, term), Liveness(group, agent)
+        self.reached = time.monotonic()  # when any server last answered
         self.primary: View | None = None  # that this coordinator has announced
         self.epoch = 0  # of that announcement
         self.announced = self.switched = -float("inf")
@@ -68,47 +55,21 @@ class Coordinator:
         self.asked_to_yield = ""  # the primary, after SENTINEL FAILOVER
 
     def close(self) -> None:
-        self.threads.shutdown()
-        for server in self.servers.values():
-            server.close()
-
-    # ---- the servers ----
-
-    def connect(self, name: str) -> Server:
-        server = self.servers[name] = Server(name, self.agent.ip_of(name), self.group.port, self.group.login)
-        server.log_in()
-        server.fence(self.term, lambda: self.agent.term() == self.term)
-        for fault in server.faults(self.group.wait):
-            log(f"{name}: {fault}")
-        return server
-
-    def ask(self, name: str, question: Callable[[Server], View]) -> View | None:
-        try:
-            view = question(self.servers.get(name) or self.connect(name))
-        except OSError as error:
-            self.errors[name] = error
-            if server := self.servers.pop(name, None):
-                server.close()
-            return None
-        self.errors.pop(name, None)
-        self.answered[name] = time.monotonic()
-        return replace(view, priority=0) if name == self.asked_to_yield else view
-
-    def ask_all(self, names: Iterable[str], question: Callable[[Server], View]) -> dict[str, View]:
-        # A server counts once, also if it has taken over the address of a member that is gone.
-        by_run = {view.run: view for view in self.threads.map(lambda name: self.ask(name, question), names) if view}
-        return {view.name: view for view in by_run.values()}
+        self.servers.close()
 
     def write_mark(self, name: str, mark: Mark) -> View | None:
-        return self.ask(name, lambda server: server.write_mark(mark))
+        return self.servers.ask(name, lambda server: server.write_mark(mark))
 
     # ---- a round ----
 
     def round(self) -> None:
         """Raises OSError if the agent fails."""
-        views = self.ask_all(self.group.members, Server.look)
+        views = self.servers.poll()
+        self.liveness.observe(views)
+        if views:
+            self.reached = time.monotonic()
         if strict := next((view for view in views.values() if view.wait > self.group.wait), None):
-            return self.give_up(f"{strict.name} has min-replicas-to-write {strict.wait}, and its --wait is {self.group.wait}; make them equal")
+            return self.give_up(f"{strict.name} has min-replicas-to-write {strict.wait}, and its {option('wait')} is {self.group.wait}; make them equal")
         own = views.get(self.primary.name) if self.primary else None
         if self.primary and own and own.run == self.primary.run and not own.follows and not own.mark.epoch:
             log(f"{own.name} has lost its mark, so it is written again; do not run FUNCTION FLUSH")
@@ -120,25 +81,30 @@ class Coordinator:
                              f"set first_epoch = \"{mark.epoch // EPOCHS_PER_TERM}\" in [[leader]]")
         if self.next_epoch >= (self.term + 1) * EPOCHS_PER_TERM:
             return self.agent.resign(self.term)
+        if not mark.epoch and (running := self.running_primary(views)):
+            return self.take_over(running, views)
         if reason := self.reason_to_replace(mark, views):
             return self.fail_over(views, reason)
-        if primary := views.get(mark.primary):
-            if not self.has_announced(primary):
-                self.begin_epoch(primary, f"{primary.name} stays the primary")
-            self.tend(primary, views)
-        else:
-            self.tell(f"{mark.primary} is the primary, and does not answer the coordinator{self.absent()}")
-        if self.primary and time.monotonic() > self.announced + 1:
-            self.announce(self.primary, is_new=False)
-            self.asked_to_yield = self.primary.name if self.agent.noted("switch") == str(self.epoch) else ""
-        if primary and primary.priority == 0:
+        if not (primary := views.get(mark.primary)):
+            return self.tell(f"{mark.primary} is the primary, and does not answer the coordinator{self.absent()}")
+        if not self.has_announced(primary):
+            self.begin_epoch(primary, f"{primary.name} stays the primary")
+        self.tend(primary, views)
+        if time.monotonic() > self.announced + 1:
+            self.announce(primary)
+            asked = self.agent.noted("switch")
+            self.asked_to_yield = primary.name if asked.isdecimal() and mark.epoch <= int(asked) <= self.epoch else ""
+            if primary.name == self.agent.member and self.agent.noted("relief") == str(self.term):
+                log("the primary is on this machine, so another program will coordinate")
+                return self.agent.resign(self.term)
+        if primary.priority == 0 or self.asked_to_yield:
             self.maybe_switch(primary, views)
 
     def has_announced(self, primary: View) -> bool:
         return self.primary is not None and (self.primary.run, self.primary.mark.epoch) == (primary.run, primary.mark.epoch)
 
     def followers(self, primary: View, views: dict[str, View]) -> list[View]:
-        return [view for view in views.values() if view.follows == (primary.ip, self.group.port)]
+        return [view for view in views.values() if view.follows == primary.address]
 
     def reason_to_replace(self, mark: Mark, views: dict[str, View]) -> str | None:
         name = mark.primary
@@ -152,28 +118,20 @@ class Coordinator:
             if primary.follows or primary.mark.epoch != mark.epoch:
                 return f"{name} is no primary any more"
             # With k followers, no coordinator can have detached N-k servers behind its back.
-            is_proven = self.has_announced(primary) or len(self.followers(primary, views)) >= self.group.wait
+            is_proven = self.has_announced(primary) or sum(view.copies(primary) for view in views.values()) >= self.group.wait
             return None if is_proven else f"{name} has too few replicas"
-        if any(view.mark.epoch == mark.epoch and view.heard_seconds_ago is not None and view.heard_seconds_ago <= WITNESS_SECONDS
-               for view in views.values()):
-            return None
-        error = self.errors.get(name)
-        if isinstance(error, ConnectionRefusedError):
-            return f"{name} refuses connections"
-        if isinstance(error, Refusal) and str(error).startswith("LOADING"):
-            return f"{name} has restarted"
-        if time.monotonic() > self.answered[name] + self.group.patience:
-            return f"{name} has not answered for {self.group.patience:g} s"
-        return f"the machine of {name} is gone" if self.agent.is_gone(name) else None
+        return self.liveness.failure(mark, views, self.servers.errors.get(name))
 
     def tend(self, primary: View, views: dict[str, View]) -> None:
         """Lets all others follow, and adds restarted ones to the mark: they are whole when that reaches them."""
         followers = self.followers(primary, views)
         strays = [name for name, view in views.items() if view is not primary and view not in followers]
-        self.ask_all(strays, lambda server: server.look(("REPLICAOF", primary.ip, self.group.port)))
+        # Those that follow it under another name change one by one, so that it keeps enough replicas to take writes.
+        renamed = [name for name in strays if views[name].copies(primary)]
+        self.servers.ask_all(set(strays) - set(renamed[1:]), lambda server: server.look(("REPLICAOF", *primary.address)))
         mark = replace(primary.mark, runs=primary.mark.runs | {view.name: view.run for view in followers})
         if mark != primary.mark and not self.write_mark(primary.name, mark):
-            return self.tell(f"{primary.name} is the primary, and takes no mark: {self.errors[primary.name]}")
+            return self.tell(f"{primary.name} is the primary, and takes no mark: {self.servers.errors[primary.name]}")
         ready = sorted(view.name for view in followers
                        if view.is_whole and view.heard_seconds_ago is not None and view.heard_seconds_ago <= READY_SECONDS)
         disks = "".join(f"; {name} {CANNOT_SAVE}" for name, view in sorted(views.items()) if not view.can_save)
@@ -192,7 +150,7 @@ class Coordinator:
     def choose(self, views: dict[str, View]) -> tuple[View | None, bool]:
         """The server to promote, if there is one, and whether that accepts a loss."""
         if self.are_whole_enough(views):
-            return best_of(views.values()), False
+            return best_of(views.values(), self.agent.member), False
         best = best_of_restarted(list(views.values())) if views else None
         if best and self.are_enough(views):
             return best, False
@@ -200,9 +158,12 @@ class Coordinator:
         return (views.get(named) if named else best) if epoch == str(self.next_epoch) else None, True
 
     def explain_wait(self, views: dict[str, View], reason: str) -> None:
-        if refused := next((error for error in self.errors.values() if is_wrong_password(error)), None):
-            return self.give_up(f"servers refuse its password; {cure_for(refused, self.group.port)}")
+        for name, error in self.servers.failures():
+            if is_wrong_password(error):
+                return self.give_up(f"servers refuse its password; {advice_for(error, self.group.members[name])}")
         if not views:
+            if time.monotonic() > self.reached + BLIND_SECONDS and (self.agent.announced() or {}).get("leads"):
+                return self.give_up(f"it reaches no server, but another program names a primary{self.absent()}")
             return self.tell(f"no primary: {reason}{self.absent()}")
         accept = f"accept a loss: hearsay kv put leaders/{self.group.name}/accept-loss {self.next_epoch}"
         others = "Choose one, and" if self.are_enough(views) else "Start the others, or"
@@ -213,21 +174,46 @@ class Coordinator:
         self.tell(f"no primary: {reason}, and too few servers are sure to have all confirmed writes "
                   f"({', '.join(whole) or 'none'}){self.absent()}. {others} {accept}")
 
+    def withdraw(self, views: dict[str, View]) -> None:
+        """Only when no server can be promoted, so that a failover leaves no gap between the old address and the new one."""
+        if views and not any(view.works_as_primary for view in views.values()):
+            self.agent.withdraw(below=self.next_epoch)
+
+    def running_primary(self, views: dict[str, View]) -> View | None:
+        """Of a group that Sentinel or a person has set up. A server that does not answer might have other data."""
+        primaries = [view for view in views.values() if not view.follows]
+        if len(views) < len(self.group.members) or len(primaries) != 1:
+            return None
+        primary, = primaries
+        # One that has just restarted may be empty, and its replicas may not have copied that yet.
+        is_copied = all(view is primary or not view.keys or (view.copies(primary) and (primary.keys or view.history == primary.history))
+                        for view in views.values())
+        return primary if is_copied else None
+
+    def take_over(self, running: View, views: dict[str, View]) -> None:
+        """No role changes, and no client notices."""
+        if primary := self.write_mark(running.name, Mark(self.next_epoch, running.name, {name: view.run for name, view in views.items()})):
+            return self.begin_epoch(primary, f"{primary.name} stays the primary of a running group, which is taken over")
+        self.next_epoch += 1  # it may have arrived all the same
+        self.tell(f"{running.name} is the primary, and takes no mark{self.absent()}")
+        time.sleep(1)
+
     def fail_over(self, views: dict[str, View], reason: str) -> None:
-        if self.primary:
-            self.primary = None
-            self.agent.withdraw(self.epoch)
+        self.primary = None
         best, is_forced = self.choose(views)
         if best:
-            views = self.ask_all(views, Server.detach)
+            views = {name: replace(view, priority=0) if name == self.asked_to_yield else view
+                     for name, view in self.servers.ask_all(views, Server.detach).items()}
             best, is_forced = self.choose(views)
         if not best:
-            return self.explain_wait(views, reason)
+            self.explain_wait(views, reason)
+            return self.withdraw(views)
         mark = Mark(self.next_epoch, best.name, {name: view.run for name, view in views.items()})
-        primary = self.ask(best.name, lambda server: server.promote(mark))
+        primary = self.servers.ask(best.name, lambda server: server.promote(mark))
         if not primary:
             self.next_epoch += 1  # it may have arrived all the same
-            self.tell(f"no primary: {best.name} was not promoted: {self.errors[best.name]}" + ("" if best.can_save else f"; it {CANNOT_SAVE}"))
+            self.tell(f"no primary: {best.name} was not promoted: {self.servers.errors[best.name]}" + ("" if best.can_save else f"; it {CANNOT_SAVE}"))
+            self.withdraw(views)
             return time.sleep(1)
         how = "a loss was accepted" if is_forced else "it has the newest data" if best.has_offset else "it should have the newest data"
         self.begin_epoch(primary, f"{best.name} is promoted, because {reason}; {how} among {', '.join(map(str, views.values()))}")
@@ -239,9 +225,9 @@ class Coordinator:
         if not willing or not self.are_enough(views) or time.monotonic() < self.switched + SWITCH_PAUSE_SECONDS:
             return
         self.switched = time.monotonic()
-        paused = self.ask(primary.name, lambda server: server.look(("CLIENT", "PAUSE", 2000, "WRITE")))
+        paused = self.servers.ask(primary.name, lambda server: server.look(("CLIENT", "PAUSE", 2000, "WRITE")))
         while paused and time.monotonic() < self.switched + 1:
-            if any(view.position >= paused.position for view in self.ask_all(willing, Server.look).values()):
+            if any(view.position >= paused.position for view in self.servers.ask_all(willing, Server.look).values()):
                 self.switched = -float("inf")
                 return self.fail_over(views, "a client has asked for it" if self.asked_to_yield else f"{primary.name} has replica-priority 0")
             time.sleep(0.01)
@@ -251,15 +237,15 @@ class Coordinator:
     def begin_epoch(self, primary: View, why: str) -> None:
         self.epoch, self.next_epoch = self.next_epoch, self.next_epoch + 1
         self.asked_to_yield = ""
-        self.announce(primary, is_new=True)
+        self.announce(primary)
         voters = ", ".join(self.agent.standing()["support"])
         line = f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {why}; decided by {self.agent.member} with the votes of {voters}"
         log(f"epoch {self.epoch}: {line}")
         self.note(f"history/{self.epoch}", line)
 
-    def announce(self, primary: View, is_new: bool) -> None:
+    def announce(self, primary: View) -> None:
         self.primary = None  # if the agent refuses, the next round takes a new epoch
-        self.agent.announce(self.epoch, primary.ip, self.group.port, is_new)
+        self.agent.announce(self.epoch, primary.address)
         self.primary, self.announced = primary, time.monotonic()
 
     def give_up(self, fault: str) -> None:
@@ -268,7 +254,7 @@ class Coordinator:
         self.agent.resign(self.term)
 
     def absent(self) -> str:
-        return "".join(f"; {name}: {error.strerror or error}" for name, error in sorted(self.errors.items()))
+        return "".join(f"; {name}: {error.strerror or error}" for name, error in self.servers.failures())
 
     def tell(self, status: str) -> None:
         if status != self.status:

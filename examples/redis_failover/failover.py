@@ -1,140 +1,172 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -B
 """Replaces the primary of a group of Redis or Valkey servers when it fails (docs/failover.md).
 
-Run it beside each voter's agent. The voters elect one of these programs, which then coordinates all servers:
+Run it beside each voter's agent. For each group, the voters elect one of these programs, which coordinates all its servers.
 
-  coordinator.py    decides who is the primary
-  redis_server.py   talks to a server
-  local_agent.py    talks to hearsay
-  sentinel_*.py     answer the clients of Sentinel
-  watchdog.py       gives the lease back if this program hangs
+  settings.py, from_sentinel.py, check.py     the configuration
+  coordinator.py, liveness.py, connections.py the elected program decides who is the primary
+  group_view.py, supporter.py                 every program watches the primary, and names it
+  sentinel_*.py                               answer the clients of Sentinel
+  redis_server.py, local_agent.py             talk to a server, and to hearsay
+  watchdog.py, processes.py                   give the lease back if this program hangs
 """
 import argparse
-import codecs
-import ssl
 import sys
 import time
-from contextlib import closing
 from pathlib import Path
+from threading import Thread
 
-from coordinator import CANNOT_SAVE, Coordinator, Group, log
+import messages
+from check import check_election, check_group
+from coordinator import Coordinator
+from from_sentinel import convert, toml_table
+from group_view import GroupView
 from local_agent import Agent
-from redis_server import ALLOW_COMMANDS, Login, Server, cure_for
+from messages import Complaint, log, name_thread, printable
+from processes import exit_if_a_thread_fails, notify_systemd
 from sentinel_port import start_sentinel_port
+from settings import GROUP_KEYS, AgentSettings, Group, Settings, make_group, make_sentinel, read_settings
+from supporter import Supporter
 from watchdog import Watchdog
 
+CONFIG = Path("/etc/hearsay/failover.toml")
 ROUND_SECONDS = 0.1
 
 
-def read_password(file: Path) -> str:
-    """Also as Windows saves it."""
-    data = file.read_bytes()
-    try:
-        return data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig").rstrip("\r\n")
-    except UnicodeDecodeError as error:
-        raise OSError(f"{file} is no text; save it as UTF-8") from error
-
-
-def make_tls(authority: str, certificate: str | None, key: str | None) -> ssl.SSLContext:
-    """As between Redis servers, the certificate must be of this authority, and may have any name."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    try:
-        context.load_verify_locations(authority)
-        if certificate:
-            context.load_cert_chain(certificate, key, password="")
-    except OSError as error:
-        raise OSError(f"cannot use {', '.join(filter(None, (authority, certificate, key)))} for TLS: {error}") from error
-    return context
-
-
-def check(group: Group, agent: Agent, watchdog_port: int) -> list[str]:
-    """What is wrong with the election and with the servers."""
-    agent.standing()
-    faults = []
-    if not agent.stands_on(watchdog_port):
-        faults.append(f'the [[leader]] {agent.election} needs address = "127.0.0.1:{watchdog_port}" (--watchdog-port) and stand = "while_listening"')
-    for name in group.members:
-        try:
-            with closing(Server(name, agent.ip_of(name), group.port, group.login)) as server:
-                server.log_in()
-                if missing := server.missing_commands():
-                    version = "; functions need version 7 or later" if "FCALL_RO" in missing else ""
-                    faults.append(f"{name}: it lacks {', '.join(missing)}; {ALLOW_COMMANDS}{version}")
-                    continue
-                if not server.look().can_save:
-                    faults.append(f"{name}: it {CANNOT_SAVE}")
-                faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]
-        except OSError as error:
-            faults.append(f"{name}: {error}; {cure_for(error, group.port)}")
-    return faults
-
-
-def serve(group: Group, agent: Agent, watchdog: Watchdog) -> None:
-    coordinator = None
-    complaint = ""
+def serve_group(group: Group, agent: Agent, watchdog: Watchdog, prefix: str) -> None:
+    name_thread(prefix)
+    coordinator, complaint, supporter = None, Complaint(), Supporter(GroupView(group, agent))
+    supporter.view.start(supporter.name_primary)
+    with complaint:
+        check_election(group, agent)
     while True:
         watchdog.feed()
-        try:
+        with complaint:
             term = agent.term()
             if coordinator and coordinator.term != term:
                 log(f"term {coordinator.term} is over")
                 coordinator.close()
                 coordinator = None
-                agent.withdraw_from_dns()
             if term and not coordinator:
                 log(f"this program coordinates in term {term}")
-                coordinator = Coordinator(group, agent, term)
+                coordinator, supporter.offer_after = Coordinator(group, agent, term), 0
             if coordinator:
                 coordinator.round()
             else:
-                agent.standing()  # complains if there is no such election
-            complaint = ""
-        except OSError as error:
-            if complaint != str(error):
-                log(complaint := str(error))
+                supporter.offer_relief()
         time.sleep(ROUND_SECONDS if coordinator else 3 * ROUND_SECONDS)
 
 
-def main() -> None:
-    words = argparse.ArgumentParser(description="Replaces the primary of a group of Redis or Valkey servers when it fails.")
-    words.add_argument("members", nargs="+", metavar="MEMBER", help="all members that run a server of the group")
-    words.add_argument("--wait", type=int, required=True, metavar="K", help="the servers' min-replicas-to-write, and the clients' WAIT")
-    words.add_argument("--name", default="redis", help="for `hearsay leader` and DNS; the election is NAME-failover (default: redis)")
-    words.add_argument("--port", type=int, default=6379, help="of the servers (default: 6379)")
-    words.add_argument("--password-file", type=Path, metavar="FILE", help="the servers' requirepass and masterauth")
-    words.add_argument("--user", default="", help="the ACL user whose password that is")
-    words.add_argument("--tls-ca-file", metavar="FILE", help="use TLS, and trust the servers that this authority has signed")
-    words.add_argument("--tls-cert-file", metavar="FILE", help="this program's certificate, for tls-auth-clients")
-    words.add_argument("--tls-key-file", metavar="FILE", help="its key, if that is in another file")
-    words.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="with a primary that hangs (default: 10)")
-    words.add_argument("--watchdog-port", type=int, default=26380, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
-    words.add_argument("--sentinel", metavar="IP:PORT", help="answer the clients of Sentinel here, such as 0.0.0.0:26379")
-    words.add_argument("--sentinel-password-file", type=Path, metavar="FILE", help="the password that those clients need")
-    words.add_argument("--check", action="store_true", help="only say what is wrong with the servers")
-    given = words.parse_args()
-    members = sorted(" ".join(given.members).replace(",", " ").split())
-    if twice := next((name for name in members if members.count(name) > 1), None):
-        words.error(f"{twice} is named twice; is another member missing?")
-    if not 0 <= given.wait < len(members):
-        words.error(f"{len(members)} servers cannot confirm a write {given.wait} times; choose --wait 0 to {len(members) - 1}")
-    for option, needed in (("sentinel_password_file", "sentinel"), ("tls_cert_file", "tls_ca_file"), ("tls_key_file", "tls_cert_file")):
-        if getattr(given, option) and not getattr(given, needed):
-            words.error(f"--{option} needs --{needed}".replace("_", "-"))
+def prefix_of(group: Group, settings: Settings) -> str:
+    return f"{group.name}: " if len(settings.groups) > 1 else ""
+
+
+def serve(settings: Settings) -> None:
+    exit_if_a_thread_fails()
+    if settings.sentinel:
+        start_sentinel_port(settings, settings.sentinel)
+    watchdogs = [Watchdog(group.watchdog_port) for group in settings.groups]
+    log(f"watching {', '.join(group.name for group in settings.groups)}")
+    for group, watchdog in zip(settings.groups, watchdogs):
+        Thread(target=serve_group, args=(group, Agent(settings.agent, group.name), watchdog, prefix_of(group, settings)), daemon=True).start()
+    while True:
+        if not any(watchdog.is_hungry for watchdog in watchdogs):
+            notify_systemd("READY=1\nWATCHDOG=1")
+        time.sleep(1)
+
+
+def check(settings: Settings) -> bool:
+    is_well = True
+    for group in settings.groups:
+        name_thread(prefix_of(group, settings))
+        faults = check_group(group, Agent(settings.agent, group.name))
+        for fault in faults:
+            log(fault)
+        if not faults:
+            print(f"{group.name}: the agent and the servers on {', '.join(group.members)} have all that a failover needs")
+        is_well = is_well and not faults
+    return is_well
+
+
+def print_elections(settings: Settings, voters: list[str]) -> None:
+    if len(voters) in (0, 2) or len(voters) > 9 or len(set(voters)) < len(voters):
+        raise ValueError("name three or five different members as voters, such as --print-elections n1,n2,n3")
+    for group in settings.groups:
+        print(toml_table("[[leader]]", {"name": Agent(settings.agent, group.name).election, "voters": voters,
+                                        "address": f"127.0.0.1:{group.watchdog_port}", "stand": "while_listening"}), end="")
+
+
+def make_parser() -> argparse.ArgumentParser:
+    words = argparse.ArgumentParser(description="Replaces the primary of a group of Redis or Valkey servers when it fails.",
+                                    usage="%(prog)s [--config FILE | MEMBER... --wait K [FLAG...]] [--check | --print-elections VOTERS]\n"
+                                          "       %(prog)s --from-sentinel FILE", epilog="Exit status: 0 done, 1 failed, 2 wrong usage.")
+    words.add_argument("--config", type=Path, metavar="FILE", help=f"the configuration (default: {CONFIG})")
+    job = words.add_mutually_exclusive_group()
+    job.add_argument("--check", action="store_true", help="only say what is wrong with the agent and the servers")
+    job.add_argument("--print-elections", nargs="+", metavar="VOTERS", help="print what the agent's configuration needs, for voters such as n1,n2,n3")
+    job.add_argument("--from-sentinel", type=Path, metavar="FILE", help="print the configuration that corresponds to this sentinel.conf")
+    one = words.add_argument_group("one group, without a configuration file")
+    one.add_argument("members", nargs="*", metavar="MEMBER", help="all members that run a server of the group")
+    one.add_argument("--wait", type=int, metavar="K", help="the servers' min-replicas-to-write, and the clients' WAIT")
+    one.add_argument("--name", help="for `hearsay leader` and DNS; the election is NAME-failover (default: redis)")
+    one.add_argument("--port", type=int, help="of the servers (default: 6379)")
+    one.add_argument("--password-file", metavar="FILE", help="the servers' requirepass and masterauth")
+    one.add_argument("--user", help="the ACL user whose password that is")
+    one.add_argument("--tls-ca-file", metavar="FILE", help="use TLS, and trust the servers that this authority has signed")
+    one.add_argument("--tls-cert-file", metavar="FILE", help="this program's certificate, for tls-auth-clients")
+    one.add_argument("--tls-key-file", metavar="FILE", help="its key, if that is in another file")
+    one.add_argument("--silence", type=float, metavar="SECONDS", help="after which the primary's machine counts as lost (default: when its member fails)")
+    one.add_argument("--patience", type=float, metavar="SECONDS", help="with a primary that hangs (default: 10)")
+    one.add_argument("--watchdog-port", type=int, metavar="PORT", help="in the address of [[leader]] (default: 26380)")
+    one.add_argument("--sentinel", metavar="IP:PORT", help="answer the clients of Sentinel here, such as 0.0.0.0:26379")
+    one.add_argument("--sentinel-password-file", metavar="FILE", help="the password that those clients need")
+    return words
+
+
+def split_names(words: list[str]) -> list[str]:
+    return " ".join(words).replace(",", " ").split()
+
+
+def settings_from_flags(words: argparse.ArgumentParser, given: argparse.Namespace) -> Settings | None:
+    """None: no flag describes a group."""
+    group = {key: value for key, value in vars(given).items() if key in GROUP_KEYS and value not in (None, [])}
+    if given.sentinel_password_file is not None and given.sentinel is None:
+        words.error("--sentinel-password-file needs --sentinel")
+    if sum(map(bool, (group or given.sentinel is not None, given.config, given.from_sentinel))) > 1:
+        words.error("give only one of these: --config, --from-sentinel, or the flags of a group")
+    if not group and given.sentinel is None:
+        return None
+    password = {} if given.sentinel_password_file is None else {"password_file": given.sentinel_password_file}
     try:
-        sentinel_password = read_password(given.sentinel_password_file) if given.sentinel_password_file else ""
-        if given.sentinel_password_file and not sentinel_password:
-            raise OSError(f"{given.sentinel_password_file} is empty")
-        password = read_password(given.password_file) if given.password_file else ""
-        tls = None if given.tls_ca_file is None else make_tls(given.tls_ca_file, given.tls_cert_file, given.tls_key_file)
-        group, agent = Group(given.name, members, given.port, Login(password, given.user, tls), given.wait, given.patience), Agent(given.name)
-        if given.check:
-            sys.exit("\n".join(check(group, agent, given.watchdog_port)) or 0)
-        if given.sentinel is not None:
-            start_sentinel_port(given.sentinel, sentinel_password, group)
-        serve(group, agent, Watchdog(given.watchdog_port))
-    except OSError as error:
-        sys.exit(str(error))
+        return Settings(AgentSettings(), [make_group(group | {"members": split_names(given.members)})],
+                        None if given.sentinel is None else make_sentinel({"listen": [given.sentinel]} | password))
+    except ValueError as error:
+        words.error(printable(str(error)))
+
+
+def main() -> None:
+    words = make_parser()
+    given = words.parse_args()
+    try:
+        settings = settings_from_flags(words, given)
+        messages.names_keys = not settings
+        if given.from_sentinel:
+            text, notes = convert(given.from_sentinel, Agent(AgentSettings(), ""))
+            print(text, end="", flush=True)
+            for note in notes:
+                log(note)
+            return
+        if not settings and not given.config and not CONFIG.exists():
+            words.error(f"there is no {CONFIG}; write it, or name the members and --wait")
+        settings = settings or read_settings(given.config or CONFIG)
+        if given.print_elections:
+            print_elections(settings, split_names(given.print_elections))
+        elif given.check:
+            sys.exit(0 if check(settings) else 1)
+        else:
+            serve(settings)
+    except (OSError, ValueError) as error:
+        sys.exit(printable(str(error)))
     except KeyboardInterrupt:
         sys.exit(130)
 

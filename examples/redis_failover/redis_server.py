@@ -12,14 +12,19 @@ import json
 import re
 import socket
 import ssl
+import time
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from messages import option
+
 ANSWER_SECONDS = 1.0
 NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica
+Address = tuple[str, int]
 Command = tuple[str | int, ...]
-NO_LIMITS = ("min-replicas-to-write", "0", "maxmemory", "0", "stop-writes-on-bgsave-error", "no")
+# By the error with which a server refuses a write: the setting that causes it, and the value that would not.
+LIMITS = {"NOREPLICAS": ("min-replicas-to-write", "0"), "OOM": ("maxmemory", "0"), "MISCONF": ("stop-writes-on-bgsave-error", "no")}
 BARRIER = ("PUBLISH", "hearsay:mark", "")
 ALLOW_COMMANDS = "remove rename-command for that, or allow it in the ACL"
 # All that a failover needs, each with arguments.
@@ -40,15 +45,16 @@ def is_missing_command(error: OSError) -> bool:
     return isinstance(error, Refusal) and str(error).lower().startswith(("err unknown", "noperm"))
 
 
-def cure_for(error: OSError, port: int) -> str:
+def advice_for(error: OSError, port: int) -> str:
     if isinstance(error, ssl.SSLError):
-        return "--tls-ca-file must have signed its certificate, and with tls-auth-clients it wants --tls-cert-file"
+        return f"{option('tls_ca_file')} must have signed its certificate, and with tls-auth-clients it wants {option('tls_cert_file')}"
     if is_missing_command(error):
         return ALLOW_COMMANDS
     if is_wrong_password(error):
-        return "give --password-file a file with the servers' requirepass alone, without quotes or spaces around it, or with the password of --user"
+        return (f"give {option('password_file')} a file with the servers' requirepass alone, without quotes or spaces around it, "
+                f"or with the password of {option('user')}")
     if isinstance(error, (ConnectionResetError, BrokenPipeError)) or str(error).startswith("DENIED"):
-        return "it may be in protected mode: give it a password, or set protected-mode no; or it wants TLS (--tls-ca-file)"
+        return f"it may be in protected mode: give it a password, or set protected-mode no; or it wants TLS ({option('tls_ca_file')})"
     return f"it needs a server of version 7 or later on port {port} of its member's address (bind)"
 
 
@@ -70,16 +76,28 @@ class Mark:
 class View:
     """What a server has said of itself."""
     name: str
-    ip: str
+    address: Address
     run: str
     mark: Mark
     offset: int
     keys: int
     priority: int
-    follows: tuple[str, int] | None  # None: it is a primary
+    follows: Address | None  # None: it is a primary
     heard_seconds_ago: int | None  # from its primary; None: it has no link
     can_save: bool  # otherwise it refuses writes as a primary
     wait: int  # its min-replicas-to-write
+    replicas: int  # that are connected
+    good_replicas: int  # that count for min-replicas-to-write
+    history: str  # the replication ID, which a primary shares with its replicas
+    seen: float = field(default_factory=time.monotonic)
+
+    @property
+    def works_as_primary(self) -> bool:
+        return not self.follows and self.is_whole and self.mark.primary == self.name and self.good_replicas >= self.wait
+
+    def copies(self, primary: "View") -> bool:
+        """Also if it knows the primary by a host name or by another address."""
+        return self.follows == primary.address or (self.heard_seconds_ago is not None and self.history == primary.history)
 
     @property
     def is_whole(self) -> bool:
@@ -104,7 +122,7 @@ class Server:
     """A connection to a server. All methods raise OSError; after that it must be closed."""
 
     def __init__(self, name: str, ip: str, port: int, login: Login):
-        self.name, self.ip, self.login = name, ip, login
+        self.name, self.address, self.login = name, (ip, port), login
         self.socket = socket.create_connection((ip, port), ANSWER_SECONDS)
         if login.tls:
             self.socket = login.tls.wrap_socket(self.socket)
@@ -119,6 +137,8 @@ class Server:
         if not line.endswith(b"\r\n"):
             raise ConnectionResetError("it has closed the connection")
         kind, text = line[:1], line[1:-2].decode(errors="replace")
+        if kind not in b"+-" and not (kind in b"*$:" and re.fullmatch(r"-?\d{1,19}", text)):
+            raise OSError("its answer is not that of a Redis server")
         if kind == b"*":
             return [self.read() for _ in range(int(text))]
         if kind == b"$":
@@ -178,10 +198,15 @@ class Server:
         if self.setting("masteruser") == self.login.user and self.setting("masterauth") != self.login.password:
             found.append("masterauth is not the password, so it cannot follow a primary; set it like requirepass")
         if (has := self.setting("min-replicas-to-write")) != str(wait):
-            found.append(f"min-replicas-to-write is {has}, and --wait is {wait}; make them equal")
+            found.append(f"min-replicas-to-write is {has}, and {option('wait')} is {wait}; make them equal")
         if self.setting("repl-ping-replica-period") != "1":
             found.append("replicas hear too seldom of an idle primary; set repl-ping-replica-period 1")
+        if self.setting("replica-read-only") != "yes":
+            found.append("it takes writes as a replica, and those are lost; set replica-read-only yes")
         return found
+
+    def has_sentinels(self) -> bool:
+        return " name=sentinel-" in self.call(("CLIENT", "LIST", "TYPE", "pubsub"))[0]
 
     def look(self, *first: Command) -> View:
         """After these commands."""
@@ -189,11 +214,12 @@ class Server:
             *first, ("INFO", "server", "persistence", "replication", "keyspace"), ("FCALL_RO", "hearsay_mark", 0),
             ("CONFIG", "GET", "replica-priority"), ("CONFIG", "GET", "min-replicas-to-write"), harmless="Function not found")
         info = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
-        view = View(self.name, self.ip, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
+        view = View(self.name, self.address, info["run_id"], Mark(**json.loads(mark)) if mark else Mark(),
                     int(info["master_repl_offset"]), sum(map(int, re.findall(r":keys=(\d+)", text))), int(priority[1]),
                     (info["master_host"], int(info["master_port"])) if "master_host" in info else None,
                     int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None,
-                    info["rdb_last_bgsave_status"] == info["aof_last_write_status"] == "ok", int(wait[1]))
+                    info["rdb_last_bgsave_status"] == info["aof_last_write_status"] == "ok", int(wait[1]),
+                    int(info["connected_slaves"]), int(info.get("min_slaves_good_slaves", wait[1])), info["master_replid"])
         # Redis 8 makes up an offset from the size of its append-only file. It is true only after a synchronisation.
         is_made_up = not view.is_whole and info["aof_enabled"] == "1" and info["repl_backlog_active"] == "0"
         return replace(view, offset=0) if is_made_up else view
@@ -203,17 +229,27 @@ class Server:
         return self.look(("REPLICAOF", *NOBODY), ("CLIENT", "KILL", "TYPE", "normal"), ("CLIENT", "KILL", "TYPE", "pubsub"),
                          ("CLIENT", "UNPAUSE"))
 
-    def write_mark(self, mark: Mark, *first: Command) -> View:
-        """Works without replicas, with a full memory and after a failed snapshot, where other writes are refused.
+    def write_mark(self, mark: Mark, *first: Command, lifted: tuple[str, ...] = ()) -> View:
+        """Also works with a full memory and after a failed snapshot, where other writes are refused.
 
-        For that, the server lifts these limits and restores them within one packet, which it runs without interruption.
-        Only CLIENT PAUSE could stop it halfway. That stops PUBLISH, too, so the packet waits before anything has changed.
+        Only then, the server lifts that limit and restores it within one packet, which it runs without interruption, whatever
+        becomes of this program. CLIENT PAUSE could stop it halfway. That stops PUBLISH, too, before anything has changed.
         """
         code = ("#!lua name=hearsay\nredis.register_function{function_name='hearsay_mark', flags={'no-writes', 'allow-stale'}, "
                 f"callback=function() return {json.dumps(json.dumps(asdict(mark)))} end}}")
-        before, = self.call(("CONFIG", "GET", *NO_LIMITS[::2]))
-        self.call(BARRIER, ("CONFIG", "SET", *NO_LIMITS), *first, ("FUNCTION", "LOAD", "REPLACE", code), ("CONFIG", "SET", *before))
+        commands: list[Command] = [*first, ("FUNCTION", "LOAD", "REPLACE", code)]
+        if limits := [word for error in lifted for word in LIMITS[error]]:
+            _, before = self.call(BARRIER, ("CONFIG", "GET", *limits[::2]))
+            commands = [("CONFIG", "SET", *limits), *commands, ("CONFIG", "SET", *before)]
+        try:
+            self.call(BARRIER, *commands)
+        except Refusal as refusal:
+            error = str(refusal).partition(" ")[0]
+            if error not in LIMITS or error in lifted:
+                raise
+            return self.write_mark(mark, *first, lifted=(*lifted, error))
         return self.look()
 
     def promote(self, mark: Mark) -> View:
-        return self.write_mark(mark, ("REPLICAOF", "NO", "ONE"))
+        """No replica may follow before the mark is there, so min-replicas-to-write would refuse it."""
+        return self.write_mark(mark, ("REPLICAOF", "NO", "ONE"), lifted=("NOREPLICAS",))

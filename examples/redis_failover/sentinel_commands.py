@@ -1,14 +1,20 @@
 """The commands that Sentinel's clients send, and their answers in RESP 2 and 3."""
 import asyncio
 import hmac
+import time
 from fnmatch import fnmatchcase
 
+from local_agent import SWITCH_SECONDS
+from messages import printable
 from redis_server import Refusal
-from sentinel_view import GroupView
+from sentinel_view import SentinelView
+from settings import SentinelSettings
 
 VERSION = "7.0.0"  # of the Sentinel whose answers these are
 SWITCH = "+switch-master"
 SUBSCRIPTIONS_MAX = 64
+CHANNEL_LETTERS_MAX = 100
+HANDOVER_SECONDS = 3  # from one coordinator to the next
 SUBSCRIBING = ("subscribe", "unsubscribe", "psubscribe", "punsubscribe")
 OK = b"+OK\r\n"
 
@@ -18,7 +24,7 @@ def encode(value: object, protocol: int) -> bytes:
     if isinstance(value, bytes):
         return value
     if isinstance(value, OSError):
-        text = "".join(letter if letter.isprintable() else " " for letter in str(value))
+        text = printable(str(value))
         return f"-{'' if isinstance(value, Refusal) else 'ERR '}{text}\r\n".encode()
     if value is None:
         return b"_\r\n" if protocol == 3 else b"*-1\r\n"
@@ -41,19 +47,20 @@ def as_texts(fields: dict[str, object]) -> dict[str, str]:
 class Session:
     """One client. Its methods raise OSError for an answer that is an error."""
 
-    def __init__(self, view: GroupView, password: str, number: int):
-        self.view, self.password, self.number = view, password, number
+    def __init__(self, views: dict[str, SentinelView], settings: SentinelSettings, port: int, number: int):
+        self.views, self.user, self.password, self.port, self.number = views, settings.user, settings.password, port, number
         self.protocol = 2
-        self.is_allowed = not password
+        self.is_allowed = not self.password
         self.channels: set[str] = set()
         self.patterns: set[str] = set()
+        self.matching: list[str] = []  # the patterns that match a switch
 
     @property
     def subscriptions(self) -> int:
         return len(self.channels) + len(self.patterns)
 
     def messages(self, text: str) -> bytes:
-        found: list[tuple[str, ...]] = [("pmessage", pattern, SWITCH, text) for pattern in self.patterns if fnmatchcase(SWITCH, pattern)]
+        found: list[tuple[str, ...]] = [("pmessage", pattern, SWITCH, text) for pattern in self.matching]
         if SWITCH in self.channels:
             found.append(("message", SWITCH, text))
         return b"".join(encode(one, self.protocol) for one in found)
@@ -77,17 +84,19 @@ class Session:
             case ["client", "setname", _] | ["client", "setinfo", "lib-name" | "lib-ver", _]:
                 return OK
             case ["role"]:
-                return ["sentinel", [self.view.group.name]]
+                return ["sentinel", list(self.views)]
             case ["info", *_]:
                 return self.info()
             case ["sentinel", "masters"]:
-                return [as_texts(self.view.master())] if self.view.primary else []
+                return [as_texts(one) for one in self.masters()]
             case ["sentinel", "get-master-addr-by-name", _]:
-                return list(self.view.primary) if self.view.primary and words[2] == self.view.group.name else None
+                return list(map(str, view.primary)) if (view := self.views.get(words[2])) and view.primary else None
             case ["sentinel", "master" | "replicas" | "slaves" | "sentinels" | "ckquorum" | "failover" as verb, _]:
-                if words[2] != self.view.group.name or not self.view.primary:
+                if not (view := self.views.get(words[2])):
                     raise OSError("No such master with that name")
-                return await self.about_group(verb)
+                if not view.primary:
+                    raise OSError(f"No such master with that name yet; `hearsay leader {words[2]}` says why")
+                return await self.about_group(view, verb)
         name = " ".join(words[:2 if words[0].lower() in ("sentinel", "client") else 1])[:100]
         raise OSError(f"unknown command '{name}', or wrong arguments; this is hearsay's failover, which serves only what clients need")
 
@@ -96,7 +105,7 @@ class Session:
             raise OSError("AUTH <password> called without any password configured for the default user. "
                           "Are you sure your configuration is correct?")
         fits = not self.password or hmac.compare_digest(password.encode(errors="surrogateescape"), self.password.encode())
-        if not fits or user not in (None, "default"):
+        if not fits or (user or "default") != self.user:
             raise Refusal("WRONGPASS invalid username-password pair or user is disabled.")
         self.is_allowed = True
         return OK
@@ -120,35 +129,42 @@ class Session:
 
     def subscribe(self, verb: str, names: list[str]) -> bytes:
         held = self.patterns if verb.startswith("p") else self.channels
-        if "un" not in verb and len(held | set(names)) > SUBSCRIPTIONS_MAX:
-            raise OSError(f"a client can have {SUBSCRIPTIONS_MAX} subscriptions")
+        if "un" not in verb and (len(held | set(names)) > SUBSCRIPTIONS_MAX or max(map(len, names)) > CHANNEL_LETTERS_MAX):
+            raise OSError(f"a client can have {SUBSCRIPTIONS_MAX} subscriptions of {CHANNEL_LETTERS_MAX} characters")
         answers = b""
         for name in names or sorted(held):
             (held.discard if "un" in verb else held.add)(name)
             answers += encode((verb, name, self.subscriptions), self.protocol)
+        self.matching = [pattern for pattern in self.patterns if fnmatchcase(SWITCH, pattern)]
         return answers or encode((verb, None if self.protocol == 3 else b"$-1\r\n", self.subscriptions), self.protocol)
 
+    def masters(self) -> list[dict[str, object]]:
+        return [view.master() for view in self.views.values() if view.primary]
+
     def info(self) -> str:
-        lines = ["# Server", f"redis_version:{VERSION}", "redis_mode:sentinel", f"tcp_port:{self.view.port}", "", "# Sentinel",
-                 f"sentinel_masters:{1 if self.view.primary else 0}", "sentinel_tilt:0"]
-        if self.view.primary:
-            one = self.view.master()
-            lines.append(f"master0:name={one['name']},status={'ok' if one['flags'] == 'master' else 'sdown'},"
-                         f"address={one['ip']}:{one['port']},slaves={one['num-slaves']},sentinels={len(self.view.sentinels()) + 1}")
+        masters = self.masters()
+        lines = ["# Server", f"redis_version:{VERSION}", "redis_mode:sentinel", f"tcp_port:{self.port}", "", "# Sentinel",
+                 f"sentinel_masters:{len(masters)}", "sentinel_tilt:0"]
+        for number, one in enumerate(map(as_texts, masters)):
+            lines.append(f"master{number}:name={one['name']},status={'ok' if one['flags'] == 'master' else 'sdown'},"
+                         f"address={one['ip']}:{one['port']},slaves={one['num-slaves']},sentinels={int(one['num-other-sentinels']) + 1}")
         return "\r\n".join([*lines, ""])
 
-    async def about_group(self, verb: str) -> object:
-        view = self.view
+    async def about_group(self, view: SentinelView, verb: str) -> object:
         if verb == "master":
             return as_texts(view.master())
         if verb not in ("ckquorum", "failover"):
-            return [as_texts(one) for one in (view.sentinels() if verb == "sentinels" else view.replicas())]
+            return [as_texts(one) for one in (view.sentinels(self.port) if verb == "sentinels" else view.replicas())]
         usable = sum(is_up for _, is_up in view.voters.values())
-        if not view.is_coordinated:
+        if not view.is_coordinated and (usable < view.quorum or time.monotonic() > view.coordinated + HANDOVER_SECONDS):
             raise Refusal(f"NOQUORUM {usable} usable Sentinels. Nobody coordinates; `hearsay leader {view.agent.election}` says why")
         if verb == "ckquorum":
             return b"+OK %d usable Sentinels. Quorum and failover authorization can be reached\r\n" % usable
         if not any(one["flags"] == "slave" and one["slave-priority"] and one["master-link-status"] == "ok" for one in view.replicas()):
             raise Refusal("NOGOODSLAVE No suitable replica to promote")
+        epoch, asked = view.switch_asked
+        if epoch == view.epoch and time.monotonic() < asked + SWITCH_SECONDS:
+            raise Refusal("INPROG Failover already in progress")
+        view.switch_asked = view.epoch, time.monotonic()
         await asyncio.to_thread(view.agent.ask_for_switch, view.epoch)
         return OK

@@ -1,41 +1,36 @@
 """Serves Sentinel's protocol in a process of its own, so that no client can delay a failover."""
 import asyncio
+import asyncio.sslproto
 import os
 import resource
 import socket
-import traceback
+import ssl
 from contextlib import suppress
+from functools import partial
 from itertools import count
 
-from coordinator import Group
 from local_agent import Agent
+from processes import listen, start_restarting
+from redis_server import Address
 from sentinel_commands import Session, encode
-from sentinel_view import Address, GroupView
+from sentinel_view import SentinelView
+from settings import SentinelSettings, Settings
 
 CLIENTS_MAX = 10_000
+TLS_BUFFER_BYTES = 4096  # for each client, instead of 256 KiB
+FIRST_LOOK_SECONDS = 0.2  # clients wait until the agent and the servers have answered
 WORDS_MAX = 65
 WORD_BYTES_MAX = 1024
 COMMAND_SECONDS = 10  # to send the rest of a command and read its answer, and to log in
 
 
-def start_sentinel_port(address: str, password: str, group: Group) -> None:
+def start_sentinel_port(settings: Settings, own: SentinelSettings) -> None:
     """REQUIRES: no thread has been started. The process ends with this one. Raises OSError if it cannot listen."""
-    host, _, port = address.rpartition(":")
-    if not host or not port.isdecimal() or not 0 < int(port) < 65536:
-        raise OSError(f"--sentinel {address} is not an address with a port; write for example 0.0.0.0:26379")
-    listener = socket.create_server((host.strip("[]"), int(port)), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
-    parent, held_open = os.pipe()
-    if os.fork() == 0:
-        try:
-            os.close(held_open)
-            os.nice(1)
-            asyncio.run(SentinelPort(GroupView(group, Agent(group.name), int(port)), password).serve(listener, parent))
-        except Exception:
-            traceback.print_exc()
-        finally:
-            os._exit(1)
-    listener.close()
-    os.close(parent)
+    listeners = {listen(host, port, "if Sentinel still runs on this machine, stop it"): tls for host, port, tls in own.listen}
+    views = {group.name: SentinelView(group, Agent(settings.agent, group.name)) for group in settings.groups}
+    start_restarting("the process for Sentinel's clients", lambda parent: asyncio.run(SentinelPort(views, own).serve(listeners, parent)))
+    for listener in listeners:
+        listener.close()
 
 
 def read_length(line: bytes, mark: bytes, most: int) -> int:
@@ -57,35 +52,50 @@ async def read_command(first: bytes, reader: asyncio.StreamReader) -> list[str]:
 
 
 class SentinelPort:
-    def __init__(self, view: GroupView, password: str):
-        self.view, self.password, self.numbers = view, password, count(1)
+    def __init__(self, views: dict[str, SentinelView], settings: SentinelSettings):
+        self.views, self.settings, self.numbers = views, settings, count(1)
+        self.told: dict[str, Address] = {}  # the primary of each group, as subscribers know it
         self.clients: dict[asyncio.StreamWriter, Session] = {}  # the one that has been silent longest first
         _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
         self.clients_max = min(CLIENTS_MAX, files // 2)
 
-    async def serve(self, listener: socket.socket, parent: int) -> None:
+    async def serve(self, listeners: dict[socket.socket, ssl.SSLContext | None], parent: int) -> None:
+        os.nice(5)
+        asyncio.sslproto.SSLProtocol.max_size = TLS_BUFFER_BYTES
         loop = asyncio.get_running_loop()
         loop.add_reader(parent, os._exit, 0)
-        self.view.start(lambda old, new: loop.call_soon_threadsafe(self.tell_switch, old, new))
-        listener.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        await (await asyncio.start_server(self.on_client, sock=listener, limit=4 * WORD_BYTES_MAX, backlog=511)).serve_forever()
+        for view in self.views.values():
+            view.start(partial(loop.call_soon_threadsafe, self.tell_switch, view))
+        await asyncio.sleep(FIRST_LOOK_SECONDS)
+        servers = []
+        for listener, tls in listeners.items():
+            listener.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            on_client = partial(self.on_client, listener.getsockname()[1], tls)
+            servers.append(await asyncio.start_server(on_client, sock=listener, limit=4 * WORD_BYTES_MAX, backlog=511))
+        await asyncio.gather(*(server.serve_forever() for server in servers))
 
-    def tell_switch(self, old: Address, new: Address) -> None:
+    def tell_switch(self, view: SentinelView) -> None:
+        name, new = view.group.name, view.primary
+        if not new or (old := self.told.setdefault(name, new)) == new:
+            return
+        self.told[name] = new
         for writer, session in self.clients.items():
             if writer.transport.get_write_buffer_size():
                 writer.transport.abort()
-            else:
-                writer.write(session.messages(" ".join((self.view.group.name, *old, *new))))
+            elif session.subscriptions:
+                writer.write(session.messages(" ".join(map(str, (name, *old, *new)))))
 
-    async def on_client(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def on_client(self, port: int, tls: ssl.SSLContext | None, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if len(self.clients) >= self.clients_max:
             oldest = min(self.clients, key=lambda one: (self.clients[one].is_allowed, self.clients[one].subscriptions > 0))
             del self.clients[oldest]
             oldest.transport.abort()
-        session = self.clients[writer] = Session(self.view, self.password, next(self.numbers))
+        session = self.clients[writer] = Session(self.views, self.settings, port, next(self.numbers))
         try:
             with suppress(OSError, EOFError):
+                if tls:  # here, so that a client counts during its handshake
+                    await writer.start_tls(tls, ssl_handshake_timeout=COMMAND_SECONDS)
                 while await self.answer(reader, writer, session) and writer in self.clients:
                     self.clients[writer] = self.clients.pop(writer)
                     await asyncio.sleep(0)  # the others' turn

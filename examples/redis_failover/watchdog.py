@@ -6,7 +6,10 @@ it is fed. So a program that has died, hangs or was stopped gives the lease back
 import os
 import select
 import socket
-import sys
+import time
+
+from messages import log, option
+from processes import listen, start_child
 
 HUNGRY_SECONDS = 6  # longer than a round in which servers do not answer
 
@@ -14,22 +17,21 @@ HUNGRY_SECONDS = 6  # longer than a round in which servers do not answer
 class Watchdog:
     def __init__(self, port: int):
         """REQUIRES: no thread has been started. Raises OSError if the port is taken."""
-        try:
-            listener = socket.create_server(("127.0.0.1", port))
-        except OSError as error:
-            raise OSError(f"{error.strerror}; end the program that has it, or choose another --watchdog-port") from error
-        food, self.bowl = os.pipe()
-        if os.fork() == 0:
-            try:
-                os.close(self.bowl)
-                watch(listener, food)
-            finally:
-                os._exit(0)
-        listener.close()
-        os.close(food)
+        with listen("127.0.0.1", port, f"end the program that has it, or choose another {option('watchdog_port')}") as listener:
+            self.bowl = start_child(lambda food: watch(listener, food))
+        self.fed = time.monotonic()
 
     def feed(self) -> None:
-        os.write(self.bowl, b".")
+        try:
+            os.write(self.bowl, b".")
+        except BrokenPipeError:
+            log("the watchdog process has ended, so this program ends too; start it again")
+            os._exit(1)
+        self.fed = time.monotonic()
+
+    @property
+    def is_hungry(self) -> bool:
+        return time.monotonic() > self.fed + HUNGRY_SECONDS
 
 
 def watch(listener: socket.socket, food: int) -> None:
@@ -39,7 +41,7 @@ def watch(listener: socket.socket, food: int) -> None:
         is_hungry = not select.select([food], [], [], HUNGRY_SECONDS)[0]
         if is_hungry:
             listener.close()
-            print(f"the program hangs for {HUNGRY_SECONDS} s, so this member does not stand; restart it", file=sys.stderr, flush=True)
+            log(f"the program hangs for {HUNGRY_SECONDS} s, so this member does not stand; restart it")
         if not os.read(food, 4096):
             return
         if is_hungry:

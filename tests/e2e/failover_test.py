@@ -3,49 +3,25 @@
 The stories are those that users of Sentinel and its like have reported. Several share a test, because each group takes
 some seconds to elect for the first time. Each test ends with Group.verify.
 """
-import json
 import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
 from pathlib import Path
 
-import dns.message
 import pytest
 
 from support.cluster import wait_until
 from support.disks import fill, small_disk_for
-from support.redis_group import EXAMPLE, Counter, Group, end, socket_on
-
-
-@pytest.fixture
-def make_group(network_cluster, request):
-    groups = []
-    yield lambda **options: groups.append(Group(network_cluster, **options)) or groups[-1]
-    for group in groups:
-        group.close()
-        if getattr(request.node, "call_failed", True):
-            group.dump_logs()
+from support.redis_group import EXAMPLE, Counter, counts_on, end, epoch_of, in_dns
 
 
 @pytest.fixture
 def disk(network_cluster):
     yield from small_disk_for(network_cluster)
-
-
-def in_dns(node):
-    with socket_on(node.agent, socket.SOCK_DGRAM) as udp:
-        udp.settimeout(5)
-        udp.sendto(dns.message.make_query("primary.redis.service.hearsay", "A").to_wire(), ("127.0.0.1", 8600))
-        return [record.address for records in dns.message.from_wire(udp.recv(4096)).answer for record in records]
-
-
-def epoch_of(node):
-    return json.loads(node.call("FCALL_RO", "hearsay_mark", 0))["epoch"]
 
 
 def refuses_writes(node, why):
@@ -55,11 +31,6 @@ def refuses_writes(node, why):
         except ValueError as error:
             return why in str(error)
     wait_until(f"{node.name} answers {why}", refuses)
-
-
-def counts_on(group, writes=5):
-    before = len(group.counter.confirmed)
-    wait_until("more writes are confirmed", lambda: len(group.counter.confirmed) >= before + writes)
 
 
 def test_a_killed_primary_returns_as_a_replica_with_old_data_with_none_and_at_a_new_address(make_group):
@@ -296,17 +267,14 @@ def test_a_primary_that_is_cut_off_stops_writing_also_while_a_voter_has_no_disk(
     group = make_group(data_dirs={"c": disk / "agent"})
     a, b, c = group.servers
     group.start()
-    make_primary_and_coordinator(group, b)
-    group.part([b], [a, c])
+    cut_off_as_primary_and_coordinator(group, b)
     second = group.settled([a, c])
     refuses_writes(b, "NOREPLICAS")
     group.cluster.heal()
     assert group.settled() is second
 
     # Now the others lack a vote: first the disk is full, then the file is gone.
-    make_primary_and_coordinator(group, b)
-    fill(disk)
-    group.part([b], [a, c])
+    cut_off_as_primary_and_coordinator(group, b, full_disk=disk)
     refuses_writes(b, "NOREPLICAS")
 
     def troubles():
@@ -322,7 +290,7 @@ def test_a_primary_that_is_cut_off_stops_writing_also_while_a_voter_has_no_disk(
     group.verify()
 
 
-def make_primary_and_coordinator(group, node):
+def cut_off_as_primary_and_coordinator(group, node, full_disk=None):
     for other in group.others(node):
         end(other.program)
         other.call("CONFIG", "SET", "replica-priority", 0)
@@ -330,6 +298,10 @@ def make_primary_and_coordinator(group, node):
     wait_until(f"{node.name} is the primary", lambda: group.settled() is node)
     for other in group.others(node):
         other.call("CONFIG", "SET", "replica-priority", 100)
+    if full_disk:
+        fill(full_disk)
+    group.part([node], group.others(node))  # before they can relieve it
+    for other in group.others(node):
         other.start_program()
 
 
@@ -348,8 +320,25 @@ def test_a_primary_that_stands_still_stays_at_first_and_confirms_nothing_after_i
     assert group.verify() is second
 
 
+def test_silence_counts_for_a_lost_machine_and_costs_no_election(make_group):
+    group = make_group(flags=["--silence", "2", "--patience", "60"], lease="5s")
+    primary = group.start()
+    epoch, coordinator = epoch_of(primary), group.coordinator()
+    primary.server.send_signal(signal.SIGSTOP)
+    primary.agent.kill()
+    time.sleep(4)
+    primary.server.send_signal(signal.SIGCONT)
+    counts_on(group)
+    assert epoch_of(coordinator) == epoch
+    terms = coordinator.log().count("coordinates in term")
+    group.part([primary], group.others(primary))
+    group.verify(group.others(primary))
+    before, reason, _ = coordinator.log().partition(f"the machine of {primary.name} has been silent for 2 s")
+    assert reason and before.count("coordinates in term") == terms
+
+
 def test_a_primary_stays_while_a_replica_hears_of_it(make_group):
-    group = make_group(flags=["--patience", "2"])
+    group = make_group(flags=["--patience", "3", "--silence", "3"])
     primary = group.start()
     epoch = epoch_of(primary)
     end(primary.program)
@@ -357,7 +346,7 @@ def test_a_primary_stays_while_a_replica_hears_of_it(make_group):
     group.settled()
     group.part([primary], [coordinator])
     group.says(coordinator, f"{primary.name} is the primary, and does not answer the coordinator")
-    time.sleep(3)
+    time.sleep(4)
     group.cluster.heal()
     assert group.verify(unconfirmed_too=True) is primary and epoch_of(primary) == epoch
 
@@ -415,6 +404,7 @@ def test_a_paused_primary_keeps_its_limits_and_a_server_that_cannot_save_is_prom
     primary = group.start()
     full, restarted = group.others(primary)
     primary.call("CONFIG", "SET", "maxmemory", 10**8)
+    changes = primary.call("INFO", "commandstats").partition("config|set:calls=")[2].split(",")[0]
     primary.call("CLIENT", "PAUSE", 60_000, "WRITE")
     restarted.kill_server()
     restarted.start_server()
@@ -422,6 +412,7 @@ def test_a_paused_primary_keeps_its_limits_and_a_server_that_cannot_save_is_prom
     assert [primary.call("CONFIG", "GET", name)[1] for name in ("maxmemory", "min-replicas-to-write")] == [str(10**8), "1"]
     primary.call("CLIENT", "UNPAUSE")
     assert group.settled() is primary
+    assert f"config|set:calls={changes}," in primary.call("INFO", "commandstats")
 
     (full.directory / "dump.rdb").unlink(missing_ok=True)
     (full.directory / "dump.rdb").mkdir()

@@ -1,13 +1,16 @@
 """The Sentinel port of examples/redis_failover, with real clients, and beside a real Sentinel."""
+import os
+import signal
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing
+from pathlib import Path
 
 import pytest
 
 from support import foreign
 from support.cluster import wait_until
-from support.redis_group import Client, Group, end, server_program
+from support.redis_group import Client, ask_sentinel, server_program
 
 REDIS_PY = """
 import sys, time
@@ -31,20 +34,13 @@ done"""
 
 
 @pytest.fixture
-def group(network_cluster, tmp_path):
+def group(make_group, tmp_path):
     (tmp_path / "pw").write_text("pw\n")
-    made = Group(network_cluster, flags=["--sentinel", "0.0.0.0:26379", "--sentinel-password-file", tmp_path / "pw"])
-    made.clients = []
-    yield made
-    for process in made.clients:
-        end(process)
-    made.close()
-    made.dump_logs()
+    return make_group(flags=["--sentinel", "0.0.0.0:26379", "--sentinel-password-file", tmp_path / "pw"])
 
 
 def ask(node, *words):
-    with closing(Client(node.agent, "pw", 26379)) as client:
-        return client.call(*words)
+    return ask_sentinel(node, *words, password="pw")
 
 
 def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
@@ -52,7 +48,7 @@ def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
     ioredis = foreign.npm("ioredis", "5.4.1") / "ioredis"
     first = group.start()
     for command in ([sys.executable, "-c", REDIS_PY, python], ["node", "-e", IOREDIS, ioredis], ["sh", "-c", REDIS_CLI]):
-        group.clients.append(first.spawn("clients.log", *command))
+        group.processes.append(first.spawn("clients.log", *command))
 
     def all_write_on(node):
         for key in ("redis-py", "ioredis", "redis-cli"):
@@ -79,7 +75,7 @@ def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
     node = group.start()
     (node.directory / "sentinel.conf").write_text(f"port 26400\nrequirepass pw\nsentinel monitor redis {node.agent.ip} 6379 2\n"
                                                   "sentinel down-after-milliseconds redis 10000\n")
-    group.clients.append(node.spawn("sentinel.log", server_program(node.directory), "sentinel.conf", "--sentinel"))
+    group.processes.append(node.spawn("sentinel.log", server_program(node.directory), "sentinel.conf", "--sentinel"))
 
     def replicas(port):
         with closing(Client(node.agent, "pw", port)) as client:
@@ -106,3 +102,25 @@ def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
     assert ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 3 usable")
     twice = subprocess.run([*node.agent.prefix, *node.command()], capture_output=True, text=True, timeout=60)
     assert twice.returncode == 1 and "26379" in twice.stderr
+
+
+def children(pid):
+    return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def test_slow_clients_are_dropped_and_a_failover_does_not_need_the_port(group):
+    primary = group.start()
+    node = group.coordinator()
+    with ExitStack() as stack:
+        idle, slow, silent = (stack.enter_context(closing(Client(node.agent, password, 26379, timeout=60))) for password in ("pw", "pw", ""))
+        slow.socket.sendall(b"*2\r\n$4\r\nPI")
+        assert slow.answers.read() == silent.answers.read() == b""
+        assert idle.call("PING") == "PONG"
+    port, = [pid for child in children(node.program.pid) for pid in children(child)]
+    os.kill(port, signal.SIGSTOP)  # the worst that clients could do to it
+    try:
+        primary.kill_server()
+        second = group.settled(group.others(primary))
+    finally:
+        os.kill(port, signal.SIGKILL)
+    wait_until("it is back", lambda: ask(node, "SENTINEL", "get-master-addr-by-name", "redis") == [second.agent.ip, "6379"])

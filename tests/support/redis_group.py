@@ -17,6 +17,7 @@ from contextlib import closing
 from support.cluster import ANSWER_SECONDS, ROOT, wait_until
 
 EXAMPLE = ROOT / "examples/redis_failover"
+PROGRAM = [sys.executable, "-B", EXAMPLE / "failover.py"]
 PORT = 6379
 CLONE_NEWNET = 0x40000000
 
@@ -118,8 +119,11 @@ class Node:
         return [*self.group.python, EXAMPLE / "failover.py", *self.group.names, "--wait", str(self.group.wait),
                 "--password-file", self.group.password_file, *self.group.flags, *flags]
 
-    def start_program(self):
-        self.program = self.spawn("program.log", *self.command())
+    def start_program(self, config=None):
+        self.program = self.spawn("program.log", *([*PROGRAM, "--config", config] if config else self.command()))
+
+    def run_program(self, *words):
+        return subprocess.run([*self.agent.prefix, *PROGRAM, *words], capture_output=True, text=True, timeout=60)
 
     def kill_server(self, lose_files=False):
         end(self.server)
@@ -160,6 +164,28 @@ def end(process):
     if process:
         process.send_signal(signal.SIGKILL)
         process.wait(ANSWER_SECONDS)
+
+
+def in_dns(node):
+    import dns.message  # here, because the benchmark and the quick tests do not install it
+    with socket_on(node.agent, socket.SOCK_DGRAM) as udp:
+        udp.settimeout(5)
+        udp.sendto(dns.message.make_query("primary.redis.service.hearsay", "A").to_wire(), ("127.0.0.1", 8600))
+        return [record.address for records in dns.message.from_wire(udp.recv(4096)).answer for record in records]
+
+
+def epoch_of(node):
+    return json.loads(node.call("FCALL_RO", "hearsay_mark", 0))["epoch"]
+
+
+def counts_on(group, writes=5):
+    before = len(group.counter.confirmed)
+    wait_until("more writes are confirmed", lambda: len(group.counter.confirmed) >= before + writes)
+
+
+def ask_sentinel(node, *words, password=""):
+    with closing(Client(node.agent, password, 26379)) as client:
+        return client.call(*words)
 
 
 class Counter:
@@ -220,13 +246,16 @@ class Group:
         self.servers = [Node(self, name) for name in names]
         self.nodes = list(self.servers)
         self.counter = None
+        self.processes = []  # others that end with the group
 
     def start(self):
         for node in self.servers:
             node.configure(self.names)
         self.boot(self.servers)
         self.counter = Counter(self)
-        return self.settled()
+        primary = self.settled()
+        self.coordinator(self.others(primary))
+        return primary
 
     def boot(self, nodes):
         for node in nodes:
@@ -290,6 +319,8 @@ class Group:
         return primary
 
     def close(self):
+        for process in self.processes:
+            end(process)
         for node in self.nodes:
             node.kill()
         if self.counter:

@@ -1,0 +1,56 @@
+"""--check: finds what would spoil a failover, and changes no server."""
+from contextlib import closing
+
+from coordinator import CANNOT_SAVE
+from local_agent import Agent
+from messages import log, option
+from redis_server import ALLOW_COMMANDS, Server, advice_for
+from settings import Group
+
+
+def check_election(group: Group, agent: Agent) -> None:
+    """Raises OSError if this program cannot be elected."""
+    agent.standing()
+    if not agent.stands_on(group.watchdog_port):
+        raise OSError(f'the [[leader]] {agent.election} needs address = "127.0.0.1:{group.watchdog_port}" '
+                      f'({option("watchdog_port")}) and stand = "while_listening"')
+
+
+def check_agent(group: Group, agent: Agent) -> list[str]:
+    faults = []
+    for step in (lambda: check_election(group, agent), agent.check_permissions):
+        try:
+            step()
+        except OSError as error:
+            faults.append(str(error))
+    return faults
+
+
+def check_group(group: Group, agent: Agent) -> list[str]:
+    """Raises OSError if the agent does not answer."""
+    agent.own_name()
+    faults, watched, replicas = check_agent(group, agent), [], 0
+    for name, port in group.members.items():
+        ip = ""
+        try:
+            ip, _ = agent.address_of(name)
+            with closing(Server(name, ip, port, group.login)) as server:
+                server.log_in()
+                if missing := server.missing_commands():
+                    version = "; functions need version 7 or later" if "FCALL_RO" in missing else ""
+                    faults.append(f"{name}: it lacks {', '.join(missing)}; {ALLOW_COMMANDS}{version}")
+                    continue
+                view = server.look()
+                replicas += view.replicas
+                if not view.can_save:
+                    faults.append(f"{name}: it {CANNOT_SAVE}")
+                faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]
+                if server.has_sentinels():
+                    watched.append(name)
+        except OSError as error:
+            faults.append(f"{name}: {error.strerror or error}" + (f"; {advice_for(error, port)}" if ip else ""))
+    if group.wait and replicas >= len(group.members):
+        faults.append("a replica that is not among the members follows the group, and WAIT counts it; add it, or detach it")
+    if watched:
+        log(f"note: Sentinel still watches {', '.join(watched)}; do not leave both running after the move")
+    return faults

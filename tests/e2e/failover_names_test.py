@@ -1,0 +1,136 @@
+"""What DNS, `hearsay leader` and the Sentinel port name through accidents, chosen ones and random ones.
+
+HEARSAY_FAILOVER_SEEDS=1,2,3 and HEARSAY_FAILOVER_STEPS=50 make the random test search further.
+"""
+import os
+import random
+import signal
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+
+from support.cluster import wait_until
+from support.redis_group import ask_sentinel, end, in_dns
+
+pytestmark = pytest.mark.long
+STEPS = int(os.environ.get("HEARSAY_FAILOVER_STEPS", 5))
+
+
+def add_observer(group, primary):
+    """A member without a server or a program, like a machine with an application."""
+    node = group.add_machine("app")
+    node.config.write_text('dns = "127.0.0.1:8600"\n')
+    node.agent.start().join(primary.agent)
+    wait_until("it knows the primary", lambda: in_dns(node) == leader_of(node) == [primary.agent.ip])
+    return node
+
+
+def leader_of(node):
+    return node.agent.ask("leader", "redis", check=False).stdout.split(":")[:-1]
+
+
+@contextmanager
+def answers_of(ask, node):
+    """Asks all the time. The list gets each answer that differs from the one before."""
+    answers, over = [ask(node)], threading.Event()
+
+    def watch():
+        while not over.wait(0.05):
+            if (answer := ask(node)) != answers[-1]:
+                answers.append(answer)
+    with ThreadPoolExecutor(1) as thread:
+        watching = thread.submit(watch)
+        try:
+            yield answers
+        finally:
+            over.set()
+        watching.result()
+
+
+def test_a_working_primary_stays_named_and_no_former_one_beside_it(make_group):
+    group = make_group(profile="lan")
+    first = group.start()
+    app, hanging = add_observer(group, first), group.coordinator()
+    with answers_of(in_dns, app) as by_dns, answers_of(leader_of, app) as by_command:
+        hanging.program.send_signal(signal.SIGSTOP)
+        first.call("CONFIG", "SET", "replica-priority", 0)
+        second = group.settled(group.others(first))
+        hanging.program.send_signal(signal.SIGCONT)
+        reporter = group.coordinator(group.others(second))
+        last, = group.others(reporter, second)
+        wait_until("the last one names it", lambda: last.agent.json("leader", "redis")["member"] == reporter.name)
+        time.sleep(2)
+        for node in (reporter, second):
+            node.agent.kill()
+            time.sleep(3)
+    assert by_dns == by_command == [[first.agent.ip], [second.agent.ip]]
+    assert len(app.agent.json("services", "redis")["instances"]) == 1
+    second.kill_server()
+    wait_until("nobody is named", lambda: in_dns(app) == leader_of(app) == [])
+
+
+def test_a_dead_program_keeps_no_dead_primary_named_and_a_dead_agent_no_former_one(make_group):
+    group = make_group(names="abcde", wait=1, flags=["--sentinel", "0.0.0.0:26379"])
+    first = group.start()
+    wait_until("the port knows the servers", lambda: len(ask_sentinel(first, "SENTINEL", "replicas", "redis")) == 4)
+    first.agent.kill()
+    first.kill_server()
+    second = group.settled(group.others(first))
+    wait_until("the port follows", lambda: ask_sentinel(first, "SENTINEL", "get-master-addr-by-name", "redis")[0] == second.agent.ip)
+    wait_until("DNS names it", lambda: in_dns(second) == [second.agent.ip])
+    end(second.program)
+    second.kill_server()
+    wait_until("nobody is named", lambda: in_dns(second) == leader_of(second) == [])
+
+
+def pause(process):
+    process.send_signal(signal.SIGSTOP)
+    return lambda: process.send_signal(signal.SIGCONT)
+
+
+# Each returns what ends it.
+FAULTS = {
+    "the server dies": lambda node: node.kill_server(lose_files=True) or node.start_server,
+    "the server hangs": lambda node: pause(node.server),
+    "the server holds back writes": lambda node: node.call("CLIENT", "PAUSE", 3000, "WRITE") and (lambda: None),
+    "the server yields": lambda node: node.call("CONFIG", "SET", "replica-priority", 0) and (lambda: node.call("CONFIG", "SET", "replica-priority", 100)),
+    "the machine is cut off": lambda node: node.group.part([node], node.group.others(node)) or node.group.cluster.heal,
+    "the program dies": lambda node: end(node.program) or node.start_program,
+    "the program hangs": lambda node: pause(node.program),
+    "the agent dies": lambda node: end(node.agent.process) or node.agent.start,
+    "the agent hangs": lambda node: pause(node.agent.process),
+}
+
+
+@pytest.mark.timeout(120 + 30 * STEPS)
+@pytest.mark.parametrize("seed", os.environ.get("HEARSAY_FAILOVER_SEEDS", "1").split(","))
+def test_random_faults_lose_no_confirmed_write_and_no_setting_and_name_one_primary(make_group, seed):
+    rng = random.Random(seed)
+    group = make_group(flags=["--silence", "1", "--patience", "2", "--sentinel", "0.0.0.0:26379"])
+    primary = group.start()
+    app = add_observer(group, primary)
+    with answers_of(in_dns, app) as answers:
+        for _ in range(STEPS):
+            # Only one server suffers at a time, which is what wait = 1 promises to survive.
+            faults = [(rng.choice([name for name in FAULTS if ("server" in name) == of_server]), rng.choice([likely, likely, *group.servers]))
+                      for of_server, likely in ((True, primary), (False, group.coordinator()))]
+            rng.shuffle(faults)
+            repairs = []
+            for name, node in faults:
+                print(f"{time.strftime('%X')} {node.name}: {name}")
+                repairs.append(FAULTS[name](node))
+                time.sleep(rng.choice([0, 0.1, 0.2, 1.5, 4]))
+            for repair in repairs:
+                repair()
+
+            def named_by_all():
+                found = group.settled()
+                named = [ask_sentinel(node, "SENTINEL", "get-master-addr-by-name", "redis")[:1] for node in group.servers]
+                return [in_dns(app), leader_of(app), *named] == [[found.agent.ip]] * 5 and found
+            primary = wait_until("all name the primary", named_by_all)
+            assert all(node.call("CONFIG", "GET", "min-replicas-to-write")[1] == "1" for node in group.servers)
+    assert max(map(len, answers)) == 1
+    group.verify()
