@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """Failover of three real Redis servers: examples/redis_failover beside Sentinel, in turn. Needs root, for namespaces.
 
-    script/bench sentinel            five rounds of each: a killed primary; one that is paused for 5 s; a lost machine
+    script/bench sentinel            five rounds of each: a primary that is killed, lost with its machine, hangs, or pauses
     script/bench sentinel --rounds 9
 
-Both have min-replicas-to-write 1. Sentinel has down-after-milliseconds 1000; hearsay has its defaults. The time runs
-until another server takes a write.
+Both have min-replicas-to-write 1. Sentinel has down-after-milliseconds 1000; hearsay has --silence 1, and for the
+primary that hangs also --patience 1. The time runs until another server takes a write.
 """
 import argparse
 import os
@@ -85,6 +85,10 @@ def lost(group: Group, primary: Node) -> float:
     return until_a_write(group.others(primary), lambda: primary.agent.machine.run("ip", "link", "set", "eth0", "down"))
 
 
+def hangs(group: Group, primary: Node) -> float:
+    return until_a_write(group.others(primary), lambda: primary.server.send_signal(signal.SIGSTOP))
+
+
 def paused(group: Group, primary: Node) -> float:
     """1 if it was replaced."""
     primary.server.send_signal(signal.SIGSTOP)
@@ -97,7 +101,8 @@ def paused(group: Group, primary: Node) -> float:
 def measure(start: Callable[[Group, ExitStack], Node], fault: Callable[[Group, Node], float]) -> float:
     with ExitStack() as stack:
         cluster = stack.enter_context(closing(NetworkCluster(stack.enter_context(tempfile.TemporaryDirectory()))))
-        group = stack.enter_context(closing(Group(cluster, lease="5s", profile="lan")))
+        flags = ["--silence", "1", "--sentinel", f"0.0.0.0:{SENTINEL_PORT}", *(("--patience", "1") if fault is hangs else ())]
+        group = stack.enter_context(closing(Group(cluster, flags=flags, lease="5s", profile="lan")))
         primary = start(group, stack)
         time.sleep(1 + random.random())  # at any point of their timers
         result = fault(group, primary)
@@ -110,7 +115,7 @@ def main() -> None:
     rounds = words.parse_args().rounds
     print("| | hearsay | Sentinel |\n|---|---|---|")
     for what, fault in (("the primary is killed: median, worst", killed), ("its machine is lost: median, worst", lost),
-                        (f"it is paused for {PAUSE_SECONDS} s: replaced", paused)):
+                        ("it hangs: median, worst", hangs), (f"it is paused for {PAUSE_SECONDS} s: replaced", paused)):
         pairs = [(measure(start_hearsay, fault), measure(start_sentinel, fault)) for _ in range(rounds)]
         cells = [f"{sum(all_):.0f} of {rounds}" if fault is paused else f"{statistics.median(all_):.2f} s, {max(all_):.2f} s"
                  for all_ in zip(*pairs)]
