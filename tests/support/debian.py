@@ -34,10 +34,10 @@ def field(package, name):
     return run("dpkg-deb", "--field", package, name).stdout.strip()
 
 
-def base_for(package):
-    """The Debian that this package was built for, with systemd and the package's dependencies."""
+def base_for(package, *more):
+    """The Debian that this package was built for, with systemd, the package's dependencies, and these packages."""
     suite = {"12": "bookworm", "13": "trixie"}[re.search(r"\+deb(\d+)$", field(package, "Version"))[1]]
-    wanted = "systemd, ca-certificates, " + re.sub(r" \(.*?\)", "", field(package, "Depends"))
+    wanted = ", ".join(["systemd, ca-certificates", re.sub(r" \(.*?\)", "", field(package, "Depends")), *more])
     base = CACHE / f"{suite}-systemd-{hashlib.sha256(wanted.encode()).hexdigest()[:8]}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(f"{base}.lock", "w", encoding="ascii") as lock:
