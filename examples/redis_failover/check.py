@@ -1,10 +1,11 @@
 """--check: finds what would spoil a failover, and changes no server."""
 from contextlib import closing
+from itertools import permutations
 
 from coordinator import CANNOT_SAVE
 from local_agent import Agent
 from messages import log, option
-from redis_server import ALLOW_COMMANDS, Server, advice_for
+from redis_server import ALLOW_COMMANDS, Login, Server, advice_for
 from settings import Group
 
 
@@ -26,10 +27,23 @@ def check_agent(group: Group, agent: Agent) -> list[str]:
     return faults
 
 
+def check_replication(servers: dict[Server, Login]) -> list[str]:
+    """Any server may have to follow any other, with its own masteruser and masterauth."""
+    faults = {}
+    for replica, primary in permutations(servers, 2):
+        try:
+            with closing(Server(primary.name, *primary.address, servers[replica])) as server:
+                server.try_as_replica()
+        except OSError as error:
+            faults[replica] = (f"{replica.name}: it could not follow {primary.name}: {error.strerror or error}; "
+                               "its masteruser and masterauth must be valid there, with +psync +replconf +ping")
+    return list(faults.values())
+
+
 def check_group(group: Group, agent: Agent) -> list[str]:
     """Raises OSError if the agent does not answer."""
     agent.own_name()
-    faults, watched, replicas = check_agent(group, agent), [], 0
+    faults, watched, logins, replicas = check_agent(group, agent), [], {}, 0
     for name, port in group.members.items():
         ip = ""
         try:
@@ -45,12 +59,13 @@ def check_group(group: Group, agent: Agent) -> list[str]:
                 if not view.can_save:
                     faults.append(f"{name}: it {CANNOT_SAVE}")
                 faults += [f"{name}: {fault}" for fault in server.faults(group.wait)]
+                logins[server] = server.replica_login()
                 if server.has_sentinels():
                     watched.append(name)
         except OSError as error:
             faults.append(f"{name}: {error.strerror or error}" + (f"; {advice_for(error, port)}" if ip else ""))
     if group.wait and replicas >= len(group.members):
-        faults.append("a replica that is not among the members follows the group, and WAIT counts it; add it, or detach it")
+        faults.append("a replica that is not among the members follows the group, and WAIT counts it; find it with ROLE, and add or detach it")
     if watched:
         log(f"note: Sentinel still watches {', '.join(watched)}; do not leave both running after the move")
-    return faults
+    return faults + check_replication(logins)

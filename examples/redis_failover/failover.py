@@ -23,7 +23,7 @@ from from_sentinel import convert, toml_table
 from group_view import GroupView
 from local_agent import Agent
 from messages import Complaint, log, name_thread, printable
-from processes import exit_if_a_thread_fails, notify_systemd
+from processes import can_bind, exit_if_a_thread_fails, notify_systemd
 from sentinel_port import start_sentinel_port
 from settings import GROUP_KEYS, AgentSettings, Group, Settings, make_group, make_sentinel, read_settings
 from supporter import Supporter
@@ -76,14 +76,20 @@ def serve(settings: Settings) -> None:
 
 
 def check(settings: Settings) -> bool:
-    is_well = True
+    foreign = [host for host, _, _ in settings.sentinel.listen if not can_bind(host)] if settings.sentinel else []
+    for host in foreign:
+        log(f"cannot listen on {host} for Sentinel's clients; use an address of this machine")
+    is_well = not foreign
     for group in settings.groups:
         name_thread(prefix_of(group, settings))
-        faults = check_group(group, Agent(settings.agent, group.name))
+        agent = Agent(settings.agent, group.name)
+        faults = check_group(group, agent)
         for fault in faults:
             log(fault)
         if not faults:
             print(f"{group.name}: the agent and the servers on {', '.join(group.members)} have all that a failover needs")
+            if not agent.coordinator()[0]:
+                print(f"{group.name}: nobody coordinates now, so nothing fails over; the service must run, and a majority of the voters")
         is_well = is_well and not faults
     return is_well
 

@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Any
 
 from local_agent import Agent
+from processes import can_bind
+from quoting import split_words
 from redis_server import NOBODY, Address, Server, advice_for
 from settings import GROUPS_MAX, WATCHDOG_PORT, Table, inside, join_address, make_login, make_settings, read_text
 
-WORD = re.compile(r"""(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)'|([^\s"']+))(?:\s+|$)""")
-ESCAPES = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"b": b"\b", b"a": b"\a"}
 INCLUDES_MAX = 100
 # With the number of arguments that each needs. 0: one or more.
 CARRIED = {"port": 1, "tls-port": 1, "bind": 0, "protected-mode": 1, "requirepass": 1, "user": 0, "aclfile": 1, "dir": 1,
@@ -36,21 +36,6 @@ LEFT_OUT = {
 }
 REFUSED = {"rename-command": "renamed commands are not supported; restrict them with an ACL instead",
            "tls-ca-cert-dir": "put the authorities into one file, and name it with tls-ca-cert-file"}
-
-
-def split_words(line: str) -> list[str]:
-    """With quotes as Redis reads them."""
-    def unescape(found: re.Match[bytes]) -> bytes:
-        return bytes.fromhex(found[1].decode()) if found[1] else ESCAPES.get(found[2], found[2])
-
-    words, at = [], 0
-    while at < len(line):
-        if not (word := WORD.match(line, at)):
-            raise ValueError("a quote is not closed, or stands within a word")
-        double, single, plain = word.groups("")
-        words.append(plain + single.replace("\\'", "'") + re.sub(rb"\\x([0-9a-fA-F]{2})|\\(.)", unescape, double.encode()).decode())
-        at = word.end()
-    return words
 
 
 def toml_value(value: Any) -> str:
@@ -152,14 +137,6 @@ class SentinelConf:
         return {key: value for key, value in table.items() if value}
 
 
-def can_bind(host: str) -> bool:
-    try:
-        socket.create_server((host, 0), family=socket.AF_INET6 if ":" in host else socket.AF_INET).close()
-    except OSError:
-        return False
-    return True
-
-
 def member_at(host: str, members: list[Table]) -> tuple[str, str]:
     """Its name and its IP address."""
     try:
@@ -169,6 +146,8 @@ def member_at(host: str, members: list[Table]) -> tuple[str, str]:
     known = [(member["name"], member["addr"].rpartition(":")[0].strip("[]")) for member in members if member["status"] not in ("failed", "left")]
     if found := [one for one in known if one[1] in ips] or [one for one in known if one[0] == host]:
         return found[0]
+    if not ips or ips <= {"127.0.0.1", "::1"}:
+        raise ValueError(f"{host} {'is a loopback address' if ips else 'does not resolve'}; in a copy of the file, write the member's IP address")
     raise ValueError(f"no member has the address {host}; start an agent there and let it join, or run SENTINEL RESET if that server is gone")
 
 
@@ -198,9 +177,12 @@ def group_table(conf: SentinelConf, name: str, members: list[Table]) -> Table:
     login = conf.servers_login(name)
     known = [(host, int(port)) for host, port, *_ in conf.of_group(name, "monitor") + conf.of_group(name, "known-replica")]
     names, ports, waits = zip(*sorted(find_servers(known, login, members)))
-    seconds = max(1, int([["30000"], *conf.of_group(name, "down-after-milliseconds")][-1][0]) / 1000)
+    seconds = int([["30000"], *conf.of_group(name, "down-after-milliseconds")][-1][0]) / 1000
+    silence = min(max(seconds, 1), 600)
+    if silence != seconds:
+        conf.left_out[f"the exact down-after-milliseconds of {name}"] = f"the nearest possible silence is {silence} s"
     table = {"name": name, "members": list(names)} | ({"port": ports[0]} if len(set(ports)) == 1 else {"ports": dict(zip(names, ports))})
-    return table | {"wait": max(waits), "silence": min(seconds, 600), "patience": seconds} | login
+    return table | {"wait": max(waits), "silence": silence, "patience": max(seconds, 1)} | login
 
 
 def convert(file: Path, agent: Agent) -> tuple[str, list[str]]:

@@ -11,10 +11,19 @@ from messages import log
 from settings import join_address
 
 
+def can_bind(host: str) -> bool:
+    try:
+        socket.create_server((host, 0), family=socket.AF_INET6 if ":" in host else socket.AF_INET).close()
+    except OSError:
+        return False
+    return True
+
+
 def listen(host: str, port: int, advice: str) -> socket.socket:
     try:
         return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
     except OSError as error:
+        advice = advice if can_bind(host) else "use an address of this machine"
         raise OSError(f"cannot listen on {join_address(host, port)}: {str(error.strerror).partition(' (')[0]}; {advice}") from error
 
 

@@ -26,7 +26,8 @@ Command = tuple[str | int, ...]
 # By the error with which a server refuses a write: the setting that causes it, and the value that would not.
 LIMITS = {"NOREPLICAS": ("min-replicas-to-write", "0"), "OOM": ("maxmemory", "0"), "MISCONF": ("stop-writes-on-bgsave-error", "no")}
 BARRIER = ("PUBLISH", "hearsay:mark", "")
-ALLOW_COMMANDS = "remove rename-command for that, or allow it in the ACL"
+ALLOW_COMMANDS = ("remove rename-command for that, or give the ACL user +replicaof +config +info +function|load +fcall_ro +publish "
+                  "+client +multi +discard, and allchannels or &hearsay:*")
 # All that a failover needs, each with arguments.
 NEEDED = {"REPLICAOF": "NO ONE", "CONFIG GET": "a", "CONFIG SET": "a b", "INFO": "", "FUNCTION LOAD": "a", "FCALL_RO": "a 0",
           "PUBLISH": "hearsay:mark a", "CLIENT SETNAME": "a", "CLIENT ID": "", "CLIENT LIST": "", "CLIENT KILL": "ID 1",
@@ -51,8 +52,12 @@ def advice_for(error: OSError, port: int) -> str:
     if is_missing_command(error):
         return ALLOW_COMMANDS
     if is_wrong_password(error):
-        return (f"give {option('password_file')} a file with the servers' requirepass alone, without quotes or spaces around it, "
-                f"or with the password of {option('user')}")
+        return (f"the password must be the servers' requirepass, or that of {option('user')}; "
+                f"in {option('password_file')} it has no quotes or spaces around it")
+    if str(error).startswith(("LOADING", "BUSY")):
+        return "try again when it has finished"
+    if "handshake" in str(error):
+        return f"{port} must be its tls-port"
     if isinstance(error, (ConnectionResetError, BrokenPipeError)) or str(error).startswith("DENIED"):
         return f"it may be in protected mode: give it a password, or set protected-mode no; or it wants TLS ({option('tls_ca_file')})"
     return f"it needs a server of version 7 or later on port {port} of its member's address (bind)"
@@ -89,6 +94,7 @@ class View:
     replicas: int  # that are connected
     good_replicas: int  # that count for min-replicas-to-write
     history: str  # the replication ID, which a primary shares with its replicas
+    is_announced: bool  # to clients, as a replica
     seen: float = field(default_factory=time.monotonic)
 
     @property
@@ -199,11 +205,25 @@ class Server:
             found.append("masterauth is not the password, so it cannot follow a primary; set it like requirepass")
         if (has := self.setting("min-replicas-to-write")) != str(wait):
             found.append(f"min-replicas-to-write is {has}, and {option('wait')} is {wait}; make them equal")
+        if wait and self.setting("min-replicas-max-lag") == "0":
+            found.append("it takes writes without replicas, and those can be lost; set min-replicas-max-lag 2")
         if self.setting("repl-ping-replica-period") != "1":
             found.append("replicas hear too seldom of an idle primary; set repl-ping-replica-period 1")
         if self.setting("replica-read-only") != "yes":
             found.append("it takes writes as a replica, and those are lost; set replica-read-only yes")
         return found
+
+    def replica_login(self) -> Login:
+        return Login(self.setting("masterauth"), self.setting("masteruser"), self.login.tls)
+
+    def try_as_replica(self) -> None:
+        """The server checks the permission before it finds that the offset is no number. So it copies nothing."""
+        self.log_in()
+        try:
+            self.call(("REPLCONF",), ("PSYNC", "?", "check"))
+        except Refusal as error:
+            if is_missing_command(error) or is_wrong_password(error):
+                raise
 
     def has_sentinels(self) -> bool:
         return " name=sentinel-" in self.call(("CLIENT", "LIST", "TYPE", "pubsub"))[0]
@@ -219,7 +239,8 @@ class Server:
                     (info["master_host"], int(info["master_port"])) if "master_host" in info else None,
                     int(info["master_last_io_seconds_ago"]) if info.get("master_link_status") == "up" else None,
                     info["rdb_last_bgsave_status"] == info["aof_last_write_status"] == "ok", int(wait[1]),
-                    int(info["connected_slaves"]), int(info.get("min_slaves_good_slaves", wait[1])), info["master_replid"])
+                    int(info["connected_slaves"]), int(info.get("min_slaves_good_slaves", wait[1])), info["master_replid"],
+                    info.get("replica_announced") != "0")
         # Redis 8 makes up an offset from the size of its append-only file. It is true only after a synchronisation.
         is_made_up = not view.is_whole and info["aof_enabled"] == "1" and info["repl_backlog_active"] == "0"
         return replace(view, offset=0) if is_made_up else view

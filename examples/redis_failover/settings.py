@@ -231,4 +231,8 @@ def read_settings(file: Path) -> Settings:
     with inside(str(file)):
         if re.search(r"^[ \t]*sentinel[ \t]+monitor\s", text, re.M | re.I):
             raise ValueError("this is a configuration of Sentinel; convert it with --from-sentinel")
-        return make_settings(tomllib.loads(text), file.parent)
+        try:
+            return make_settings(tomllib.loads(text), file.parent)
+        except tomllib.TOMLDecodeError as error:
+            is_typeset = re.search("[\u00a0\u2018-\u201e]", text)
+            raise ValueError(f"{error}; replace curly quotes and non-breaking spaces with plain ones" if is_typeset else error) from error

@@ -24,7 +24,7 @@ def run(*words):
     (GROUP + GROUP, "the name redis"), (GROUP + GROUP + 'name = "b"', "watchdog_port 26380"), (MONITOR, "--from-sentinel"),
     (GROUP + GROUP + 'name = "b"\nwatchdog_port = 2', "the server a:6379"), (GROUP + 'password_file = "none"', "/none: No such file"),
     (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\ntls_cert_file = "a"', "needs tls_listen"), (GROUP + "wait = 2\n", "line 4"),
-    (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\npassword = ""', "empty")])
+    (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\npassword = ""', "empty"), (GROUP + "name = \u201ca\u201d", "curly quotes")])
 def test_a_mistake_is_named(tmp_path, text, said):
     (tmp_path / "a.toml").write_text(text)
     done = run("--config", tmp_path / "a.toml", "--print-elections", "a")

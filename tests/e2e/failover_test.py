@@ -238,7 +238,16 @@ def test_planned_switches_lose_nothing_and_a_missing_password_is_named(make_grou
     forgetful.call("CONFIG", "SET", "masterauth", "")
     done = check()
     assert done.returncode == 1 and done.stderr.startswith(f"{forgetful.name}: masterauth is not the password")
-    forgetful.call("CONFIG", "SET", "masterauth", group.password)
+    for node in group.servers:
+        node.call("ACL", "SETUSER", "copier", "on", ">right", "+replconf", "+ping")
+    copies = primary.info()["sync_full"]
+    for password, said in (("wrong", "WRONGPASS"), ("right", "NOPERM.*psync")):
+        forgetful.call("CONFIG", "SET", "masteruser", "copier", "masterauth", password)
+        assert re.fullmatch(f"{forgetful.name}: it could not follow .: {said}.*\n", check().stderr)
+    assert primary.info()["sync_full"] == copies
+    forgetful.call("CONFIG", "SET", "masteruser", "", "masterauth", group.password, "min-replicas-max-lag", 0)
+    assert "set min-replicas-max-lag 2" in check().stderr
+    forgetful.call("CONFIG", "SET", "min-replicas-max-lag", 2)
 
     # There and back at once.
     for target in (forgetful, primary):
@@ -503,9 +512,9 @@ def test_a_program_that_hangs_in_a_switch_is_replaced_and_does_no_harm_when_it_g
     first.call("CONFIG", "SET", "replica-priority", 0)
     hanging = wait_until("a program hangs", lambda: next((node for node in group.servers if (node.directory / step).exists()), None))
     first.call("CONFIG", "SET", "replica-priority", 1)
-    wait_until("another one coordinates", lambda: group.coordinator() is not hanging)
+    term = int(re.findall(r"coordinates in term (\d+)", hanging.log())[-1])
+    wait_until("another one has announced the primary", lambda: first.agent.json("leader", "redis")["epoch"] // 1000 > term)
     group.settled()
-    wait_until("it has announced the primary", lambda: first.agent.json("leader", "redis")["member"] != hanging.name)
     epoch, terms = epoch_of(first), hanging.log().count("is over")
     assert "the program hangs" in hanging.log()
     hanging.program.send_signal(signal.SIGCONT)
