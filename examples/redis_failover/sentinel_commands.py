@@ -7,11 +7,10 @@ from fnmatch import fnmatchcase
 from local_agent import SWITCH_SECONDS
 from messages import printable
 from redis_server import Refusal
-from sentinel_view import SentinelView
+from sentinel_view import CHANNELS, SentinelView
 from settings import SentinelSettings
 
 VERSION = "7.0.0"  # of the Sentinel whose answers these are
-SWITCH = "+switch-master"
 SUBSCRIPTIONS_MAX = 64
 CHANNEL_LETTERS_MAX = 100
 HANDOVER_SECONDS = 3  # from one coordinator to the next
@@ -53,16 +52,16 @@ class Session:
         self.is_allowed = not self.password
         self.channels: set[str] = set()
         self.patterns: set[str] = set()
-        self.matching: list[str] = []  # the patterns that match a switch
+        self.matching: dict[str, list[str]] = {}  # the patterns, by channel
 
     @property
     def subscriptions(self) -> int:
         return len(self.channels) + len(self.patterns)
 
-    def messages(self, text: str) -> bytes:
-        found: list[tuple[str, ...]] = [("pmessage", pattern, SWITCH, text) for pattern in self.matching]
-        if SWITCH in self.channels:
-            found.append(("message", SWITCH, text))
+    def messages(self, channel: str, text: str) -> bytes:
+        found: list[tuple[str, ...]] = [("pmessage", pattern, channel, text) for pattern in self.matching.get(channel, [])]
+        if channel in self.channels:
+            found.append(("message", channel, text))
         return b"".join(encode(one, self.protocol) for one in found)
 
     async def run(self, words: list[str]) -> object:
@@ -82,6 +81,8 @@ class Session:
             case [verb, *names] if verb in SUBSCRIBING and (names or "un" in verb):
                 return self.subscribe(verb, words[1:])
             case ["client", "setname", _] | ["client", "setinfo", "lib-name" | "lib-ver", _]:
+                return OK
+            case ["client", "tracking", "on" | "off", *_]:  # rueidis needs it; there are no keys that could change
                 return OK
             case ["role"]:
                 return ["sentinel", list(self.views)]
@@ -135,7 +136,7 @@ class Session:
         for name in names or sorted(held):
             (held.discard if "un" in verb else held.add)(name)
             answers += encode((verb, name, self.subscriptions), self.protocol)
-        self.matching = [pattern for pattern in self.patterns if fnmatchcase(SWITCH, pattern)]
+        self.matching = {channel: [pattern for pattern in self.patterns if fnmatchcase(channel, pattern)] for channel in CHANNELS}
         return answers or encode((verb, None if self.protocol == 3 else b"$-1\r\n", self.subscriptions), self.protocol)
 
     def masters(self) -> list[dict[str, object]]:
@@ -154,9 +155,9 @@ class Session:
         if verb == "master":
             return as_texts(view.master())
         if verb not in ("ckquorum", "failover"):
-            return [as_texts(one) for one in (view.sentinels(self.port) if verb == "sentinels" else view.replicas())]
-        usable = sum(is_up for _, is_up in view.voters.values())
-        if not view.is_coordinated and (usable < view.quorum or time.monotonic() > view.coordinated + HANDOVER_SECONDS):
+            return [as_texts(one) for one in (view.sentinels(self.port) if verb == "sentinels" else view.announced_replicas())]
+        usable, votes = len(view.voters.keys() - view.stopped), sum(is_up for _, is_up in view.voters.values())
+        if not view.is_coordinated and (votes < view.quorum or time.monotonic() > view.coordinated + HANDOVER_SECONDS):
             raise Refusal(f"NOQUORUM {usable} usable Sentinels. Nobody coordinates; `hearsay leader {view.agent.election}` says why")
         if verb == "ckquorum":
             return b"+OK %d usable Sentinels. Quorum and failover authorization can be reached\r\n" % usable

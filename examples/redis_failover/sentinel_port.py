@@ -11,14 +11,16 @@ from itertools import count
 
 from local_agent import Agent
 from processes import listen, start_restarting
-from redis_server import Address
+from quoting import split_words
 from sentinel_commands import Session, encode
-from sentinel_view import SentinelView
+from sentinel_view import SWITCH, SentinelView
 from settings import SentinelSettings, Settings
 
 CLIENTS_MAX = 10_000
 TLS_BUFFER_BYTES = 4096  # for each client, instead of 256 KiB
 FIRST_LOOK_SECONDS = 0.2  # clients wait until the agent and the servers have answered
+# ioredis 5 closes for good if this message arrives while it reconnects, which it does just when the primary changes.
+SWITCH_DELAY_SECONDS = 0.5
 WORDS_MAX = 65
 WORD_BYTES_MAX = 1024
 COMMAND_SECONDS = 10  # to send the rest of a command and read its answer, and to log in
@@ -27,7 +29,7 @@ COMMAND_SECONDS = 10  # to send the rest of a command and read its answer, and t
 def start_sentinel_port(settings: Settings, own: SentinelSettings) -> None:
     """REQUIRES: no thread has been started. The process ends with this one. Raises OSError if it cannot listen."""
     listeners = {listen(host, port, "if Sentinel still runs on this machine, stop it"): tls for host, port, tls in own.listen}
-    views = {group.name: SentinelView(group, Agent(settings.agent, group.name)) for group in settings.groups}
+    views = {group.name: SentinelView(group, Agent(settings.agent, group.name), own.listen[0][1]) for group in settings.groups}
     start_restarting("the process for Sentinel's clients", lambda parent: asyncio.run(SentinelPort(views, own).serve(listeners, parent)))
     for listener in listeners:
         listener.close()
@@ -42,19 +44,20 @@ def read_length(line: bytes, mark: bytes, most: int) -> int:
 async def read_command(first: bytes, reader: asyncio.StreamReader) -> list[str]:
     """Raises ValueError if it is none."""
     line = first if first == b"\n" else first + await reader.readuntil()
-    words = line.split()
-    if first == b"*":
-        words = [(await reader.readexactly(read_length(await reader.readuntil(), b"$", WORD_BYTES_MAX) + 2))[:-2]
-                 for _ in range(read_length(line, b"*", WORDS_MAX))]
-    elif line.lower().startswith((b"post ", b"host:")):  # a web page could put commands into the body
+    if line.lower().startswith((b"post ", b"host:")):  # a web page could put commands into the body
         raise ValueError("this is not an HTTP server")
-    return [word.decode(errors="surrogateescape") for word in words]
+    if first != b"*":
+        return split_words(line.decode(errors="replace").strip())
+    words = [await reader.readexactly(read_length(await reader.readuntil(), b"$", WORD_BYTES_MAX) + 2)
+             for _ in range(read_length(line, b"*", WORDS_MAX))]
+    if not all(word.endswith(b"\r\n") for word in words):
+        raise ValueError("a word does not have its stated length")
+    return [word[:-2].decode(errors="surrogateescape") for word in words]
 
 
 class SentinelPort:
     def __init__(self, views: dict[str, SentinelView], settings: SentinelSettings):
         self.views, self.settings, self.numbers = views, settings, count(1)
-        self.told: dict[str, Address] = {}  # the primary of each group, as subscribers know it
         self.clients: dict[asyncio.StreamWriter, Session] = {}  # the one that has been silent longest first
         _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
@@ -66,7 +69,7 @@ class SentinelPort:
         loop = asyncio.get_running_loop()
         loop.add_reader(parent, os._exit, 0)
         for view in self.views.values():
-            view.start(partial(loop.call_soon_threadsafe, self.tell_switch, view))
+            view.start(partial(loop.call_soon_threadsafe, self.tell_events, view))
         await asyncio.sleep(FIRST_LOOK_SECONDS)
         servers = []
         for listener, tls in listeners.items():
@@ -75,16 +78,21 @@ class SentinelPort:
             servers.append(await asyncio.start_server(on_client, sock=listener, limit=4 * WORD_BYTES_MAX, backlog=511))
         await asyncio.gather(*(server.serve_forever() for server in servers))
 
-    def tell_switch(self, view: SentinelView) -> None:
-        name, new = view.group.name, view.primary
-        if not new or (old := self.told.setdefault(name, new)) == new:
-            return
-        self.told[name] = new
+    def tell_events(self, view: SentinelView) -> None:
+        for channel, text in view.new_events():
+            if channel == SWITCH:
+                asyncio.get_running_loop().call_later(SWITCH_DELAY_SECONDS, self.publish, channel, text)
+            else:
+                self.publish(channel, text)
+
+    def publish(self, channel: str, text: str) -> None:
         for writer, session in self.clients.items():
+            if writer.is_closing() or not (messages := session.messages(channel, text)):
+                continue
             if writer.transport.get_write_buffer_size():
                 writer.transport.abort()
-            elif session.subscriptions:
-                writer.write(session.messages(" ".join(map(str, (name, *old, *new)))))
+            else:
+                writer.write(messages)
 
     async def on_client(self, port: int, tls: ssl.SSLContext | None, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if len(self.clients) >= self.clients_max:
@@ -100,7 +108,7 @@ class SentinelPort:
                     self.clients[writer] = self.clients.pop(writer)
                     await asyncio.sleep(0)  # the others' turn
         except (ValueError, asyncio.LimitOverrunError) as error:
-            writer.write(encode(OSError(f"Protocol error: {error}"), 2))
+            writer.write(encode(OSError(f"Protocol error: {error if isinstance(error, ValueError) else 'the line is too long'}"), 2))
         finally:
             self.clients.pop(writer, None)
             writer.transport.abort()

@@ -1,5 +1,6 @@
 """The Sentinel port of examples/redis_failover, with real clients, and beside a real Sentinel."""
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -10,7 +11,7 @@ import pytest
 
 from support import foreign
 from support.cluster import wait_until
-from support.redis_group import Client, ask_sentinel, server_program
+from support.redis_group import Client, ask_sentinel, end, server_program
 
 REDIS_PY = """
 import sys, time
@@ -28,6 +29,11 @@ const client = new (require(process.argv[1]))({ sentinels: [{ host: "127.0.0.1",
                                                 failoverDetector: true });
 setInterval(() => client.incr("ioredis").catch(console.log), 100);
 """
+NODE_REDIS = """
+const client = require(process.argv[1]).createSentinel({ name: "redis", sentinelRootNodes: [{ host: "127.0.0.1", port: 26379 }],
+                                                         sentinelClientOptions: { password: "pw" } });
+client.on("error", console.log).connect().then(() => setInterval(() => client.incr("node-redis").catch(console.log), 100));
+"""
 REDIS_CLI = """while sleep 0.3; do
   redis-cli -h "$(redis-cli -3 -p 26379 -a pw sentinel get-master-addr-by-name redis | head -1)" incr redis-cli
 done"""
@@ -36,7 +42,7 @@ done"""
 @pytest.fixture
 def group(make_group, tmp_path):
     (tmp_path / "pw").write_text("pw\n")
-    return make_group(flags=["--sentinel", "0.0.0.0:26379", "--sentinel-password-file", tmp_path / "pw"])
+    return make_group(flags=["--silence", "3", "--sentinel", "0.0.0.0:26379", "--sentinel-password-file", tmp_path / "pw"])
 
 
 def ask(node, *words):
@@ -71,35 +77,62 @@ def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
     assert ask(first, "SENTINEL", "get-master-addr-by-name", "redis") == [third.agent.ip, "6379"]
 
 
+def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
+    first = group.start()
+    node = group.coordinator()
+    other, = group.others(first, node)
+    with closing(Client(node.agent, "pw", 26379, timeout=60)) as listener:
+        wait_until("both replicas are up", lambda: [one[9] for one in ask(node, "SENTINEL", "replicas", "redis")] == ["slave"] * 2)
+        listener.call("PSUBSCRIBE", "[-+]sdown")
+        for act, channel in ((other.kill_server, "+sdown"), (other.start_server, "-sdown")):
+            act()
+            while listener.read()[2:] != [channel, f"slave {other.agent.ip}:6379 {other.agent.ip} 6379 @ redis {first.agent.ip} 6379"]:
+                pass
+            assert any("s-down-time" in one for one in ask(node, "SENTINEL", "replicas", "redis")) == (channel == "+sdown")
+    other.call("CONFIG", "SET", "replica-announced", "no")
+    wait_until("it is hidden", lambda: len(ask(node, "SENTINEL", "replicas", "redis")) == 1)
+
+    # Nothing closes its connection, and it does not subscribe to +switch-master.
+    group.processes.append(node.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis"))
+    wait_until("node-redis writes", lambda: first.call("GET", "node-redis"))
+    group.part([first], [node, other])
+    second = group.settled([node, other])
+    before = second.call("GET", "node-redis")
+    wait_until("node-redis writes again", lambda: second.call("GET", "node-redis") != before)
+    end(other.program)
+    wait_until("only one program counts", lambda: ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 1 usable"))
+
+
 def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
     node = group.start()
     (node.directory / "sentinel.conf").write_text(f"port 26400\nrequirepass pw\nsentinel monitor redis {node.agent.ip} 6379 2\n"
-                                                  "sentinel down-after-milliseconds redis 10000\n")
+                                                  "sentinel down-after-milliseconds redis 3000\n")
     group.processes.append(node.spawn("sentinel.log", server_program(node.directory), "sentinel.conf", "--sentinel"))
 
     def replicas(port):
         with closing(Client(node.agent, "pw", port)) as client:
             found = [client.call("SENTINEL", "master", "redis"), *sorted(client.call("SENTINEL", "slaves", "redis"))]
-        return [{pair for pair in zip(one[::2], one[1::2]) if pair[0] not in ("slave-repl-offset", "config-epoch", "num-other-sentinels")}
-                for one in found]
+        varies = re.compile("ping|pending|-time|refresh|offset|epoch|sentinels")
+        return [{(at, one[at], None if varies.search(one[at]) else one[at + 1]) for at in range(0, len(one), 2)} for one in found]
 
     wait_until("the fields are the same", lambda: [ours - real for ours, real in zip(replicas(26379), replicas(26400))] == [set()] * 3)
 
     def answers(port, text):
         with closing(Client(node.agent, port=port)) as client:
             client.socket.sendall(text.encode())
-            return client.answers.read().split(b"modules")[-1]
+            return re.sub(rb"(?s).*modules.*?(?=\+PONG)", b"", client.answers.read())
 
     script = ("ping\r\nping a\r\nrole\r\nclient setname a\r\nsentinel get-master-addr-by-name redis\r\nsentinel get-master-addr-by-name b\r\n"
+              "client tracking on optin\r\nping 'a b'\r\n"
               "sentinel master b\r\nhello 4\r\nunsubscribe\r\nsubscribe a b\r\npsubscribe *\r\nping\r\nunsubscribe a\r\n*x\r\n")
-    for start in ("ping\r\nauth no\r\nauth pw\r\n", "hello 3 auth default pw setname a\r\n"):
+    for start in ("auth no\r\nping\r\nauth pw\r\n", "hello 3 auth default pw setname a\r\n"):
         ours, real = (answers(port, start + script).partition(b"-ERR Protocol error")[:2] for port in (26379, 26400))
         assert ours == real
-    for junk in ("*99999999999\r\n", "*1\r\n$2000000000\r\n", "x" * 5000, "POST / HTTP/1.1\r\n"):
+    for junk in ("*99999999999\r\n", "*1\r\n$2000000000\r\n", "*1\r\n$4\r\nPINGxx", "x" * 5000, "POST / HTTP/1.1\r\n"):
         assert answers(26379, junk).startswith(b"-ERR Protocol error")
     with pytest.raises(ValueError, match="'SENTINEL MONITOR'"):
         ask(node, "SENTINEL", "MONITOR", "a")
-    assert ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 3 usable")
+    wait_until("all count", lambda: ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 3 usable"))
     twice = subprocess.run([*node.agent.prefix, *node.command()], capture_output=True, text=True, timeout=60)
     assert twice.returncode == 1 and "26379" in twice.stderr
 
