@@ -8,6 +8,7 @@ Each round begins with what the servers say. So a successor needs nothing from a
 """
 import time
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import replace
 
 from connections import Connections
@@ -76,9 +77,10 @@ class Coordinator:
             self.write_mark(own.name, self.primary.mark)
             return
         mark = max((view.mark for view in views.values()), key=lambda mark: mark.epoch, default=Mark())
-        if mark.epoch >= self.next_epoch:
-            return self.tell(f"the data has the epoch {mark.epoch}, which is newer than this election; "
-                             f"set first_epoch = \"{mark.epoch // EPOCHS_PER_TERM}\" in [[leader]]")
+        newest = mark.epoch if self.primary else max(mark.epoch, (self.agent.announced() or {}).get("epoch", 0))
+        if newest >= self.next_epoch:  # the voters have lost their files
+            return self.give_up(f"the group has had the epoch {newest}, which is newer than this election. Elections repeat until they "
+                                f"catch up; to skip them, set first_epoch = \"{newest // EPOCHS_PER_TERM}\" in [[leader]] and reload")
         if self.next_epoch >= (self.term + 1) * EPOCHS_PER_TERM:
             return self.agent.resign(self.term)
         if not mark.epoch and (running := self.running_primary(views)):
@@ -92,6 +94,7 @@ class Coordinator:
         self.tend(primary, views)
         if time.monotonic() > self.announced + 1:
             self.announce(primary)
+            self.restore_status()
             asked = self.agent.noted("switch")
             self.asked_to_yield = primary.name if asked.isdecimal() and mark.epoch <= int(asked) <= self.epoch else ""
             if primary.name == self.agent.member and self.agent.noted("relief") == str(self.term):
@@ -111,7 +114,7 @@ class Coordinator:
         if not views:
             return "no server answers"
         if name not in self.group.members:
-            return f"{name} is not among the servers" if name else "no server has had a primary yet"
+            return f"{name} is not among the servers" if name else "no server has data from a primary"
         if primary := views.get(name):
             if not primary.is_whole:
                 return f"{name} has restarted"
@@ -135,7 +138,9 @@ class Coordinator:
         ready = sorted(view.name for view in followers
                        if view.is_whole and view.heard_seconds_ago is not None and view.heard_seconds_ago <= READY_SECONDS)
         disks = "".join(f"; {name} {CANNOT_SAVE}" for name, view in sorted(views.items()) if not view.can_save)
-        self.tell(f"{primary.name} is the primary; replicas: {', '.join(ready) or 'none'}{disks}{self.absent()}")
+        unlinked = ", ".join(view.name for view in followers if view.heard_seconds_ago is None)
+        links = f"; still connecting or copying: {unlinked} (if that lasts, run --check)" if unlinked else ""
+        self.tell(f"{primary.name} is the primary; replicas: {', '.join(ready) or 'none'}{disks}{links}{self.absent()}")
 
     # ---- a new primary ----
 
@@ -161,12 +166,15 @@ class Coordinator:
         for name, error in self.servers.failures():
             if is_wrong_password(error):
                 return self.give_up(f"servers refuse its password; {advice_for(error, self.group.members[name])}")
+        is_named = (self.agent.announced() or {}).get("leads")
         if not views:
-            if time.monotonic() > self.reached + BLIND_SECONDS and (self.agent.announced() or {}).get("leads"):
+            if time.monotonic() > self.reached + BLIND_SECONDS and is_named:
                 return self.give_up(f"it reaches no server, but another program names a primary{self.absent()}")
             return self.tell(f"no primary: {reason}{self.absent()}")
         accept = f"accept a loss: hearsay kv put leaders/{self.group.name}/accept-loss {self.next_epoch}"
         others = "Choose one, and" if self.are_enough(views) else "Start the others, or"
+        if is_named:
+            others = f"The last primary may still work for other machines, so check that first. {others}"
         if not best_of_restarted(list(views.values())):
             return self.tell(f"no primary: {reason}, and nobody can tell which is the newest of {', '.join(map(str, views.values()))}"
                              f"{self.absent()}. {others} {accept}:MEMBER")
@@ -175,9 +183,14 @@ class Coordinator:
                   f"({', '.join(whole) or 'none'}){self.absent()}. {others} {accept}")
 
     def withdraw(self, views: dict[str, View]) -> None:
-        """Only when no server can be promoted, so that a failover leaves no gap between the old address and the new one."""
-        if views and not any(view.works_as_primary for view in views.values()):
-            self.agent.withdraw(below=self.next_epoch)
+        """Only when no server can be promoted, so that a failover leaves no gap between the old address and the new one.
+
+        Silence is no proof here, because this machine may be the one that is cut off. Then each program judges for itself.
+        """
+        failed = {view.address for view in views.values() if not view.works_as_primary}
+        failed |= {(self.agent.address_of(name)[0], self.group.members[name])
+                   for name, error in self.servers.failures() if views and isinstance(error, ConnectionRefusedError)}
+        self.agent.withdraw(failed, below=self.next_epoch)
 
     def running_primary(self, views: dict[str, View]) -> View | None:
         """Of a group that Sentinel or a person has set up. A server that does not answer might have other data."""
@@ -206,8 +219,8 @@ class Coordinator:
                      for name, view in self.servers.ask_all(views, Server.detach).items()}
             best, is_forced = self.choose(views)
         if not best:
-            self.explain_wait(views, reason)
-            return self.withdraw(views)
+            self.withdraw(views)
+            return self.explain_wait(views, reason)
         mark = Mark(self.next_epoch, best.name, {name: view.run for name, view in views.items()})
         primary = self.servers.ask(best.name, lambda server: server.promote(mark))
         if not primary:
@@ -261,6 +274,12 @@ class Coordinator:
             self.status = status
             log(status)
             self.note("status", status)
+
+    def restore_status(self) -> None:
+        """The last status of a coordinator that was cut off arrives late, and can replace this one."""
+        with suppress(OSError):
+            if self.agent.noted("status") != self.status.strip():
+                self.agent.note("status", self.status)
 
     def note(self, key: str, text: str) -> None:
         """A full disk must not stop a failover."""

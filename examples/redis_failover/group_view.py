@@ -18,6 +18,7 @@ class GroupView:
         self.epoch = 0
         self.state = ""  # of this epoch, as `hearsay leader` shows it
         self.worked = -float("inf")
+        self.lived = -float("inf")  # when it was last a primary, even without replicas, or a replica heard of it
         self.servers: dict[str, tuple[View, bool]] = {}  # the last answer of each, and whether it still answers
         self.voters: dict[str, tuple[str, bool]] = {}  # the IP address of each, and whether it is up
         self.quorum = 0
@@ -44,9 +45,10 @@ class GroupView:
 
     @property
     def is_named(self) -> bool:
-        """Whether clients should use the primary. A coordinator judges that, if there is one, and else each program."""
+        """Whether clients should use the primary. If there is a coordinator, it gets the time to replace one that has failed."""
         is_upheld = self.state == "leads" and self.is_coordinated and bool(self.answering())
-        return self.state != "resigned" and (is_upheld or time.monotonic() < self.worked + WORKS_SECONDS)
+        until = max(self.worked, self.lived) + self.group.patience if is_upheld else self.worked
+        return self.state != "resigned" and time.monotonic() < until + WORKS_SECONDS
 
     def read_primary(self, on_update: Callable[[], object]) -> None:
         with suppress(OSError, ValueError):
@@ -57,6 +59,10 @@ class GroupView:
         for view in self.answering():  # they know of a failover also while this agent is down
             if view.works_as_primary and view.mark.epoch > self.epoch:
                 self.primary, self.epoch, self.state = view.address, view.mark.epoch, ""
+            if view.address == self.primary and not view.follows:
+                self.lived = max(self.lived, view.seen)
+            elif view.follows == self.primary and view.heard_seconds_ago is not None:
+                self.lived = max(self.lived, view.seen - view.heard_seconds_ago)
         if working := self.working_primary():
             self.worked = max(self.worked, working.seen)
         on_update()

@@ -94,9 +94,9 @@ class Agent:
         """Names the primary for `hearsay leader`. Several members can do so with one epoch."""
         self.call("PUT", f"/v1/leader/{self.name}", {"epoch": epoch, "address": join_address(*primary), "lasts_ms": lasts_ms})
 
-    def withdraw(self, below: int) -> None:
-        """Ends the announcements of all members, unless they have this epoch or a later one."""
-        if (leader := self.announced()) and leader["leads"] and leader["epoch"] < below:
+    def withdraw(self, failed: set[Address], below: int) -> None:
+        """Ends the announcements of all members, if they name one of these servers with an earlier epoch."""
+        if (leader := self.announced()) and leader["leads"] and leader["epoch"] < below and split_address(leader["address"]) in failed:
             self.announce(leader["epoch"], split_address(leader["address"]))
             self.call("DELETE", f"/v1/leader/{self.name}?epoch={leader['epoch']}")
 

@@ -4,6 +4,7 @@ HEARSAY_FAILOVER_SEEDS=1,2,3 and HEARSAY_FAILOVER_STEPS=50 make the random test 
 """
 import os
 import random
+import shutil
 import signal
 import threading
 import time
@@ -84,6 +85,39 @@ def test_a_dead_program_keeps_no_dead_primary_named_and_a_dead_agent_no_former_o
     end(second.program)
     second.kill_server()
     wait_until("nobody is named", lambda: in_dns(second) == leader_of(second) == [])
+
+
+def test_a_coordinator_that_reaches_too_few_servers_ends_the_name_only_with_the_other_programs(make_group):
+    group = make_group(flags=["--silence", "1", "--patience", "1"])
+    primary = group.start()
+    app, blind = add_observer(group, primary), group.coordinator()
+    other, = group.others(primary, blind)
+    with answers_of(in_dns, app) as answers:
+        for node in (primary, other):
+            blind.agent.machine.run("ip", "rule", "add", "to", node.agent.ip, "ipproto", "tcp", "dport", "6379", "blackhole")
+        blind.call("CLIENT", "KILL", "TYPE", "master")
+        group.says(blind, "may still work for other machines")
+        time.sleep(7)
+    assert answers == [leader_of(app)] == [[primary.agent.ip]]
+    primary.server.send_signal(signal.SIGSTOP)
+    other.kill_server()
+    wait_until("nobody is named", lambda: in_dns(app) == leader_of(app) == [])
+
+
+def test_failovers_resume_after_all_voters_have_lost_their_files(make_group):
+    group = make_group()
+    first = group.start()
+    for node in group.servers:
+        node.agent.kill()
+        shutil.rmtree(node.data)
+    for node in group.servers:
+        node.agent.start()
+    first.agent.join(*(node.agent for node in group.others(first)))
+    first.kill_server()
+    second = group.verify(group.others(first))
+    wait_until("DNS names it", lambda: in_dns(first) == [second.agent.ip])
+    second.agent.ask("kv", "put", "leaders/redis/status", "of a former coordinator")
+    group.says(second, f"{second.name} is the primary")
 
 
 def pause(process):
