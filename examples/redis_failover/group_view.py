@@ -20,6 +20,7 @@ class GroupView:
         self.worked = -float("inf")
         self.lived = -float("inf")  # when it was last a primary, even without replicas, or a replica heard of it
         self.servers: dict[str, tuple[View, bool]] = {}  # the last answer of each, and whether it still answers
+        self.errors: dict[str, OSError] = {}  # why each last failed to answer
         self.voters: dict[str, tuple[str, bool]] = {}  # the IP address of each, and whether it is up
         self.quorum = 0
         self.is_coordinated = False
@@ -88,6 +89,7 @@ class GroupView:
         try:
             self.servers[name] = (self.connections.get(name) or self.connect(name)).look(), True
         except OSError as error:
+            self.errors[name] = error
             if server := self.connections.pop(name, None):
                 server.close()
             if was_connected and not isinstance(error, TimeoutError):  # a failover closes all connections

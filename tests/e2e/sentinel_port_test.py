@@ -89,6 +89,11 @@ def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
             while listener.read()[2:] != [channel, f"slave {other.agent.ip}:6379 {other.agent.ip} 6379 @ redis {first.agent.ip} 6379"]:
                 pass
             assert any("s-down-time" in one for one in ask(node, "SENTINEL", "replicas", "redis")) == (channel == "+sdown")
+    other.server.send_signal(signal.SIGSTOP)
+    down, = wait_until("it counts as down", lambda: [one for one in ask(node, "SENTINEL", "replicas", "redis") if "s-down-time" in one])
+    other.server.send_signal(signal.SIGCONT)
+    assert int(down[down.index("last-ping-reply") + 1]) >= 3000
+    group.settled()
     other.call("CONFIG", "SET", "replica-announced", "no")
     wait_until("it is hidden", lambda: len(ask(node, "SENTINEL", "replicas", "redis")) == 1)
 
