@@ -1,4 +1,5 @@
 """--check: finds what would spoil a failover, and changes no server."""
+import time
 from contextlib import closing
 from itertools import permutations
 
@@ -7,6 +8,8 @@ from local_agent import Agent
 from messages import log, option
 from redis_server import ALLOW_COMMANDS, Login, Server, advice_for
 from settings import Group
+
+FAILOVER_SECONDS = 0.5
 
 
 def check_election(group: Group, agent: Agent) -> None:
@@ -40,10 +43,9 @@ def check_replication(servers: dict[Server, Login]) -> list[str]:
     return list(faults.values())
 
 
-def check_group(group: Group, agent: Agent) -> list[str]:
-    """Raises OSError if the agent does not answer."""
-    agent.own_name()
-    faults, watched, logins, replicas = check_agent(group, agent), [], {}, 0
+def check_servers(group: Group, agent: Agent) -> tuple[list[str], list[str]]:
+    """The faults, and the servers that Sentinel watches."""
+    faults, watched, logins, replicas = [], [], {}, 0
     for name, port in group.members.items():
         ip = ""
         try:
@@ -66,6 +68,16 @@ def check_group(group: Group, agent: Agent) -> list[str]:
             faults.append(f"{name}: {error.strerror or error}" + (f"; {advice_for(error, port)}" if ip else ""))
     if group.wait and replicas >= len(group.members):
         faults.append("a replica that is not among the members follows the group, and WAIT counts it; find it with ROLE, and add or detach it")
+    return faults + check_replication(logins), watched
+
+
+def check_group(group: Group, agent: Agent) -> list[str]:
+    """Raises OSError if the agent does not answer."""
+    agent.own_name()
+    faults, watched = check_servers(group, agent)
+    if faults:  # a failover closes all connections, so only a fault that lasts is reported
+        time.sleep(FAILOVER_SECONDS)
+        faults, watched = check_servers(group, agent)
     if watched:
         log(f"note: Sentinel still watches {', '.join(watched)}; do not leave both running after the move")
-    return faults + check_replication(logins)
+    return check_agent(group, agent) + faults

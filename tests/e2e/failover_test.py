@@ -450,6 +450,31 @@ def test_the_check_names_commands_that_are_renamed_or_forbidden(make_group):
     assert c.info()["role"] == "slave"
 
 
+# The real program. Its first connection is closed by the server, as in a failover.
+LOSES_A_CONNECTION = f"""
+import runpy, sys
+sys.path.insert(0, "{EXAMPLE}")
+from redis_server import Server
+
+def close_once(server):
+    Server.log_in = log_in
+    server.call(("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no"))
+
+log_in, Server.log_in = Server.log_in, close_once
+sys.argv.pop(0)
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+
+
+def test_the_check_passes_while_a_failover_closes_its_connection(make_group):
+    node, = make_group(names="a", wait=0, python=[sys.executable, "-B", "-c", LOSES_A_CONNECTION]).servers
+    node.configure("a")
+    node.agent.start()
+    node.start_server()
+    subprocess.run([*node.agent.prefix, *node.command("--check")], check=True, timeout=60)
+    assert "client|kill:calls=1," in node.call("INFO", "commandstats")
+
+
 def test_it_fails_over_with_tls_an_acl_user_and_a_token(make_group, tmp_path, monkeypatch):
     certificate, key, token = (tmp_path / name for name in ("certificate", "key", "token"))
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=redis", "-keyout", key, "-out", certificate], check=True)
