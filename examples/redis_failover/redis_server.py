@@ -253,7 +253,7 @@ class Server:
     def write_mark(self, mark: Mark, *first: Command, lifted: tuple[str, ...] = ()) -> View:
         """Also works with a full memory and after a failed snapshot, where other writes are refused.
 
-        Only then, the server lifts that limit and restores it within one packet, which it runs without interruption, whatever
+        The server lifts the limits in `lifted` and restores them within one packet, which it runs without interruption, whatever
         becomes of this program. CLIENT PAUSE could stop it halfway. That stops PUBLISH, too, before anything has changed.
         """
         code = ("#!lua name=hearsay\nredis.register_function{function_name='hearsay_mark', flags={'no-writes', 'allow-stale'}, "

@@ -20,7 +20,7 @@ class SentinelView(GroupView):
         super().__init__(group, agent)
         self.port = port  # on which all voters answer clients
         self.down_after = min(group.silence or group.patience, 1e6)
-        self.stopped: set[str] = set()  # the voters that do not
+        self.stopped: set[str] = set()  # the voters that do not answer clients
         self.switch_asked = 0, 0.0  # the epoch, and when
         self.told_primary: Address | None = None
         self.told: list[Event] = []  # the events that described the group last time
