@@ -47,6 +47,15 @@ REQUESTS = [
     ("PUT /v1/leader/jobs", {"epoch": 7, "address": "10.0.0.5:9000"}), "GET /v1/leader", "GET /v1/leader/jobs",
     "GET /v1/leader/jobs/go/a", "POST /v1/leader/jobs/go", "POST /v1/leader/jobs", "DELETE /v1/leader/jobs?epoch=7", "GET /v1/elections",
     "GET /v1/ring/owners?key=k&replicas=2&slots=16&tokens=8&tag=role=web&zone_tag=z&rack_tag=r", "GET /v1/ring/status?key=k",
+    "GET /v1/openapi.json", "GET /v1/tokens", ("POST /v1/tokens", {"role": "web", "description": "shop"}), "DELETE /v1/tokens/0123abcd",
+    "GET /v1/identity", ("POST /v1/identity/init", {"owner": OTHER_KEY, "other_owners": [OTHER_KEY], "replace": False}),
+    "POST /v1/identity/adopt", ("POST /v1/identity/require", WAIT), ("POST /v1/identity/join", {"invitation": "hs1-x"}),
+    ("POST /v1/identity/certify", {"member": "n9", "role": "full", **WAIT}), ("POST /v1/identity/revoke", {"member": "n9", **WAIT}),
+    ("POST /v1/invitations", {"name": "n*", "role": "full", "uses": 2, "ttl_ms": 60000, "replace": False}),
+    "DELETE /v1/invitations/0123abcd", "GET /v1/file-history/big", ("POST /v1/file-rollback", {"name": "none"}),
+    "GET /v1/rollouts?prefix=app/", ("POST /v1/rollouts/orders", {"prefix": "app/", "action": "skip", "member": "n9"}),
+    "GET /v1/rollouts/values?prefix=app/&version=0",
+    ("POST /v1/rollouts/steps", {"prefix": "web/", "stages": "1,50%", "soak_ms": 1000, "holder": "sync", "task_max_ms": 1000}),
     "GET /v1/rtt?from=n1&to=n1", ("POST /v1/leave", b"now"),
 ]
 # Values that differ between two agents: times, addresses, versions, and sentences for people.
