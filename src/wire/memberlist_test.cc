@@ -3,22 +3,18 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "support/encoded.h"
 #include "support/vectors.h"
 
 namespace hearsay::wire {
 namespace {
 
+using tests::encoded;
 using tests::from_hex;
+using tests::kLocalhost;
 using tests::read_vectors;
 using tests::to_hex;
 
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
-  return bytes;
-}
 Bytes encoded_again(const DatagramMessage& message) {
   return std::visit([](const auto& m) { return encoded(m); }, message);
 }
@@ -40,7 +36,6 @@ bool asks_for_more(ByteView bytes) {
   return message && !*message;
 }
 
-const Bytes kLocalhost = {127, 0, 0, 1};
 const Bytes kVersions = {1, 5, 2, 2, 5, 5};
 
 TEST(Memberlist, encoders_write_what_peers_wrote) {

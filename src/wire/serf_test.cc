@@ -3,27 +3,21 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "support/encoded.h"
 #include "support/vectors.h"
 
 namespace hearsay::wire {
 namespace {
 
+using tests::encoded;
 using tests::from_hex;
+using tests::kLocalhost;
 using tests::read_vectors;
 using tests::to_hex;
 
-template <class Message>
-Bytes encoded(const Message& message) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode(out, message);
-  return bytes;
-}
 Bytes encoded_again(const SerfMessage& message) {
   return std::visit([](const auto& m) { return encoded(m); }, message);
 }
-
-const Bytes kLocalhost = {127, 0, 0, 1};
 
 TEST(Serf, encoders_write_what_peers_wrote) {
   const auto rows = read_vectors("go-msgpack.txt");
@@ -172,7 +166,7 @@ RC_GTEST_PROP(SerfTags, read_back, (const std::map<std::string, std::string>& dr
 }
 
 // Owns what the views of generated messages point to.
-struct Draw {
+struct SerfDraw {
   std::vector<std::string> kept = std::vector<std::string>(64);
   std::size_t used = 0;
   std::string_view text() { return kept.at(used++) = *rc::gen::arbitrary<std::string>(); }
@@ -181,7 +175,7 @@ struct Draw {
 };
 
 template <class Message>
-void reads_back(const Message& message) {
+void reads_back_as_serf(const Message& message) {
   const Bytes bytes = encoded(message);
   const auto decoded = decode_serf(bytes);
   RC_ASSERT(decoded.has_value());
@@ -190,11 +184,11 @@ void reads_back(const Message& message) {
 }
 
 RC_GTEST_PROP(Serf, messages_read_back, ()) {
-  Draw d;
-  reads_back(LeaveIntent{d.time(), d.text(), *rc::gen::arbitrary<bool>()});
-  reads_back(JoinIntent{d.time(), d.text()});
-  reads_back(UserEvent{d.time(), d.text(), d.bytes(), *rc::gen::arbitrary<bool>()});
-  reads_back(QueryResponse{d.time(), 7, d.text(), *rc::gen::arbitrary<std::uint32_t>(), d.bytes()});
+  SerfDraw d;
+  reads_back_as_serf(LeaveIntent{d.time(), d.text(), *rc::gen::arbitrary<bool>()});
+  reads_back_as_serf(JoinIntent{d.time(), d.text()});
+  reads_back_as_serf(UserEvent{d.time(), d.text(), d.bytes(), *rc::gen::arbitrary<bool>()});
+  reads_back_as_serf(QueryResponse{d.time(), 7, d.text(), *rc::gen::arbitrary<std::uint32_t>(), d.bytes()});
   Query query;
   query.time = d.time();
   query.addr = d.bytes();
@@ -204,14 +198,14 @@ RC_GTEST_PROP(Serf, messages_read_back, ()) {
   query.timeout_ns = *rc::gen::arbitrary<std::int64_t>();
   query.name = d.text();
   query.payload = d.bytes();
-  reads_back(query);
+  reads_back_as_serf(query);
   SerfPushPull push_pull;
   push_pull.time = d.time();
   push_pull.status_times = {{d.text(), d.time()}, {d.text(), d.time()}};
   push_pull.left_members = {d.text(), d.text(), d.text()};
   push_pull.events = {{d.time(), {{d.text(), d.bytes()}, {d.text(), d.bytes()}}}, {d.time(), {}}};
   push_pull.query_time = d.time();
-  reads_back(push_pull);
+  reads_back_as_serf(push_pull);
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ TEST(Settings, words_are_read_as_they_are_written) {
 }
 
 TEST(Settings, what_is_impossible_is_refused_with_all_faults) {
-  EXPECT_TRUE(validate({}).empty());
+  EXPECT_TRUE(validate(Settings{}).empty());
   Settings settings;
   const auto faults = [&] { return validate(settings).size(); };
   settings.nodes = 1;

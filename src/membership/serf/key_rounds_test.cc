@@ -15,10 +15,10 @@ using std::chrono::seconds;
 using testing::HasSubstr;
 using tests::counting_key;
 
-const Bytes kA = counting_key(32, 1);
-const Bytes kB = counting_key(32, 2);
-const std::string kTextA = base::to_base64(kA);
-const std::string kTextB = base::to_base64(kB);
+const Bytes kKeyA = counting_key(32, 1);
+const Bytes kKeyB = counting_key(32, 2);
+const std::string kTextA = base::to_base64(kKeyA);
+const std::string kTextB = base::to_base64(kKeyB);
 
 KeyAnswer holds(std::vector<std::string> keys) { return {{}, "", KeyAnswer::Result::done, "", std::move(keys)}; }
 
@@ -39,7 +39,7 @@ TEST(KeyRounds, a_step_is_unsafe_while_somebody_could_not_follow) {
       {KeyAction::remove, {{"a", holds({kTextA})}, {"b", silent}}, "they have: b"},
   };
   for (const Row& row : rows) {
-    const auto error = unsafe_key_change({row.action, kB}, row.answers);
+    const auto error = unsafe_key_change({row.action, kKeyB}, row.answers);
     ASSERT_EQ(error.has_value(), row.named != nullptr) << name_of(row.action);
     if (!error) continue;
     EXPECT_EQ(error->code, Errc::wrong_state);
@@ -52,7 +52,7 @@ class KeyRoundsTest : public tests::ComponentFixture {
  protected:
   KeyRoundsTest() {
     config.swim.gossip_interval = milliseconds(200);
-    hold({kA});
+    hold({kKeyA});
   }
   void hold(const std::vector<Bytes>& held) {
     envelope.keyring = {};
@@ -139,14 +139,14 @@ class KeyRoundsTest : public tests::ComponentFixture {
 TEST_F(KeyRoundsTest, install_asks_everybody_and_ends_with_the_last_answer) {
   add(2);
   add(3);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   EXPECT_EQ(envelope.keyring.keys().size(), 2u) << "we ourselves first";
   const auto asked = query();
   EXPECT_EQ(asked.name, "_serf_install-key");
   EXPECT_EQ(asked.source_node, "self");
   EXPECT_EQ(asked.flags, 0u);
   EXPECT_EQ(asked.timeout_ns, 3'200'000'000);
-  EXPECT_EQ(to_bytes(wire::decode_key_request(asked.payload)->key), kB);
+  EXPECT_EQ(to_bytes(wire::decode_key_request(asked.payload)->key), kKeyB);
   answer("n2", asked, done());
   answer("n2", asked, {false, "twice", {}, {}});
   EXPECT_EQ(notices(), std::vector<std::string>{"keys changed: install asked by self held=2"}) << "n3 is missing";
@@ -158,7 +158,7 @@ TEST_F(KeyRoundsTest, install_asks_everybody_and_ends_with_the_last_answer) {
 
 TEST_F(KeyRoundsTest, a_failure_is_told_with_its_member_and_message) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   answer("n2", query(), {false, "disk full", {}, {}});
   const auto lines = notices();
   ASSERT_EQ(lines.size(), 4u);
@@ -169,7 +169,7 @@ TEST_F(KeyRoundsTest, a_failure_is_told_with_its_member_and_message) {
 TEST_F(KeyRoundsTest, a_member_that_stays_silent_is_asked_again_directly_and_then_named) {
   add(2);
   add(3);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   answer("n2", query(), done());
   sent();
   for (int again = 0; again < 2; ++again) {
@@ -186,32 +186,32 @@ TEST_F(KeyRoundsTest, a_member_that_stays_silent_is_asked_again_directly_and_the
 }
 
 TEST_F(KeyRoundsTest, a_member_that_fails_during_the_check_stops_the_change_and_one_that_leaves_is_named) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
   add(3);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   dies("n2", "n2");
   dies("n3", "self");
   EXPECT_THAT(notices().back(), testing::EndsWith("which keys they have: n3 (it has failed)"));
-  EXPECT_EQ(envelope.keyring.keys().front(), kA);
-  command(KeyAction::use, kB, true);
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyA);
+  command(KeyAction::use, kKeyB, true);
   EXPECT_THAT(left_out(), testing::IsSupersetOf({"n2", "n3"}));
   EXPECT_EQ(notices().back(), "command 7 done value=1");
 }
 
 TEST_F(KeyRoundsTest, a_member_that_fails_after_the_check_is_not_waited_for) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   answer("n2", query(), list({kTextA, kTextB}));
   dies("n2", "self");
   EXPECT_EQ(notices().back(), "command 7 done value=1");
 }
 
 TEST_F(KeyRoundsTest, a_member_that_returns_during_the_check_is_checked_too) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   add(3);
   answer("n2", query(), list({kTextA, kTextB}));
   rumors->clear();
@@ -220,13 +220,13 @@ TEST_F(KeyRoundsTest, a_member_that_returns_during_the_check_is_checked_too) {
   answer("n2", again, list({kTextA, kTextB}));
   answer("n3", again, list({kTextA}));
   EXPECT_THAT(notices().back(), HasSubstr("could not read the others: n3"));
-  EXPECT_EQ(envelope.keyring.keys().front(), kA);
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyA);
 }
 
 TEST_F(KeyRoundsTest, a_member_that_joins_during_the_change_is_named) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   const auto look = query();
   rumors->clear();
   answer("n2", look, list({kTextA, kTextB}));
@@ -236,12 +236,12 @@ TEST_F(KeyRoundsTest, a_member_that_joins_during_the_change_is_named) {
 }
 
 TEST_F(KeyRoundsTest, members_that_only_others_know_count_too) {
-  hold({kB, kA});
+  hold({kKeyB, kKeyA});
   add(2);
-  command(KeyAction::remove, kA);
+  command(KeyAction::remove, kKeyA);
   answer("n2", query(), list({kTextB, kTextA}, {.known = 3, .down = {"n9"}}));
   EXPECT_THAT(notices().back(), HasSubstr("n9 (it is down, and known only to n2)"));
-  command(KeyAction::remove, kA);
+  command(KeyAction::remove, kKeyA);
   while (key_rounds.next_deadline() != kNever) {
     answer("n2", query(), list({kTextB, kTextA}, {.known = 500}));
     rumors->clear();
@@ -252,20 +252,20 @@ TEST_F(KeyRoundsTest, members_that_only_others_know_count_too) {
 }
 
 TEST_F(KeyRoundsTest, a_restarting_member_is_waited_for_and_then_named) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
   restarts("n2");
   const Time began = steady;
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   while (key_rounds.next_deadline() != kNever) pass(key_rounds.next_deadline() - steady);
   EXPECT_GE(steady - began, kKeyPatience);
   EXPECT_THAT(notices().back(), HasSubstr("which keys they have: n2 (it restarts)"));
-  EXPECT_EQ(envelope.keyring.keys().front(), kA);
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyA);
 }
 
 TEST_F(KeyRoundsTest, a_query_that_a_member_finds_too_old_is_repeated_with_a_later_time) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   answer("n2", query(), {false, "it is outdated: ask again", {}, {}, wire::KeyStanding{{40}}});
   rumors->clear();
   pass(seconds(1));
@@ -277,7 +277,7 @@ TEST_F(KeyRoundsTest, a_query_that_a_member_finds_too_old_is_repeated_with_a_lat
 
 TEST_F(KeyRoundsTest, a_late_answer_to_an_earlier_attempt_counts) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   const auto first = query();
   pass(seconds(4));
   answer("n2", first, done());
@@ -285,16 +285,16 @@ TEST_F(KeyRoundsTest, a_late_answer_to_an_earlier_attempt_counts) {
 }
 
 TEST_F(KeyRoundsTest, use_checks_first_and_changes_this_node_before_the_others) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   const auto look = query();
   EXPECT_EQ(look.name, "_serf_list-keys");
   rumors->clear();
   answer("n2", look, list({kTextA, kTextB}));
   const auto asked = query();
   EXPECT_EQ(asked.name, "_serf_use-key");
-  EXPECT_EQ(envelope.keyring.keys().front(), kB) << "a later check finds it here, even after a crash";
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyB) << "a later check finds it here, even after a crash";
   answer("n2", look, done());
   EXPECT_NE(key_rounds.next_deadline(), kNever) << "an answer to the check is none to the change";
   answer("n2", asked, done());
@@ -302,9 +302,9 @@ TEST_F(KeyRoundsTest, use_checks_first_and_changes_this_node_before_the_others) 
 }
 
 TEST_F(KeyRoundsTest, an_unsafe_step_asks_nobody_for_the_change) {
-  hold({kA, kB});
+  hold({kKeyA, kKeyB});
   add(2);
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   const auto look = query();
   rumors->clear();
   answer("n2", look, list({kTextA}));
@@ -312,14 +312,14 @@ TEST_F(KeyRoundsTest, an_unsafe_step_asks_nobody_for_the_change) {
   ASSERT_EQ(lines.size(), 1u) << "no KeyAnswer: nobody was asked";
   EXPECT_TRUE(lines[0].starts_with("command 7 failed wrong_state: ")) << lines[0];
   EXPECT_TRUE(rumors->empty());
-  EXPECT_EQ(envelope.keyring.keys().front(), kA);
-  command(KeyAction::use, kB, true);
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyA);
+  command(KeyAction::use, kKeyB, true);
   const auto forced = query();
   rumors->clear();
   answer("n2", forced, list({kTextA}));
   EXPECT_EQ(query().name, "_serf_use-key");
   EXPECT_THAT(left_out(), testing::Contains("n2"));
-  EXPECT_EQ(envelope.keyring.keys().front(), kA) << "n2 could not read the query otherwise";
+  EXPECT_EQ(envelope.keyring.keys().front(), kKeyA) << "n2 could not read the query otherwise";
 }
 
 TEST_F(KeyRoundsTest, list_tells_the_primary_key_first) {
@@ -341,7 +341,7 @@ TEST_F(KeyRoundsTest, list_tells_the_primary_key_first) {
 
 TEST_F(KeyRoundsTest, answers_of_strangers_and_in_plaintext_do_not_count) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   const auto asked = query();
   sent();
   answer("n9", asked, done());
@@ -355,19 +355,19 @@ TEST_F(KeyRoundsTest, answers_of_strangers_and_in_plaintext_do_not_count) {
 }
 
 TEST_F(KeyRoundsTest, alone_it_is_done_at_once) {
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   EXPECT_EQ(notices().back(), "command 7 done value=1");
-  command(KeyAction::use, kB);
+  command(KeyAction::use, kKeyB);
   EXPECT_EQ(notices().back(), "command 7 done value=1");
-  command(KeyAction::remove, kA);
+  command(KeyAction::remove, kKeyA);
   EXPECT_EQ(notices().back(), "command 7 done value=1");
-  EXPECT_EQ(envelope.keyring.keys(), std::vector<Bytes>{kB});
+  EXPECT_EQ(envelope.keyring.keys(), std::vector<Bytes>{kKeyB});
 }
 
 TEST_F(KeyRoundsTest, what_fails_here_is_asked_of_nobody) {
   config.crypto.save_keys = true;
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   EXPECT_TRUE(rumors->empty()) << "our own disk comes first";
   sent();
   auto now_context = context();
@@ -382,7 +382,7 @@ TEST_F(KeyRoundsTest, what_fails_here_is_asked_of_nobody) {
 
 TEST_F(KeyRoundsTest, a_disk_that_never_answers_does_not_hold_the_command_for_ever) {
   config.crypto.save_keys = true;
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   sent();
   pass(seconds(31));
   EXPECT_EQ(notices().back(), "command 7 failed refused: 1 of 1 members failed: self");
@@ -405,19 +405,19 @@ TEST_F(KeyRoundsTest, wrong_commands_are_refused_and_nobody_is_asked) {
   };
   refused(KeyAction::install, Bytes(5), "5 bytes");
   refused(KeyAction::use, {}, "0 bytes");
-  refused(KeyAction::list, kA, "given to list");
-  refused(KeyAction::use, kB, "not in the keyring");
-  refused(KeyAction::remove, kA, "primary");
+  refused(KeyAction::list, kKeyA, "given to list");
+  refused(KeyAction::use, kKeyB, "not in the keyring");
+  refused(KeyAction::remove, kKeyA, "primary");
   envelope.verify_outgoing = false;
   refused(KeyAction::list, {}, "plaintext");
   envelope.verify_outgoing = true;
   hold({});
-  refused(KeyAction::install, kA, "not enabled");
+  refused(KeyAction::install, kKeyA, "not enabled");
 }
 
 TEST_F(KeyRoundsTest, one_command_at_a_time) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   sent();
   command(KeyAction::list);
   EXPECT_EQ(notices(),
@@ -426,7 +426,7 @@ TEST_F(KeyRoundsTest, one_command_at_a_time) {
 
 TEST_F(KeyRoundsTest, our_own_query_is_not_told_on_when_it_comes_back) {
   add(2);
-  command(KeyAction::install, kB);
+  command(KeyAction::install, kKeyB);
   const auto asked = query();
   rumors->clear();
   component::Origin origin = from(tests::ip(2));

@@ -15,7 +15,7 @@ namespace {
 using Kind = Outcome::Kind;
 using std::chrono::seconds;
 
-constexpr Versions kVsn{1, 5, 2, 2, 5, 5};
+constexpr Versions kModelVersions{1, 5, 2, 2, 5, 5};
 constexpr std::uint32_t kMembersMax = 6;
 constexpr Duration kReclaim = seconds(30);
 
@@ -144,9 +144,9 @@ class Pair {
     config_.limits.members_max = kMembersMax;
     config_.swim.gossip_to_the_dead = kReclaim;
     config_.swim.probe_interval = Duration{};
-    table_ = std::make_unique<MemberTable>(interner_, config_, kVsn);
+    table_ = std::make_unique<MemberTable>(interner_, config_, kModelVersions);
     const std::uint8_t addr[] = {10, 0, 0, 0};
-    Claim claim{AliveClaim{"self", {2}, addr, 7946, {}, kVsn}, {}, Claim::Kind::own};
+    Claim claim{AliveClaim{"self", {2}, addr, 7946, {}, kModelVersions}, {}, Claim::Kind::own};
     table_->apply({now_, {}}, claim);
     Entry self;
     self.incarnation = 2;
@@ -175,7 +175,7 @@ class Pair {
       case 3: {
         const Facts facts{static_cast<unsigned>(rng_.bounded(2)), rng_.bounded(4) == 0 ? "meta" : ""};
         const std::uint8_t addr[] = {10, 0, 0, static_cast<std::uint8_t>(facts.place)};
-        outcome = apply(AliveClaim{name, {incarnation}, addr, 7946, as_bytes(facts.meta), kVsn});
+        outcome = apply(AliveClaim{name, {incarnation}, addr, 7946, as_bytes(facts.meta), kModelVersions});
         expected = model_.alive(now_, name, incarnation, facts);
         break;
       }

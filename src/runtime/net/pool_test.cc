@@ -5,13 +5,14 @@
 #include <thread>
 
 #include "runtime/net/loop_test.h"
+#include "support/addresses.h"
 
 namespace hearsay::net {
 namespace {
 
 using std::chrono::milliseconds;
 
-Address address(std::string_view text) { return parse_address(text, 0).value(); }
+using tests::address;
 
 struct Cluster {
   asio::io_context loop;

@@ -6,11 +6,12 @@
 #include <mutex>
 
 #include "runtime/net/loop_test.h"
+#include "support/addresses.h"
 
 namespace hearsay::net {
 namespace {
 
-Address address(std::string_view text) { return parse_address(text, 0).value(); }
+using tests::address;
 
 TEST(resolver, answers_are_ordered_and_not_repeated) {
   const std::vector<Address> found = {address("[fd00::1]:1"), address("10.0.0.2:1"), address("10.0.0.1:1"),

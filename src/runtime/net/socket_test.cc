@@ -4,13 +4,14 @@
 #include <net/if.h>
 
 #include "runtime/net/interfaces.h"
+#include "support/addresses.h"
 
 namespace hearsay::net {
 namespace {
 
 using ::testing::HasSubstr;
 
-Address address(std::string_view text) { return parse_address(text, 0).value(); }
+using tests::address;
 
 TEST(socket, addresses_survive_the_way_through_the_system) {
   for (const auto* text : {"10.1.2.3:7946", "[2001:db8::1]:1", "[fe80::1%3]:65535", "0.0.0.0:9"}) {

@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "runtime/net/loop_test.h"
+#include "support/addresses.h"
 
 namespace hearsay::net {
 namespace {
@@ -14,11 +15,8 @@ namespace {
 using std::chrono::seconds;
 constexpr StreamId kFirst{2};
 
-Address address(std::string_view text) { return parse_address(text, 0).value(); }
-Address with_port(Address ip, std::uint16_t port) {
-  ip.port = port;
-  return ip;
-}
+using tests::address;
+using tests::with_port;
 
 // One node's streams, and what happened to them.
 struct Party : StreamHandler {

@@ -5,15 +5,13 @@
 #include <deque>
 
 #include "runtime/net/loop_test.h"
+#include "support/addresses.h"
 
 namespace hearsay::net {
 namespace {
 
-Address address(std::string_view text) { return parse_address(text, 0).value(); }
-Address with_port(Address ip, std::uint16_t port) {
-  ip.port = port;
-  return ip;
-}
+using tests::address;
+using tests::with_port;
 
 struct Datagram {
   Address to, from;
@@ -32,7 +30,7 @@ Address dead_end(std::string_view ip) {
 }
 
 // A socket that records the datagrams that it gets.
-struct Party : DatagramHandler {
+struct UdpParty : DatagramHandler {
   SocketCounters counters;
   std::shared_ptr<Udp> udp;
   Address bound;
@@ -40,13 +38,13 @@ struct Party : DatagramHandler {
   std::vector<Unsent> failed;
   std::function<void(const Datagram&)> on_hear;
 
-  Party(asio::io_context& loop, const Address& bind, std::size_t datagram_bytes_max = Udp::kDatagramBytesMax) {
+  UdpParty(asio::io_context& loop, const Address& bind, std::size_t datagram_bytes_max = Udp::kDatagramBytesMax) {
     Fd fd = std::move(open_udp(bind).value());
     bound = local_address(fd.get());
     udp = std::make_shared<Udp>(loop, std::move(fd), bind, *this, counters, datagram_bytes_max);
     udp->start();
   }
-  ~Party() override { udp->close(); }
+  ~UdpParty() override { udp->close(); }
 
   void on_datagram(const Address& to, const Address& from, ByteView bytes) override {
     heard.push_back({to, from, std::string(as_text(bytes))});
@@ -60,7 +58,7 @@ struct Party : DatagramHandler {
 TEST(udp, a_datagram_arrives_with_its_sender) {
   for (const auto* bind : {"127.0.0.1:0", "[::1]:0"}) {
     asio::io_context loop;
-    Party a(loop, address(bind)), b(loop, address(bind));
+    UdpParty a(loop, address(bind)), b(loop, address(bind));
     a.udp->send({}, b.bound, as_bytes("hello"));
     ASSERT_TRUE(run_until(loop, [&] { return !b.heard.empty(); }));
     EXPECT_EQ(b.heard[0].text, "hello");
@@ -71,7 +69,7 @@ TEST(udp, a_datagram_arrives_with_its_sender) {
 
 TEST(udp, an_empty_datagram_is_a_datagram) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   a.udp->send({}, b.bound, {});
   ASSERT_TRUE(run_until(loop, [&] { return !b.heard.empty(); }));
   EXPECT_EQ(b.heard[0].text, "");
@@ -79,7 +77,7 @@ TEST(udp, an_empty_datagram_is_a_datagram) {
 
 TEST(udp, many_addresses_share_a_wildcard_socket) {
   asio::io_context loop;
-  Party shared(loop, address("0.0.0.0:0"));
+  UdpParty shared(loop, address("0.0.0.0:0"));
   const std::uint16_t port = shared.bound.port;
   const Address first = with_port(address("127.0.0.11"), port), second = with_port(address("127.0.5.12"), port);
   shared.udp->send(first, second, as_bytes("one"));
@@ -93,7 +91,7 @@ TEST(udp, many_addresses_share_a_wildcard_socket) {
 
 TEST(udp, a_socket_on_all_ipv6_addresses_speaks_ipv4_too) {
   asio::io_context loop;
-  Party both(loop, address("[::]:0")), v4(loop, address("127.0.0.1:0"));
+  UdpParty both(loop, address("[::]:0")), v4(loop, address("127.0.0.1:0"));
   const Address source = with_port(address("127.0.0.9"), both.bound.port);
   both.udp->send(source, v4.bound, as_bytes("from six"));
   ASSERT_TRUE(run_until(loop, [&] { return !v4.heard.empty(); }));
@@ -106,7 +104,7 @@ TEST(udp, a_socket_on_all_ipv6_addresses_speaks_ipv4_too) {
 
 TEST(udp, more_than_a_batch_arrives_in_order) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   constexpr std::size_t kMany = 3 * Udp::kBatch + 7;
   for (std::size_t i = 0; i < kMany; ++i) a.udp->send({}, b.bound, as_bytes(std::to_string(i)));
   ASSERT_TRUE(run_until(loop, [&] { return b.heard.size() == kMany; }));
@@ -115,7 +113,7 @@ TEST(udp, more_than_a_batch_arrives_in_order) {
 
 TEST(udp, the_largest_datagram_fits) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   const std::string large(65507, 'x');
   for (int i = 0; i < 3; ++i) a.udp->send({}, b.bound, as_bytes(large));
   ASSERT_TRUE(run_until(loop, [&] { return b.heard.size() == 3; }));
@@ -124,7 +122,7 @@ TEST(udp, the_largest_datagram_fits) {
 
 TEST(udp, a_datagram_larger_than_the_buffer_is_dropped_and_counted) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"), 10);
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"), 10);
   a.udp->send({}, b.bound, as_bytes("01234567890"));
   a.udp->send({}, b.bound, as_bytes("0123456789"));
   ASSERT_TRUE(run_until(loop, [&] { return !b.heard.empty(); }));
@@ -135,7 +133,7 @@ TEST(udp, a_datagram_larger_than_the_buffer_is_dropped_and_counted) {
 
 TEST(udp, what_the_system_refuses_is_told_later_and_the_rest_goes_out) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   const Address six = address("[2001:db8::1]:9"), zero_port = address("127.0.0.1:0");
   const std::string too_large(65508, 'x');
   a.udp->send({}, b.bound, as_bytes("before"));
@@ -159,7 +157,7 @@ TEST(udp, a_port_where_nobody_listens_refuses) {
         Case{"::1", "::1", "::1"}, Case{"::", "::1", "::1"}, Case{"::", "127.0.0.31", "127.0.0.8"}}) {
     SCOPED_TRACE(c.bind);
     asio::io_context loop;
-    Party a(loop, address(c.bind));
+    UdpParty a(loop, address(c.bind));
     const Address from = address(c.from), to = dead_end(c.to);
     a.udp->send(from, to, as_bytes("anybody?"));
     ASSERT_TRUE(run_until(loop, [&] { return !a.failed.empty(); }));
@@ -172,7 +170,7 @@ TEST(udp, a_port_where_nobody_listens_refuses) {
 
 TEST(udp, what_came_back_does_not_fail_the_next_datagram) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   a.udp->send({}, dead_end("127.0.0.1"), as_bytes("x"));
   a.udp->drain(1);  // sends the datagram; it is returned at once
   a.udp->send({}, b.bound, as_bytes("hello"));
@@ -186,7 +184,7 @@ TEST(udp, a_node_that_refuses_does_not_keep_others_from_talking) {
   constexpr std::size_t kMany = 300;
   for (const auto* bind : {"127.0.0.1", "::1"}) {
     asio::io_context loop;
-    Party a(loop, address(bind)), b(loop, address(bind));
+    UdpParty a(loop, address(bind)), b(loop, address(bind));
     const Address dead = dead_end(bind);
     b.on_hear = [&](const Datagram& d) { b.udp->send({}, d.from, as_bytes(d.text)); };
     // Sends the next request only after an answer, so that returned datagrams wait during every kind of call.
@@ -206,7 +204,7 @@ TEST(udp, a_node_that_refuses_does_not_keep_others_from_talking) {
 
 TEST(udp, more_refusals_than_a_drain_hears_are_heard_in_the_end_and_then_the_loop_rests) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   const Address dead = dead_end("127.0.0.1");
   for (std::size_t i = 0; i < 2 * Udp::kReturnedMax + 1; ++i) a.udp->send({}, dead, as_bytes("x"));
   b.udp->send({}, a.bound, as_bytes("news"));
@@ -218,7 +216,7 @@ TEST(udp, more_refusals_than_a_drain_hears_are_heard_in_the_end_and_then_the_loo
 
 TEST(udp, a_drain_hears_what_has_arrived_without_the_loop) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   for (int i = 0; i < 100; ++i) a.udp->send({}, b.bound, as_bytes("x"));
   a.udp->close();  // sends what is queued
   b.udp->drain(Udp::kDrainMax);
@@ -227,7 +225,7 @@ TEST(udp, a_drain_hears_what_has_arrived_without_the_loop) {
 
 TEST(udp, a_drain_is_bounded) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   for (int i = 0; i < 200; ++i) a.udp->send({}, b.bound, as_bytes("x"));
   a.udp->close();  // sends what is queued
   b.udp->drain(1);
@@ -238,7 +236,7 @@ TEST(udp, a_drain_is_bounded) {
 
 TEST(udp, answers_given_while_hearing_go_out) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   b.on_hear = [&](const Datagram& d) { b.udp->send({}, d.from, as_bytes("answer")); };
   a.udp->send({}, b.bound, as_bytes("question"));
   ASSERT_TRUE(run_until(loop, [&] { return !a.heard.empty(); }));
@@ -247,7 +245,7 @@ TEST(udp, answers_given_while_hearing_go_out) {
 
 TEST(udp, closed_while_hearing_it_says_nothing_more) {
   asio::io_context loop;
-  Party a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
+  UdpParty a(loop, address("127.0.0.1:0")), b(loop, address("127.0.0.1:0"));
   b.on_hear = [&](const Datagram&) { b.udp->close(); };
   for (int i = 0; i < 10; ++i) a.udp->send({}, b.bound, as_bytes("x"));
   a.udp->close();

@@ -13,7 +13,7 @@ namespace {
 
 using testing::HasSubstr;
 
-Member member(std::string name, Status status = Status::alive) {
+Member member_named(std::string name, Status status = Status::alive) {
   Member out;
   out.name = std::move(name);
   out.status = status;
@@ -24,7 +24,7 @@ class Aggregates : public testing::Test {
  protected:
   void says(const std::string& name, std::vector<std::pair<std::string, std::string>> items,
             Status status = Status::alive) {
-    members.push_back(member(name, status));
+    members.push_back(member_named(name, status));
     NodeState state{name, 1, 1, {}};
     for (auto& [key, value] : items)
       state.items.push_back({key, value, 1, {}, std::chrono::seconds(members.size())});
@@ -41,7 +41,7 @@ TEST_F(Aggregates, are_of_all_that_are_up_and_publish_a_number) {
   says("n3", {{"load", "high"}});
   says("n4", {{"load", "9"}}, Status::failed);
   says("n5", {{"load", "0.1"}}, Status::suspect);
-  members.push_back(member("n6"));
+  members.push_back(member_named("n6"));
   const auto load = sum({"load"}).value();
   EXPECT_EQ(load.count.value, 3);
   EXPECT_EQ(load.sum.value, 0.9);
