@@ -95,14 +95,16 @@ if(HEARSAY_DEVELOPER)
   # For test vectors and recordings of encrypted peers. The core itself has no cryptography.
   target_link_libraries(core_tests PRIVATE OpenSSL::Crypto)
   hearsay_tests(testing)
-  hearsay_tests(host APART)  # their helpers share names
+  hearsay_tests(host)
   hearsay_tests(sim OPTIMISED)
   # Only the trace hashes, to be built with other compilers and optimisation levels (script/trace-hash).
   add_executable(trace_hash_tests EXCLUDE_FROM_ALL src/sim/trace_hash_test.cc)
   target_link_libraries(trace_hash_tests PRIVATE hearsay_sim hearsay_flags GTest::gmock_main)
+  hearsay_link_quickly(trace_hash_tests)
   hearsay_tests(agent)
   hearsay_tests(experiments)
   hearsay_tests(cli)
+  include(HearsayDev)
   add_subdirectory(examples)
   add_subdirectory(tests/load)
   if(HEARSAY_BENCH)

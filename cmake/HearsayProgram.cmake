@@ -15,7 +15,8 @@ hearsay_library(agent FOLDERS http dns rpc api agent
   APART agent/version.cc
   PUBLIC hearsay_host
   PRIVATE Boost::headers Boost::url OpenSSL::SSL tomlplusplus::tomlplusplus fmt::fmt
-    PkgConfig::NGHTTP2 hearsay_page)
+    PkgConfig::NGHTTP2)
+target_link_libraries(hearsay_agent INTERFACE hearsay_page)  # so that the agent's compiler does not wait for npm
 set_source_files_properties(src/agent/version.cc PROPERTIES COMPILE_DEFINITIONS HEARSAY_VERSION_TEXT="${PROJECT_VERSION}")
 hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)
 target_compile_options(hearsay_sim PRIVATE -ffp-contract=off)
@@ -33,6 +34,9 @@ set_source_files_properties(src/cli/top/screen.cc PROPERTIES COMPILE_OPTIONS "${
 add_executable(hearsay src/cli/main.cc)
 target_link_libraries(hearsay PRIVATE hearsay_cli hearsay_flags)
 set_target_properties(hearsay PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  hearsay_link_quickly(hearsay)
+endif()
 
 # For `mpirun hearsay sim sweep`: a separate plugin, so that the program neither needs MPI nor loads it at every start
 # (docs/decisions/0014).

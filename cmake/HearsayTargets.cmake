@@ -1,5 +1,6 @@
 # Makes libraries and their tests. Sources are found by folder, so a new file needs no entry anywhere. A file named
 # *_test.cc is beside its source, and belongs to the test program of its library.
+include(HearsayQuick)
 
 add_library(hearsay_flags INTERFACE)
 target_compile_options(hearsay_flags INTERFACE
@@ -23,13 +24,6 @@ set(hearsay_werror OFF)
 if("$ENV{CI}" STREQUAL "true" AND PROJECT_IS_TOP_LEVEL AND hearsay_compiler IN_LIST hearsay_known_compilers
     AND NOT HEARSAY_OPTIMIZE AND NOT HEARSAY_ALLOW_WARNINGS)
   set(hearsay_werror ON)
-endif()
-cmake_dependent_option(HEARSAY_UNITY "Compile many sources as one; three times faster" OFF HEARSAY_DEVELOPER ON)
-set(HEARSAY_UNITY_MAX 1000 CACHE STRING "How many sources at most: few are quicker to build again after a change")
-# The scripts set this variable in the environment if the machine has less than 7 GB.
-option(HEARSAY_LITTLE_MEMORY "Compile the libraries in pieces, for which 1.5 GB are enough" $ENV{HEARSAY_LITTLE_MEMORY})
-if(HEARSAY_LITTLE_MEMORY AND HEARSAY_UNITY_MAX GREATER 30 AND NOT HEARSAY_PROFILE STREQUAL "RECORD")
-  set(HEARSAY_UNITY_MAX 30)
 endif()
 if(HEARSAY_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(hearsay_flags INTERFACE -Wno-subobject-linkage)  # nothing includes these sources
@@ -58,42 +52,6 @@ target_compile_options(hearsay_flags INTERFACE
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/= -fmacro-prefix-map=./${hearsay_root}= -fmacro-prefix-map=${hearsay_root}=
   -fdebug-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
-# hearsay_unity(<list of sources> <name> <how many in one>): with HEARSAY_UNITY, replaces sources by files that include
-# them: unity/<name>_<number>.cc. (CMake's own UNITY_BUILD writes absolute paths.)
-function(hearsay_unity list name size)
-  list(LENGTH ${list} count)
-  if(NOT HEARSAY_UNITY OR count EQUAL 0)
-    return()
-  endif()
-  if(size GREATER HEARSAY_UNITY_MAX)
-    set(size ${HEARSAY_UNITY_MAX})
-  endif()
-  math(EXPR last "(${count} - 1) / ${size}")
-  set(made)
-  foreach(batch RANGE ${last})
-    set(text_${batch})
-    list(APPEND made ${PROJECT_BINARY_DIR}/unity/${name}_${batch}.cc)
-  endforeach()
-  # Neighbours go to different files, because their helpers often have the same names.
-  set(batch 0)
-  foreach(source IN LISTS ${list})
-    file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
-    if(PROJECT_IS_TOP_LEVEL)
-      string(PREPEND path ${hearsay_root})
-    else()
-      string(REGEX REPLACE "^src/" "" path ${path})  # no absolute path, for the compiler's cache
-    endif()
-    string(APPEND text_${batch} "#include \"${path}\"\n")
-    math(EXPR batch "(${batch} + 1) % (${last} + 1)")
-  endforeach()
-  foreach(batch RANGE ${last})
-    file(CONFIGURE OUTPUT unity/${name}_${batch}.cc CONTENT "${text_${batch}}" @ONLY)
-  endforeach()
-  set_source_files_properties(${made} PROPERTIES COMPILE_OPTIONS
-    "-iquote.;-iquote${hearsay_root}src;-iquote${hearsay_root}include;-iquote${hearsay_root}tests")
-  set(${list} ${made} PARENT_SCOPE)
-endfunction()
-
 # The functions that simulations execute most, as recorded by script/profile (docs/decisions/0018). A profile fits only
 # one release of one compiler; others build without it. Functions that have changed since are built without it, too.
 set(HEARSAY_PROFILE USE CACHE STRING "USE the recorded profile where it fits, RECORD a new one, or OFF")
@@ -111,7 +69,7 @@ function(hearsay_profile name)
   # g++ looks for the profile beside the object.
   set(profile ${PROJECT_SOURCE_DIR}/profile/${name}.gcda)
   get_target_property(pieces hearsay_${name} SOURCES)
-  list(FILTER pieces INCLUDE REGEX "/unity/${name}_[0-9]+\\.cc$")
+  list(FILTER pieces INCLUDE REGEX "/unity/[^/]+$")
   foreach(piece IN LISTS pieces)
     get_filename_component(piece ${piece} NAME)
     configure_file(${profile} CMakeFiles/hearsay_${name}.dir/unity/${piece}.gcda COPYONLY)
@@ -143,9 +101,9 @@ function(hearsay_library name)
     endforeach()
   endforeach()
   set(size 1000)
-  if(HEARSAY_OPTIMIZE AND name STREQUAL "core")  # in two halves, for two processors
+  if(HEARSAY_OPTIMIZE AND name STREQUAL "core")  # in two parts, for two processors
     list(LENGTH sources count)
-    math(EXPR size "(${count} + 1) / 2")
+    math(EXPR size "${count} * 3 / 5")
   endif()
   hearsay_unity(sources ${name} ${size})
   add_library(hearsay_${name} STATIC ${sources} ${arg_APART})
@@ -174,8 +132,16 @@ function(hearsay_library name)
   set_property(TARGET hearsay_${name} PROPERTY HEARSAY_PRIVATE "${arg_PRIVATE}")
 endfunction()
 
+# hearsay_prefer_copies_of(<program> <library>...): the linker takes the first copy of an inline function that it finds.
+# This puts optimised libraries before code that is not optimised.
+function(hearsay_prefer_copies_of program)
+  foreach(name IN LISTS ARGN)
+    target_link_options(${program} PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:hearsay_${name}>,--no-whole-archive")
+  endforeach()
+endfunction()
+
 # Makes the test program of a library from all *_test.cc of its folders. `unit_tests` builds those of all libraries, and
-# lists them in unit_tests.txt for script/test. hearsay_tests(<library> APART) compiles each source alone.
+# lists them in unit_tests.txt for script/test, and their sources in unit_test_files.txt for script/try.
 #
 # The tests themselves are not optimised, which compiles in a third of the time, unless they compute much (OPTIMISED).
 function(hearsay_tests name)
@@ -184,17 +150,19 @@ function(hearsay_tests name)
   if(NOT tests)
     return()
   endif()
-  if(NOT "APART" IN_LIST ARGN)
-    hearsay_unity(tests ${name}_tests 10)
+  list(TRANSFORM tests REPLACE "^(.+)$" "${name}_tests \\1\n" OUTPUT_VARIABLE lines)
+  set(size 30)
+  if(HEARSAY_LITTLE_MEMORY)
+    set(size 10)
   endif()
+  hearsay_unity(tests ${name}_tests ${size})
   add_executable(${name}_tests ${tests})
+  hearsay_link_quickly(${name}_tests)
   target_link_libraries(${name}_tests PRIVATE hearsay_${name} hearsay_flags ${private}
     hearsay_test_data GTest::gmock_main rapidcheck rapidcheck_gtest)
   if(NOT "OPTIMISED" IN_LIST ARGN)
     target_compile_options(${name}_tests PRIVATE -O0)
-    # The linker takes the first copy of an inline function. That must be the library's, as it is shipped.
-    target_link_options(${name}_tests PRIVATE
-      "LINKER:--whole-archive,$<TARGET_FILE:hearsay_${name}>,--no-whole-archive")
+    hearsay_prefer_copies_of(${name}_tests ${name})  # as they are shipped
   endif()
   add_test(NAME ${name} COMMAND ${name}_tests)
   if(NOT TARGET unit_tests)
@@ -205,7 +173,9 @@ function(hearsay_tests name)
     target_link_libraries(hearsay_test_data PRIVATE hearsay_flags)
     add_custom_target(unit_tests)
     file(WRITE ${PROJECT_BINARY_DIR}/unit_tests.txt "")
+    file(WRITE ${PROJECT_BINARY_DIR}/unit_test_files.txt "")
   endif()
   add_dependencies(unit_tests ${name}_tests)
   file(APPEND ${PROJECT_BINARY_DIR}/unit_tests.txt "${name}_tests\n")
+  file(APPEND ${PROJECT_BINARY_DIR}/unit_test_files.txt ${lines})
 endfunction()

@@ -20,6 +20,7 @@ foreach(page IN LISTS pages)
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})  # "fuzz/fuzz.h"
   target_compile_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+  hearsay_link_quickly(fuzz_${name})
 endforeach()
 # Not of the core. The tests with sanitizers need this library as well.
 foreach(name IN ITEMS consul dns serf_rpc)

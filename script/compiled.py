@@ -102,7 +102,7 @@ def units_of(build: Path) -> list[Unit]:
     """The sources of the libraries and of the program. Tests are left out."""
     entries = json.loads((build / "compile_commands.json").read_text())
     units = [Unit(Path(entry["file"]).resolve(), entry["command"].rpartition(" -o ")[0]) for entry in entries]
-    return [unit for unit in units if not re.search(r"_test\.cc|_tests_\d+\.cc", unit.file.name)
+    return [unit for unit in units if not re.search(r"_test\.cc|_tests[-_]", unit.file.name)
             and (unit.file.is_relative_to(ROOT / "src") or unit.file.parent.name == "unity")]
 
 

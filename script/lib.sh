@@ -69,6 +69,13 @@ bad_usage() {
   exit 2
 }
 
+# Installs what the presets quick and dev need. They are quicker with clang and lld, but work without them.
+bootstrap_quick() {
+  script/bootstrap quick && return
+  script/bootstrap build || return
+  echo "${0##*/}: continuing without those packages; the build takes longer"
+}
+
 # configure <preset>: quiet unless it fails.
 configure() {
   local cache=build/$1/CMakeCache.txt fresh=()

@@ -57,6 +57,7 @@ def test_a_build_folder_that_cannot_be_made_is_named(checkout, name):
 
 def test_a_checkout_builds_after_it_was_moved(checkout, tmp_path):
     shutil.copy(ROOT / "CMakePresets.json", checkout)
+    shutil.copytree(ROOT / "cmake", checkout / "cmake")
     (checkout / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(empty NONE)\n")
     assert run("script/build", "quick", "all", cwd=checkout).returncode == 0
     done = run("script/build", "quick", "all", cwd=checkout.rename(tmp_path / "moved"))
