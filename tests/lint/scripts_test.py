@@ -121,3 +121,37 @@ def test_a_failure_counts_also_in_the_background(checkout, failing):
     ran, done = parts_of(checkout, "default", "deep", failing=failing)
     parts = [part for part in ran if part.startswith("part_")]
     assert done.returncode == 1 and done.stdout.splitlines()[-1] == f"hearsay: {len(parts) - 1} passed, 1 failed", done
+
+
+def test_the_quick_tests_refuse_a_part_that_needs_another_build(checkout):
+    done = run("script/test", "--quick", "purity", cwd=checkout)
+    assert done.returncode == 1 and "leave out --quick" in done.stdout, done
+
+
+@pytest.mark.parametrize("status, compiler", [(0, "clang++"), (1, "g++")])
+def test_a_quick_build_uses_clang_only_if_that_works(checkout, status, compiler):
+    clang = checkout / "bin/clang++"
+    clang.parent.mkdir()
+    clang.write_text(f"#!/bin/sh\nexit {status}\n")
+    clang.chmod(0o755)
+    (checkout / "ask.cmake").write_text(f'include("{ROOT}/cmake/quick-compiler.cmake")\nmessage("${{CMAKE_CXX_COMPILER}}")\n')
+    done = run(shutil.which("cmake"), "-P", "ask.cmake", cwd=checkout, PATH=str(clang.parent))
+    assert Path(done.stdout.strip()).name == compiler, done
+
+
+def with_progress(checkout, commands):
+    return [int(word) for word in run("bash", "-c", f". script/progress.sh; {commands}", cwd=checkout).stdout.split()]
+
+
+def test_the_expected_time_of_a_build_follows_the_machine(checkout):
+    (checkout / "slow").write_text("# ninja log v5\n0\t900\t0\tcheck.cc.o\t0\n1000\t161000\t0\tCMakeFiles/x.dir/unity/core_0.cc.o\t0\n")
+    usual, slow, alone, many = with_progress(checkout, "expected_seconds none 2; expected_seconds slow 2; "
+                                                       "expected_seconds none 1; expected_seconds none 64")
+    assert slow == pytest.approx(2 * usual, abs=2) and alone == pytest.approx(2 * usual, abs=2)
+    assert usual / 2 < many < usual, "the largest library takes its time, however many processors there are"
+
+
+def test_the_progress_moves_evenly_and_never_claims_the_end(checkout):
+    shown = with_progress(checkout, "now=0; for ((s = 0; s < 400; ++s)); do now=$(next_progress $now $((160 - s))); echo $now; done")
+    assert shown == sorted(shown) and shown[-1] < 10000
+    assert [shown[second] for second in (39, 79, 119)] == pytest.approx([2500, 5000, 7500], abs=100)
