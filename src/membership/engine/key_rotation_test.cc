@@ -31,7 +31,7 @@ class KeyRotationTest : public testing::TestWithParam<Family> {
     config.first_incarnation = {100};
     link.revive(number, config, {.aead = &aead, .nonces = &nonces, .former = former});
   }
-  void pass(int seconds) { link.pass(std::chrono::seconds(seconds)); }
+  void pass(int count) { link.pass(std::chrono::seconds(count)); }
   void rotate(std::size_t number, const Bytes& key, bool force = false) {
     link.command(number, Ask(CommandId{9}, RotateKeys{key, force}));
   }
