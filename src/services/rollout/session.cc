@@ -37,7 +37,11 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
       !report_.note.starts_with(kNotBack))
     fail(kNotBack + report_.note);
   if (is_trying(report_.phase)) watch(now, step, is_alone);
-  if (report_.phase == Phase::failed || verdict.is_taken_back() || verdict.is_for_all) passed_.clear();
+  // Without a record of the good version, the one that passed here is the best guess. The sync's own fallback may
+  // be older, because it learns only at its next step that a version has become the good one.
+  const bool keeps_passed = facts.good.version.empty() && facts.version != passed_;
+  if (report_.phase == Phase::failed || (verdict.is_taken_back() && !keeps_passed) || verdict.is_for_all)
+    passed_.clear();
 
   if (facts.obstacle.empty()) {
     const std::string trial = verdict.is_for_all && facts.good.version.empty() ? "" : facts.trial();
