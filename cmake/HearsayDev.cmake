@@ -19,6 +19,8 @@ if(HEARSAY_OPTIMISED_SWARM)
   foreach(program hearsay-optimised sim_tests experiments_tests cli_tests)
     target_link_libraries(${program} PRIVATE hearsay_core_optimised)
     hearsay_prefer_copies_of(${program} core_optimised)
+    # The linker may also take an object of the plain core, for a function of the standard library that is in it.
+    target_link_options(${program} PRIVATE LINKER:--allow-multiple-definition)
   endforeach()
 endif()
 
