@@ -14,6 +14,7 @@
 
 #include "http/client.h"
 #include "http/server_test.h"
+#include "runtime/net/socket.h"
 
 namespace hearsay::http {
 namespace {
@@ -310,6 +311,8 @@ TEST_F(ServerTest, answers_have_a_date) {
 TEST_F(ServerTest, without_descriptors_a_connection_waits_until_there_are_some_again) {
   start();
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
+  // The sanitizer needs a descriptor when it first checks the type of the error's category.
+  ASSERT_FALSE(net::system_message(EMFILE).empty());
   rlimit before{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
   rlimit none = before;
