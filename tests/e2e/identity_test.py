@@ -66,6 +66,24 @@ def test_members_work_within_their_roles(cluster):
     assert (n1.data / "identity").stat().st_mode & 0o077 == 0
 
 
+def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_deleted(cluster):
+    n1, n2, n3 = closed_cluster(cluster, "full", "full")
+    run(n1, f"identity certify n2 --admitter {n1.owner} --wait all")
+    n2.kill()
+    cluster.agree({"n1": "alive", "n2": "failed", "n3": "alive"})
+    run(n3, "kv put app/limit 250 --wait all")
+    run(n1, "identity certify n3 --role web --wait all")
+    n1.end(signal.SIGTERM)
+    n2.start()
+    # n2 refuses the old write. This one is too large for a rumor, so it shows that a comparison has worked.
+    run(n3, "kv put web/large " + "x" * 5000)
+    wait_until("n2 has compared with n3", lambda: n2.ask("kv", "repair", "n3", check=False).returncode < 2 and "web/large" in run(n2, "kv list"), 60)
+    n1.start()
+    wait_until("n1 has compared with n2", lambda: n1.ask("kv", "repair", "n2", check=False).returncode == 0, 60)
+    for one in (n1, n2, n3):
+        wait_until(f"{one.name} has the key", lambda: one.ask("kv", "get", "app/limit", check=False).stdout == "250")
+
+
 def test_a_wrong_invitation_gets_its_error_and_changes_nothing(cluster):
     n1, = closed_cluster(cluster)
     n2, twin = agent(cluster, "n2", encrypt=KEY), agent(cluster, "n2")

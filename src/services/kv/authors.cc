@@ -44,20 +44,21 @@ bool is_permitted(const Context& context, ByteView body, const wire::KvNews& new
          });
 }
 
-bool keep_permitted(const Context& context, const component::Origin& origin, std::vector<wire::KvRecord>& records) {
-  if (context.keys == nullptr) return true;
+Vouched keep_permitted(const Context& context, const component::Origin& origin,
+                       std::vector<wire::KvRecord>& records) {
+  if (context.keys == nullptr) return Vouched::all_writes;
   if (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender)) {
     records.clear();
-    return false;
+    return Vouched::too_little;
   }
-  if (trust::allows_all_keys(origin.sender->role)) return true;
+  if (trust::allows_all_keys(origin.sender->role)) return Vouched::all_writes;
   std::erase_if(records, [&](const wire::KvRecord& one) { return one.writer != origin.sender->name; });
   std::set<std::uint64_t> refused;  // the entries of a write count together or not at all
   for (const wire::KvRecord& one : records) {
     if (!trust::allows(origin.sender->role, trust::kv_subject(one.key))) refused.insert(one.time);
   }
   std::erase_if(records, [&](const wire::KvRecord& one) { return refused.contains(one.time); });
-  return false;
+  return refused.empty() ? Vouched::own_writes : Vouched::too_little;
 }
 
 }  // namespace hearsay::services::kv

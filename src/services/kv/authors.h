@@ -17,8 +17,14 @@ std::vector<MemberId> full_writers(const component::Context& context);
 // Appends the proof to a whole KvNews message.
 void sign_news(const component::Context& context, Bytes& message);
 bool is_permitted(const component::Context& context, ByteView body, const wire::KvNews& news);
-// Removes the writes that the sender cannot vouch for. Returns whether it is a full writer.
-bool keep_permitted(const component::Context& context, const component::Origin& origin,
-                    std::vector<wire::KvRecord>& records);
+// What a sender has vouched for.
+enum class Vouched : std::uint8_t {
+  all_writes,  // it is a full writer
+  own_writes,  // all of its own that it has sent, and no others
+  too_little,  // some of its own writes were refused, so its list of them must not be believed either
+};
+// Removes the writes that the sender cannot vouch for.
+Vouched keep_permitted(const component::Context& context, const component::Origin& origin,
+                       std::vector<wire::KvRecord>& records);
 
 }  // namespace hearsay::services::kv

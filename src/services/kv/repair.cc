@@ -109,12 +109,12 @@ NotTaken take_all(Store& store, const std::vector<wire::KvRecord>& records, std:
         });
     const auto taken =
         first->time > latest ? Store::Taken::no_room : store.take({first, last}, {}, now_ms, changed);
-    if (taken == Store::Taken::no_room || taken == Store::Taken::refused || taken == Store::Taken::malformed ||
-        taken == Store::Taken::blocked)
-      rest.all_known = false;
     const bool is_outranked = taken == Store::Taken::dead || taken == Store::Taken::older;
+    // Lists what is accepted, so that a new reason to refuse a write cannot be forgotten here.
+    const bool is_accepted = is_outranked || taken == Store::Taken::news || taken == Store::Taken::held;
     for (; first != last; ++first) {
       if (is_outranked) rest.outranked.push_back(first->key);
+      if (!is_accepted) rest.refused.push_back(first->key);
       if (taken == Store::Taken::refused) rest.not_signed.push_back(first->key);
     }
   }
@@ -136,6 +136,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   gone_.clear();
   complete_ = true;
   trusts_peer_ = true;
+  refused_.clear();
   not_signed_.clear();
   doubts_anew_ = false;
   again_ = 0;
@@ -217,6 +218,8 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
     to_send_.insert(key);
     return;
   }
+  // The other side lacks this entry because it has a later one, which we have refused. That is no deletion.
+  if (refused_.contains(key) || refused_.size() >= kNotSignedMax) return;
   // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
   // confirm the deletion. If only two members are up, one is enough.
   const Doubt now{entry->time, entry->writer, peer_, context.now.steady};
@@ -311,7 +314,10 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
   found_.bytes += bytes;
   const std::size_t before = changed.size();
   NotTaken rest = take_all(store, answer.records, now_ms, latest, changed);
-  complete_ = complete_ && rest.all_known;
+  complete_ = complete_ && rest.refused.empty();
+  for (const std::string_view key : rest.refused) {
+    if (refused_.size() < kNotSignedMax) refused_.emplace(key);
+  }
   for (const std::string_view key : rest.not_signed) {
     if (not_signed_.size() < kNotSignedMax) not_signed_.emplace(key);
   }

@@ -35,7 +35,7 @@ inline constexpr std::uint32_t kRoundTripsMax = 20000;
 inline constexpr std::uint16_t kSymbolsFirst = 64;
 // Limit for entries of which only one member has said that they were deleted long ago.
 inline constexpr std::size_t kDoubtsMax = 65536;
-// Limit for counted keys of the other side without a valid signature.
+// Limit for remembered keys of the other side that were refused, or that lack a valid signature.
 inline constexpr std::size_t kNotSignedMax = 65536;
 // A peer must answer within this time, unless the question is large.
 inline constexpr Duration kSilenceMax = std::chrono::seconds(3);
@@ -46,7 +46,7 @@ wire::KvAnswer answer_to(const Store& store, const wire::KvAsk& ask,
                          const std::vector<std::string_view>& also = {});
 // Keys of entries that were refused.
 struct NotTaken {
-  bool all_known = true;                     // false: some may be accepted later
+  std::vector<std::string_view> refused;     // for any reason; they may be accepted later
   std::vector<std::string_view> outranked;   // this node has later entries
   std::vector<std::string_view> not_signed;  // without a valid signature
 };
@@ -88,7 +88,11 @@ class Repair {
     archive(peer_, stream_, next_, began_);
   }
   // The peer is no full writer (authors.h), so what it lacks is never taken for deleted.
-  void distrust_peer() { trusts_peer_ = false; }
+  void distrust_peer() {
+    // If its role has just been narrowed, we hold its list of everybody's writes, which will not arrive any more.
+    if (trusts_peer_ && knows_theirs_) miss_answer();
+    trusts_peer_ = false;
+  }
   // The entries of an answer were dropped, so this comparison neither makes writes known nor finds them deleted.
   void miss_answer() {
     complete_ = false;
@@ -146,6 +150,7 @@ class Repair {
   bool trusts_peer_ = true;
   bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;
+  std::set<std::string, std::less<>> refused_;     // keys whose value of the other side this node has refused
   std::set<std::string, std::less<>> not_signed_;  // keys, because one may come twice
   std::map<std::string, Doubt> doubts_;            // by key
   bool doubts_anew_ = false;

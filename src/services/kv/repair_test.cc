@@ -234,6 +234,20 @@ TEST_F(Histories, an_entry_that_is_replaced_during_a_comparison_does_not_count_a
   EXPECT_NE(store(2).find("a"), nullptr);
 }
 
+TEST_F(Histories, an_old_entry_does_not_count_as_deleted_if_there_is_no_room_for_its_replacement) {
+  begin(2, 1);
+  write(1, {"a"}, false, 1);
+  steady += minutes(3);
+  write(1, {"a", "b"}, false, 0);
+  KvConfig full = config.kv;
+  full.bytes_max = static_cast<std::uint32_t>(store(0).bytes());
+  store(0).configure(full);
+  EXPECT_EQ(compare(0, 1).dropped, 0u);
+  EXPECT_NE(store(0).find("a"), nullptr);
+  store(0).configure(config.kv);
+  EXPECT_FALSE(compare(0, 1).differs);
+}
+
 TEST_F(Histories, a_comparison_costs_what_differs_and_little_else) {
   begin(2, 1);
   for (int i = 0; i < 50; ++i) {

@@ -171,15 +171,15 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (!spreading_.repair().owns(origin.stream)) return false;
   auto answer = wire::decode_kv_answer(body);
   if (readable(context, answer) == nullptr) return false;
-  // Otherwise its writes would become known without having arrived.
-  if (context.keys != nullptr &&
-      (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender))) {
-    answer->known.clear();
-    spreading_.miss_answer();
-  }
-  if (!keep_permitted(context, origin, answer->records)) {
+  const Vouched vouched = keep_permitted(context, origin, answer->records);
+  if (vouched != Vouched::all_writes) {
     spreading_.distrust_peer();
     std::erase_if(answer->known, [&](const KnownKv& one) { return !origin.may_be_from(one.writer); });
+  }
+  // A refused write must not become known: others would take it for deleted, and drop it.
+  if (vouched == Vouched::too_little) {
+    answer->known.clear();
+    spreading_.miss_answer();
   }
   on_answer(context, *answer, body.size());
   return true;

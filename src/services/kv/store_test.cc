@@ -71,7 +71,7 @@ void merge(Store& into, const Store& from) {
     }
   }
   std::vector<std::string> changed;
-  EXPECT_TRUE(take_all(into, records, kNowMs, UINT64_MAX, changed).all_known);
+  EXPECT_TRUE(take_all(into, records, kNowMs, UINT64_MAX, changed).refused.empty());
   into.known.merge(from.known.all(), UINT64_MAX);
 }
 
