@@ -65,6 +65,7 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
     auto fault = fault_of_time(context, replica_->clock);
+    if (!fault) fault = fault_of_writers();
     if (!fault) fault = fault_now(replica_->store, replica_->self, next.changes);
     for (const KvChange& change : next.changes) {
       if (!fault) fault = replica_->shared_settings.fault_of(replica_->store, change, context.now.steady);
@@ -78,6 +79,15 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     for (const KeptKv& entry : taken.back().entries) keys.emplace(key_of_people(entry.key));
   }
   return taken;
+}
+
+std::optional<Error> Writing::fault_of_writers() const {
+  const Known& known = replica_->store.known;
+  if (known.size() < kWritersMax || known.find(replica_->self, life_) != Known::kNobody) return std::nullopt;
+  return Error{
+      Errc::wrong_state,
+      std::to_string(known.size()) + " runs of members have written keys, and no member accepts another one",
+      "write through a member that has written before, and still has its data directory"};
 }
 
 Write Writing::prepare(const Context& context, Waiting waiting) {

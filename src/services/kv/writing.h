@@ -28,6 +28,7 @@ class Writing {
 
   // Adds a waiting write. Errors: those of WriteKv that do not depend on the store.
   std::optional<Error> add(const component::Context& context, CommandId id, const WriteKv& write);
+  bool has_waiting() const { return !waiting_.empty(); }
   // False: it is not waiting.
   bool withdraw(CommandId id);
   // The next writes, all with different keys, until they have about this many entries. Refuses those that are
@@ -63,6 +64,8 @@ class Writing {
   };
   // Whether the time of the next write can be chosen. Otherwise asks others for their clocks, once.
   bool knows_time(component::Context& context);
+  // Why the others would refuse every write of this node; none: they have room for it.
+  std::optional<Error> fault_of_writers() const;
   Write prepare(const component::Context& context, Waiting waiting);
   void begin_life(const component::Context& context);
 

@@ -56,6 +56,17 @@ class KvDisk : public tests::ComponentFixture {
   std::unique_ptr<Kv> kv_;
 };
 
+TEST_F(KvDisk, a_new_writer_is_refused_if_no_member_has_room_for_it) {
+  const auto kept = std::make_shared<KvToKeep>();
+  for (std::size_t i = 0; i < kWritersMax; ++i) kept->known.push_back({"past" + std::to_string(i), 1, 1, {}});
+  tell(RestoreKv{kept});
+  out->clear();
+  put("a");
+  const auto* end = std::get<Notice>(out->items().front()).as<CommandDone>();
+  ASSERT_TRUE(end != nullptr && end->error);
+  EXPECT_TRUE(end->error->cause.starts_with("65536 runs of members have written")) << end->error->cause;
+}
+
 TEST_F(KvDisk, a_write_that_it_refused_leaves_no_gap) {
   put("a");
   tell(KvKept{group()->number, "it is full"});
