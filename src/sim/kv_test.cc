@@ -341,7 +341,7 @@ TEST_F(SharedConfiguration, a_crash_loses_no_write_that_was_answered_and_a_lost_
 }
 
 TEST_F(SharedConfiguration, what_keys_were_is_known_after_a_restart_and_forgotten_in_the_same_order) {
-  config_.kv.history_bytes_max = 20 * (2 + kKvEntryBytes);
+  config_.kv.history_bytes_max = 20 * 323;  // each takes 320 bytes, its value, and its key twice
   SimulatedCluster& cluster = build(3);
   const auto history = [&](Place at) {
     std::string text;

@@ -7,7 +7,8 @@ namespace hearsay::services::kv {
 namespace {
 
 std::uint64_t bytes_of(const KvUpdate& former) {
-  return former.key.size() + former.value.value_or("").size() + kKvEntryBytes;
+  const std::size_t key_bytes = 2 * former.key.size();  // the index has a copy
+  return key_bytes + (former.value ? former.value->size() : 0) + kFormerBytes;
 }
 
 }  // namespace
@@ -36,7 +37,7 @@ bool History::insert(FormerKv former) {
 
 void History::forget(All::iterator one) {
   const auto of_key = by_key_.find(one->what.key);
-  of_key->second.pop_front();  // within a key, too, the oldest goes first
+  of_key->second.erase(of_key->second.begin());  // within a key, too, the oldest goes first
   if (of_key->second.empty()) by_key_.erase(of_key);
   bytes_ -= bytes_of(one->what);
   if (one->number <= saved_) forgotten_.push_back(one->number);

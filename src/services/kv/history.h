@@ -1,7 +1,6 @@
 // Former values and deletions of keys. When there are too many, the oldest of all keys is forgotten.
 #pragma once
 
-#include <deque>
 #include <list>
 #include <map>
 #include <string>
@@ -11,6 +10,10 @@
 #include "hearsay/kv.h"
 
 namespace hearsay::services::kv {
+
+// What a former value takes in memory beside its key and value: its version, and its places in the list and the
+// index.
+inline constexpr std::size_t kFormerBytes = 320;
 
 // Equal only if both are values or both are ends, because a value and its expiry have the same version.
 inline bool is_same_past(const KvUpdate& a, const KvUpdate& b) {
@@ -56,7 +59,7 @@ class History {
   std::uint64_t saved_ = 0;               // up to this number they are on the disk, or on their way
   std::vector<std::uint64_t> forgotten_;  // numbers of forgotten ones that are on the disk
   All all_;
-  std::map<std::string, std::deque<All::iterator>, std::less<>> by_key_;
+  std::map<std::string, std::vector<All::iterator>, std::less<>> by_key_;
 };
 
 }  // namespace hearsay::services::kv
