@@ -25,6 +25,18 @@ bool is_far(const SavedPeer& peer, const std::string& own_zone) {
   return !own_zone.empty() && !peer.zone.empty() && peer.zone != own_zone;
 }
 
+// Only some hundred peers are saved, so those come first that are most likely there after a restart: members that
+// are up, and then those that have failed last.
+std::vector<const Member*> likeliest_first(const std::vector<Member>& members) {
+  std::vector<const Member*> ordered;
+  for (const Member& member : members) ordered.push_back(&member);
+  const auto down_since = [](const Member* member) {
+    return member->status == Status::failed ? member->status_since : kNever;
+  };
+  std::ranges::stable_sort(ordered, std::greater(), down_since);
+  return ordered;
+}
+
 // Without a record, all events before the saved time count as handled. So do those before the configured one.
 SavedEvents events_at_start(const SavedState& last, LamportTime configured) {
   const bool has_record = last.events && last.events->event_time == last.event_time;
@@ -72,9 +84,10 @@ Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base
 // first, because the others may be cut off.
 void Keeper::remember_peers(const std::string& own_zone, bool is_ours, base::Rng rng) {
   std::vector<std::string> far_contacts;
+  std::vector<std::string> down_contacts;
   for (const SavedPeer& peer : saved_.peers) {
     const bool far = is_far(peer, own_zone);
-    (far ? far_contacts : contacts_).push_back(peer.name + "/" + peer.address);
+    (far ? far_contacts : peer.is_down ? down_contacts : contacts_).push_back(peer.name + "/" + peer.address);
     const auto address = parse_address(peer.address);
     // Without its meta, a member of another zone would be declared failed.
     if (is_ours && address && !(far && peer.meta.empty()))
@@ -85,6 +98,9 @@ void Keeper::remember_peers(const std::string& own_zone, bool is_ours, base::Rng
     all.resize(std::min(all.size(), most));
   };
   pick(contacts_, kPeersMax);
+  // Most members that were down will never return, so they get only the places that are left.
+  down_contacts.resize(std::min(down_contacts.size(), kPeersMax - contacts_.size()));
+  contacts_.insert(contacts_.end(), down_contacts.begin(), down_contacts.end());
   pick(far_contacts, std::max(kFarPeersMin, kPeersMax - contacts_.size()));
   contacts_.insert(contacts_.end(), far_contacts.begin(), far_contacts.end());
 }
@@ -136,10 +152,12 @@ void Keeper::save_by(Time time) { due_ = std::min(due_, time); }
 std::vector<SavedPeer> Keeper::peers_to_keep(const NodeInfo& info, const std::vector<Member>& members) const {
   std::vector<SavedPeer> peers;
   std::vector<SavedPeer> far;
-  for (const Member& member : members) {
+  for (const Member* next : likeliest_first(members)) {
+    const Member& member = *next;
     if (member.is_self || member.status == Status::left) continue;
     SavedPeer peer{member.name, to_string(member.address), member.zone};
     if (!is_far(peer, info.self.zone)) {
+      peer.is_down = member.status == Status::failed;
       peers.push_back(std::move(peer));
     } else if (member.status != Status::failed) {
       peer.meta = member.meta;
@@ -147,9 +165,11 @@ std::vector<SavedPeer> Keeper::peers_to_keep(const NodeInfo& info, const std::ve
     }
   }
   std::set<std::string_view> missed_far;
+  // Those that may still return come before those that have failed.
+  auto first_failed = std::ranges::find_if(peers, &SavedPeer::is_down);
   for (const FormerMember& missed : info.missed) {
     if (missed.meta.empty()) {
-      peers.push_back({missed.name, to_string(missed.address)});
+      first_failed = 1 + peers.insert(first_failed, {missed.name, to_string(missed.address), {}, {}, true});
     } else {
       missed_far.insert(missed.name);
     }

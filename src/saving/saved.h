@@ -16,9 +16,10 @@ namespace hearsay::saving {
 
 struct SavedPeer {
   std::string name;
-  std::string address;  // "10.0.0.1:7946"
-  std::string zone{};   // empty: none, or written by an earlier version
-  Bytes meta{};         // only of members of other zones
+  std::string address;   // "10.0.0.1:7946"
+  std::string zone{};    // empty: none, or written by an earlier version
+  Bytes meta{};          // only of members of other zones
+  bool is_down = false;  // it had failed, or was still missing since an earlier restart
   bool operator==(const SavedPeer&) const = default;
 };
 

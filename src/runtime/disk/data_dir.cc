@@ -220,6 +220,7 @@ std::string encode_state(const SavedState& state) {
     peers.push_back({{"name", clean_text(peer.name)}, {"addr", clean_text(peer.address)}});
     if (!peer.zone.empty()) peers.back().as_object()["zone"] = clean_text(peer.zone);
     if (!peer.meta.empty()) peers.back().as_object()["meta"] = base::to_base64(peer.meta);
+    if (peer.is_down) peers.back().as_object()["down"] = true;
   }
   boost::json::object object;
   object["format"] = kFormat;
@@ -284,8 +285,8 @@ Result<SavedState> decode_state(std::string_view text) {
     if (!peer_name || !address) return fail(Errc::invalid_argument, "a peer is not of the form {name, addr}");
     auto meta = base::from_base64(text_at(entry.get_object(), "meta").value_or("")).value_or(Bytes());
     if (meta.empty() ? ++near > kSavedPeersMax : ++far > kSavedFarPeersMax) continue;
-    state.peers.push_back(
-        {*peer_name, *address, text_at(entry.get_object(), "zone").value_or(""), std::move(meta)});
+    state.peers.push_back({*peer_name, *address, text_at(entry.get_object(), "zone").value_or(""), std::move(meta),
+                           flag_at(entry.get_object(), "down").value_or(false)});
   }
   if (object.if_contains("tags") != nullptr) {
     auto tags = tags_at(object, "tags");

@@ -1,0 +1,29 @@
+// Which peers a node saves, and which of them it looks for at its next start.
+#include "saving/keeper.h"
+
+#include "support/link.h"
+
+namespace hearsay::saving {
+namespace {
+
+TEST(SavedPeers, members_that_are_up_come_before_any_number_of_failed_ones) {
+  std::vector<FormerMember> workers;
+  for (int i = 0; i < 300; ++i)
+    workers.push_back({"app" + std::to_string(i), parse_address("10.0.1.1:" + std::to_string(8000 + i)).value()});
+  tests::Link link;
+  link.add({}, 1, {.former = workers});
+  link.pass(std::chrono::seconds(31));
+  link.add({}, 2);
+  link.join(1, 1);
+  ASSERT_EQ(link.status(0, "app7"), "failed");
+
+  Config config;
+  config.name = "n1";
+  const auto saved = Keeper(std::nullopt, config, true, base::Rng(1)).take(link.steady, link.node(0));
+  ASSERT_TRUE(saved);
+  EXPECT_EQ(saved->peers.size(), kSavedPeersMax);
+  EXPECT_EQ(Keeper(saved, config, true, base::Rng(1)).contacts().front(), "n2/10.0.0.2:7946");
+}
+
+}  // namespace
+}  // namespace hearsay::saving
