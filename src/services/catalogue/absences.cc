@@ -23,6 +23,14 @@ Time out_time(const component::Context& context) {
   return context.after(std::min(kUncheckedMax, context.config.crash.pause_max));
 }
 
+// Only a sign of life may bring instances back. A member that still counts as alive is no such sign: a detector may
+// take longer than crash.pause_max, and the verdict of another zone may get lost.
+bool is_silent(const component::Context& context, MemberId id, bool has_published) {
+  const table::Row& row = context.members.row(id);
+  const bool was_heard = row.last_contact != Time{} && context.now.steady - row.last_contact < kValuesWait;
+  return row.verdict == table::Verdict::suspect || (!has_published && !was_heard);
+}
+
 void submit_doubt(component::Context& context, MemberId id, Incarnation incarnation) {
   table::Claim claim{table::DoubtClaim{context.members.name(id), incarnation}, {}};
   claim.evidence.source = Evidence::Source::restarts;
@@ -229,8 +237,7 @@ void Absences::on_time(Context& context) {
   for (auto entry = absences_.begin(); entry != absences_.end();) {
     Absence& absence = entry->second;
     const MemberId id = context.members.find(entry->first);
-    if (id.valid() && now >= absence.expires && !absence.is_back &&
-        context.members.row(id).verdict == table::Verdict::suspect)
+    if (id.valid() && now >= absence.expires && !absence.is_back && is_silent(context, id, absence.has_published))
       absence.expires = context.after(kRecheckInterval);
     if (!id.valid() || now >= absence.expires) {
       if (absence.is_out || !absence.refused.empty()) changed_.insert(entry->first);
