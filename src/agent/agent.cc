@@ -241,7 +241,7 @@ void Agent::leave(std::function<void(Result<void>)> done) {
   });
 }
 
-void Agent::hand_over_events(std::function<void()> done) { impl_->cluster->hand_over_events(std::move(done)); }
+void Agent::hand_over(std::function<void(bool)> done) { impl_->cluster->hand_over(std::move(done)); }
 
 void Agent::stop(std::function<void()> done) {
   impl_->ending = true;

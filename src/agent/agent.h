@@ -40,8 +40,8 @@ class Agent {
   void reload(std::function<void(Result<Reloaded>)> done = {});
   // Finds out why this agent is not in its cluster yet. The text is empty if it is.
   void ask_readiness(std::function<void(std::string_view why_not)> done);
-  // Comes before stop(): passes on the events that were accepted, and refuses further ones.
-  void hand_over_events(std::function<void()> done);
+  // Comes before stop(): passes on the events and writes that were accepted, and refuses further ones.
+  void hand_over(std::function<void(bool has_all_writes)> done);
   // Ends the HTTP server. Requests in progress may finish.
   void stop(std::function<void()> done);
 

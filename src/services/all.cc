@@ -68,9 +68,9 @@ constexpr Entry kAll[] = {
           ListServices, ReadInstances, ReadMemberFacts, ReadCatalogueVersion>("catalogue", {}),
     entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
-    entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, KvKept, RestoreKv, ReadKv, ReadKvSiblings,
-          ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, kv::IsComplete, kv::IsPermitted>(
-        "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+    entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, HandOverWrites, KvKept, RestoreKv, ReadKv,
+          ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, kv::IsComplete,
+          kv::IsPermitted>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,

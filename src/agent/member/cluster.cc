@@ -5,6 +5,8 @@
 
 #include "agent/config/published.h"
 #include "hearsay/events.h"
+#include "hearsay/hand_over.h"
+#include "hearsay/kv.h"
 
 namespace hearsay::agent {
 namespace {
@@ -26,6 +28,23 @@ void HostCluster::hand_over_events(std::function<void()> done) {
             });
 }
 
+void HostCluster::hand_over(std::function<void(bool)> done) {
+  // Both run at once, because a supervisor waits only some seconds.
+  const auto has_all_writes = std::make_shared<bool>(true);
+  const auto one_done = [left = std::make_shared<int>(2), has_all_writes, done = std::move(done)] {
+    if (--*left == 0) done(*has_all_writes);
+  };
+  hand_over_events(one_done);
+  host_.ask(HandOverWrites{},
+            [weak = std::weak_ptr(warn_), has_all_writes, one_done](const Result<HandOverWrites::Answer>& end) {
+              const auto warn = weak.lock();
+              if (!warn) return;
+              *has_all_writes = end || end.error().code != Errc::unreachable;
+              if (!*has_all_writes) (*warn)(describe(end.error()));
+              one_done();
+            });
+}
+
 void HostCluster::leave(Done done) {
   hand_over_events([this, done = std::move(done)] {
     host_.leave([this, weak = std::weak_ptr(warn_), done](const Result<std::uint32_t>& left) {
@@ -39,6 +58,8 @@ std::function<void()> HostCluster::ask_any(std::any command, AnyDone done, AnyPa
   std::optional<Error> fault = fault_of_published(command, *this);
   if (ends_ && std::any_cast<FireEvent>(&command) != nullptr)
     fault = Error{Errc::wrong_state, "this agent is leaving or ending", "fire the event at another member"};
+  if (ends_ && std::any_cast<WriteKv>(&command) != nullptr)
+    fault = Error{Errc::wrong_state, "this agent is leaving or ending", "write through another member"};
   if (!fault) return host_.ask_any(std::move(command), std::move(done), std::move(part));
   if (done) done(Failure(*std::move(fault)));
   return [] {};

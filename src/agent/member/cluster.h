@@ -38,11 +38,12 @@ class HostCluster final : public Cluster {
  public:
   using Warn = std::function<void(const std::string&)>;
   HostCluster(Host& host, Warn warn) : host_(host), warn_(std::make_shared<Warn>(std::move(warn))) {}
-  // For an agent that ends: passes on the events that it has accepted, and refuses further ones.
-  void hand_over_events(std::function<void()> done);
+  // For an agent that ends: passes on the events and writes that it has accepted, and refuses further ones. `done`
+  // learns whether another member has the writes.
+  void hand_over(std::function<void(bool has_all_writes)> done);
 
   void join(std::vector<std::string> peers, Done done) override { host_.join(std::move(peers), std::move(done)); }
-  // Hands over the events first.
+  // Hands over events and writes first.
   void leave(Done done) override;
   void manage_keys(KeyAction action, Bytes key, bool force, Host::KeysDone done) override {
     host_.manage_keys(action, std::move(key), force, std::move(done));
@@ -62,6 +63,8 @@ class HostCluster final : public Cluster {
   std::any read_any(const std::any& question) const override { return host_.read_any(question); }
 
  private:
+  void hand_over_events(std::function<void()> done);
+
   struct Snapshot {
     Members members;
     std::uint64_t version = 0;

@@ -23,7 +23,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-constexpr std::chrono::seconds kStopLimit{5};
+constexpr std::chrono::seconds kStopLimit{6};
 // Free memory is returned to the system after the start and the join, after a burst of work, and at long intervals.
 constexpr std::chrono::seconds kTrimCheck{5};
 constexpr std::chrono::seconds kTrimInterval{300};
@@ -192,7 +192,11 @@ class Process {
     limit_.async_wait([this](const boost::system::error_code& cancelled) {
       if (!cancelled) loop_.stop();
     });
-    agent_->hand_over_events([this] { agent_->stop([this] { loop_.stop(); }); });
+    agent_->hand_over([this](bool has_all_writes) {
+      // With a data directory, the next run passes them on.
+      if (!has_all_writes && agent_->config().data_dir.empty()) status_ = 1;
+      agent_->stop([this] { loop_.stop(); });
+    });
   }
 
   Log& log_;

@@ -55,6 +55,8 @@ class Core : public std::enable_shared_from_this<Core> {
   // `done` is called on the loop's thread.
   void command(const std::function<Command(CommandId)>& make, Host::Done done);
   void command(const std::function<Command(CommandId)>& make, Waiting waiting);
+  // Hands over the writes, and then leaves, whether that has succeeded or not.
+  void leave(Host::Done done);
   void manage_keys(KeyAction action, const Bytes& key, bool force, const Host::KeysDone& done);
   void why(std::string member, std::function<void(Result<Explanation>)> done);
   // Sets `id` to that of the command, for Withdraw.

@@ -243,12 +243,14 @@ Result<std::uint32_t> Host::join(std::vector<std::string> peers, Duration patien
 
 void Host::leave(Done done) {
   impl_->core->set_leaves(true);
-  impl_->command([](CommandId id) { return Leave{id}; }, std::move(done));
+  const auto& core = impl_->core;
+  asio::post(core->loop(), [core, done = outside(*core, std::move(done))] { core->leave(done); });
 }
 
 Result<void> Host::leave(Duration patience) {
   impl_->core->set_leaves(true);
-  const auto left = impl_->finish([](CommandId id) { return Leave{id}; }, patience);
+  const auto left =
+      impl_->wait<std::uint32_t>(patience, [](Core& core, Done done) { core.leave(std::move(done)); });
   if (!left) return Failure(left.error());
   return {};
 }

@@ -24,6 +24,8 @@ class Saving {
 
   bool has_disk() const { return has_disk_; }
   bool is_busy() const { return group_ != nullptr; }
+  // Whether writes of this node are on their way to the disk.
+  bool has_writes() const { return !writes_.empty(); }
   // Passes on the next group with these writes, unless there is nothing to save. REQUIRES: has_disk() &&
   // !is_busy().
   void save(component::Context& context, Store& store, std::uint32_t life, std::vector<Write> writes);

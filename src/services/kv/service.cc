@@ -52,6 +52,7 @@ void Kv::finish(Context& context, const Write& write) {
   std::vector<std::string> keys;
   replica_.store.take(records, write.before, replica_.now_ms(context), keys, Store::From::us);
   ++writes_;
+  hand_over_.on_write();
   spreading_.tell(context, write.before, records);
   on_changed(context, keys);
   done<WriteKv>(context, write.id, write.entries.front().version);
@@ -81,6 +82,7 @@ void Kv::tell_application(Context& context) {
 void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   replica_.restore(context, *restored.what);
   writing_.restore(*restored.what);
+  hand_over_.on_write();
   ends_ = replica_.next_end(context);
   spreading_.wake(context);
   done<RestoreKv>(context, id, {});
@@ -142,6 +144,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     replica_.shared_settings.on_view(context, *view);
     if (writing_.on_clock()) write_waiting(context);
     spreading_.on_view(context, sender, *view);
+    hand_over_.on_view(*view);
     return false;
   }
   if (!component::vouches(context, origin)) {
@@ -168,9 +171,13 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     if (!keys.empty()) on_changed(context, keys);
     return true;
   }
-  if (!spreading_.repair().owns(origin.stream)) return false;
+  if (!spreading_.repair().owns(origin.stream) && !hand_over_.owns(origin.stream)) return false;
   auto answer = wire::decode_kv_answer(body);
   if (readable(context, answer) == nullptr) return false;
+  if (hand_over_.owns(origin.stream)) {
+    hand_over_.on_answer(context, *answer);
+    return true;
+  }
   const Vouched vouched = keep_permitted(context, origin, answer->records);
   if (vouched != Vouched::all_writes) {
     spreading_.distrust_peer();
@@ -195,6 +202,7 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
 }
 
 void Kv::on_stream_end(Context& context, StreamId stream, const std::string& why) {
+  if (hand_over_.owns(stream)) return hand_over_.on_stream_end(context);
   const Repair& repair = spreading_.repair();
   if (!repair.owns(stream)) return;
   end_repair(context, Error{Errc::unreachable, "the comparison with " + repair.peer() + " has ended: " + why,
@@ -236,7 +244,7 @@ void Kv::compare_with(Context& context, MemberId peer) {
 
 Time Kv::next_deadline() const {
   return first_of(notice_, ends_, spreading_.next_deadline(), replica_.newcomer.next_deadline(),
-                  writing_.next_deadline(), saving_.next_deadline(replica_.store));
+                  writing_.next_deadline(), saving_.next_deadline(replica_.store), hand_over_.next_deadline());
 }
 
 void Kv::on_time(Context& context) {
@@ -253,6 +261,7 @@ void Kv::on_time(Context& context) {
   if (now >= writing_.next_deadline() && writing_.on_clock()) write_waiting(context);  // nobody has sent its clock
   save(context);
   spreading_.on_time(context);
+  continue_hand_over(context);
 }
 
 // ---- figures ----
@@ -282,6 +291,7 @@ void Kv::hash(component::HashArchive& archive) {
   std::uint64_t known = replica_.store.known.hash();
   Time behind = replica_.newcomer.next_deadline();
   archive(replica_.rng, replica_.clock, entries, known, behind, writing_, saving_, spreading_, ends_, notice_);
+  if (hand_over_.next_deadline() != kNever) archive(hand_over_);
 }
 
 }  // namespace hearsay::services::kv

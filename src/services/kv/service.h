@@ -8,6 +8,7 @@
 //   spreading.h       rumors carry it to the others, and comparisons find members that missed it
 //   watches.h         the application is told
 //   holder_queries.h  as are callers that wait for members to have it
+//   hand_over.h       before this node ends, another member confirms it
 #pragma once
 
 #include <optional>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "services/comparing.h"
+#include "services/kv/hand_over.h"
 #include "services/kv/holder_queries.h"
 #include "services/kv/questions.h"
 #include "services/kv/replica.h"
@@ -33,7 +35,8 @@ class Kv final : public Service {
         writing_(replica_),
         saving_(config.kv),
         spreading_(replica_),
-        holders_(replica_.store, saving_) {}
+        holders_(replica_.store, saving_),
+        hand_over_(replica_, rng.fork("hand_over")) {}
 
   void on_command(Context& context, CommandId id, const WriteKv& write);
   void on_command(Context& context, CommandId id, const WatchKv& watch) {
@@ -46,6 +49,10 @@ class Kv final : public Service {
     holders_.on_command(context, id, compare);
   }
   void on_command(Context& context, CommandId id, const RepairKv& repair);
+  void on_command(Context& context, CommandId id, const HandOverWrites& command) {
+    hand_over_.on_command(context, id, command);
+    continue_hand_over(context);
+  }
   // Commands of the driver.
   void on_command(Context& context, CommandId id, const KvKept& kept);
   void on_command(Context& context, CommandId id, const RestoreKv& restored);
@@ -106,6 +113,9 @@ class Kv final : public Service {
   void on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes);
   void end_repair(Context& context, std::optional<Error> fault);
   void tell_application(Context& context);
+  void continue_hand_over(Context& context) {
+    hand_over_.on_time(context, writing_.has_waiting() || saving_.has_writes());
+  }
 
   ServiceRegistry* registry_ = nullptr;
   Replica replica_;
@@ -114,6 +124,7 @@ class Kv final : public Service {
   Spreading spreading_;
   Watches watches_;
   HolderQueries holders_;
+  HandOver hand_over_;
   ChangedKeys changed_;        // not yet reported to the application
   std::uint64_t changes_ = 0;  // number of all changes, also of those that are not named
   Time notice_ = kNever;       // when to tell the application

@@ -1,0 +1,105 @@
+// A member that ends makes sure that another one has its writes, or says that none has.
+#include "hearsay/hand_over.h"
+
+#include <gmock/gmock.h>
+
+#include "hearsay/kv.h"
+#include "support/link.h"
+
+namespace hearsay::services::kv {
+namespace {
+
+class KvHandOver : public testing::TestWithParam<Family> {
+ protected:
+  KvHandOver() { config_.family = GetParam(); }
+  // The last node joins just now, as a short job does.
+  void start(std::uint8_t nodes) {
+    for (std::uint8_t last = 1; last <= nodes; ++last) {
+      if (last > 1) link.pass(std::chrono::seconds(10));
+      link.add(config_, last);
+      if (last > 1) link.join(last - 1u, 1);
+    }
+  }
+  void put(std::size_t number, const std::string& key, std::optional<std::string> value) {
+    link.command(number, Ask(CommandId{8}, WriteKv{{{key, std::move(value)}}}));
+    end_of(number, CommandId{8});
+  }
+  // "done", or the cause of the error. Time passes only until then.
+  std::string end_of(std::size_t number, CommandId id) {
+    for (int step = 0; step < 1000; ++step) {
+      for (const Notice& notice : std::exchange(link.notices(number), {})) {
+        const auto* end = notice.as<CommandDone>();
+        if (end != nullptr && end->id == id) return end->error ? end->error->cause : "done";
+      }
+      link.pass(std::chrono::milliseconds(10));
+    }
+    return "running";
+  }
+  std::string hand_over(std::size_t number) {
+    link.command(number, Ask(CommandId{9}, HandOverWrites{}));
+    return end_of(number, CommandId{9});
+  }
+  void kill(std::size_t number) {
+    link.kill(number);
+    link.pass(std::chrono::seconds(20));
+  }
+
+  tests::Link link;
+  Config config_;
+};
+
+TEST_P(KvHandOver, the_writes_of_a_member_that_has_just_joined_outlive_it) {
+  start(3);
+  put(2, "small", "1");
+  put(2, "large", std::string(100'000, 'x'));
+  EXPECT_EQ(hand_over(2), "done");
+  kill(2);
+  for (const std::size_t number : {0u, 1u})
+    EXPECT_TRUE(link.node(number).read(ReadKv{"small"}) && link.node(number).read(ReadKv{"large"}));
+}
+
+TEST_P(KvHandOver, a_deletion_that_its_rumor_did_not_carry_outlives_its_member) {
+  start(2);
+  put(1, "a", "1");
+  EXPECT_EQ(hand_over(1), "done");
+  link.cut(1);
+  put(1, "a", std::nullopt);
+  link.pass(std::chrono::milliseconds(900));
+  link.mend(1);
+  EXPECT_EQ(hand_over(1), "done");
+  kill(1);
+  EXPECT_FALSE(link.node(0).read(ReadKv{"a"}));
+}
+
+TEST_P(KvHandOver, a_member_that_reaches_nobody_names_its_writes) {
+  start(2);
+  link.silence(1);
+  put(1, "jobs/7", "done");
+  EXPECT_THAT(hand_over(1), testing::EndsWith("the last writes of this member, such as jobs/7"));
+}
+
+TEST_P(KvHandOver, a_write_that_the_others_refuse_is_not_confirmed) {
+  config_.kv.bytes_max = 64 << 10;
+  start(1);
+  config_.kv.bytes_max = 1 << 20;
+  link.add(config_, 2);
+  link.join(1, 1);
+  put(1, "large", std::string(100'000, 'x'));
+  EXPECT_THAT(hand_over(1), testing::EndsWith("such as large"));
+}
+
+TEST_P(KvHandOver, a_member_needs_nobody_if_it_is_alone_or_its_writes_have_spread) {
+  start(1);
+  put(0, "a", "1");
+  EXPECT_EQ(hand_over(0), "done");
+  link.add(config_, 2);
+  link.join(1, 1);
+  link.pass(std::chrono::seconds(30));
+  kill(1);
+  EXPECT_EQ(hand_over(0), "done");
+}
+
+INSTANTIATE_TEST_SUITE_P(Protocols, KvHandOver, testing::Values(Family::swim, Family::heartbeat));
+
+}  // namespace
+}  // namespace hearsay::services::kv

@@ -1,0 +1,30 @@
+"""Members that live for a moment: what they have written stays."""
+import signal
+
+import pytest
+
+
+def job(cluster, name, server):
+    agent = cluster.hearsay(name, "--join", server.address, profile="lan").start()
+    agent.ask("wait", "--members", "2")
+    return agent
+
+
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT], ids=["stop", "leave"])
+def test_the_last_writes_of_a_short_job_are_handed_over(cluster, how):
+    server = cluster.hearsay("server", profile="lan").start()
+    agent = job(cluster, "job", server)
+    agent.ask("kv", "put", "result/large", "x" * 100_000)
+    agent.ask("kv", "put", "result/small", "done")
+    assert agent.end(how) == 0, agent.log_text()
+    assert server.ask("kv", "get", "result/small").stdout == "done"
+    assert len(server.ask("kv", "get", "result/large").stdout) == 100_000
+
+
+def test_a_job_whose_writes_nobody_takes_says_so_and_fails(cluster):
+    server = cluster.hearsay("server", profile="lan").start()
+    agent = job(cluster, "job", server)
+    server.kill()
+    agent.ask("kv", "put", "result/7", "done")
+    assert agent.end(signal.SIGTERM) == 1
+    assert "no other member has confirmed the last writes of this member, such as result/7" in agent.log_text()
