@@ -168,7 +168,6 @@ void Agent::Impl::on_notice(const Notice& notice) {
   // The host itself logs these two.
   const bool logged = std::holds_alternative<Warning>(notice.body) || std::holds_alternative<Defunct>(notice.body);
   if (!logged) log_notice(notice);
-  first_answers.on_notice(notice, FirstAnswers::Clock::now());
   for (const Part& part : parts) {
     if (part.on_notice) part.on_notice(notice);
   }

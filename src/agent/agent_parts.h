@@ -18,7 +18,6 @@
 #include "agent/config/secrets.h"
 #include "agent/handlers/handlers.h"
 #include "agent/log/notices.h"
-#include "agent/member/first_answers.h"
 #include "agent/member/local_files.h"
 #include "agent/part.h"
 #include "agent/text.h"
@@ -76,8 +75,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   http::CertificateSource certificate() const {
     return [this] { return *config.certificate; };
   }
-  std::function<bool()> has_catalogue() const {
-    return [this] { return first_answers.are_due(FirstAnswers::Clock::now()); };
+  std::function<bool()> has_copy() const {
+    return [this] { return has_first_copy; };
   }
   std::function<Address()> advertised() const {
     return [this] { return host->advertised(); };
@@ -119,7 +118,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::shared_ptr<host::Persistence> persistence;  // null: nothing is saved
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
-  FirstAnswers first_answers{true, {}};
+  // Until then, an answer would lack keys and services, and its client would drop healthy servers.
+  bool has_first_copy = false;
   Refusals refusals{[this](const std::string& line) { log.info(printable(line)); }};
   std::vector<Part> parts;
 

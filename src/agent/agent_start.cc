@@ -23,6 +23,7 @@
 #include "agent/text.h"
 #include "agent/version.h"
 #include "hearsay/events.h"
+#include "hearsay/readiness.h"
 #include "runtime/host/on_loop.h"
 
 namespace hearsay::agent {
@@ -86,8 +87,6 @@ Result<void> Agent::Impl::start_host() {
   };
   options.notices = weakly(&Impl::on_notice);
   if (auto opened = open_persistence(options); !opened) return opened;
-  const bool alone = config.join.empty() && (persistence == nullptr || persistence->peers().empty());
-  first_answers = FirstAnswers(alone, FirstAnswers::Clock::now());
   auto started = host::OnLoop::start(loop, std::move(options), persistence);
   if (!started) {
     Error error = started.error();
@@ -100,6 +99,7 @@ Result<void> Agent::Impl::start_host() {
   }
   host = std::move(*started);
   cluster = std::make_unique<HostCluster>(*host, [this](const std::string& line) { log.warning(line); });
+  cluster->ask(AwaitReady{}, weakly([](Impl& agent, const auto& /*end*/) { agent.has_first_copy = true; }));
   live.set_cluster(cluster.get());
   live.set_on_changed([this] { on_settings_changed(); });
   check_own_admission();
@@ -203,7 +203,7 @@ Result<Part> Agent::Impl::start_api() {
       }));
     };
   }
-  const auto made = std::make_shared<Router>(has_catalogue());
+  const auto made = std::make_shared<Router>(has_copy());
   router = made.get();
   router->access = access();
   add_token_routes(*router, *tokens, config, log);
@@ -271,7 +271,7 @@ Result<Part> Agent::Impl::start_http() {
 Result<Part> Agent::Impl::start_dns() {
   if (!config.dns) return Part{};
   DnsOptions options = dns_options(config);
-  options.is_ready = has_catalogue();
+  options.is_ready = has_copy();
   auto started = DnsApi::start(loop, *cluster, std::move(options));
   if (!started) return Failure(started.error());
   const std::shared_ptr<DnsApi> server = *std::move(started);
@@ -288,7 +288,7 @@ Result<Part> Agent::Impl::start_consul() {
   options.listen_tls = config.consul_https;
   options.certificate = certificate();
   options.member = config.node.name;
-  options.is_ready = has_catalogue();
+  options.is_ready = has_copy();
   options.names = config.http_names;
   options.access = access();
   options.on_left = weakly(&Impl::on_left);

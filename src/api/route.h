@@ -21,8 +21,8 @@ struct RouteOptions {
   const char* summary;
   // It skips unknown parameters, as released versions did. New routes refuse them.
   bool lenient = false;
-  // After a start, the answer waits until the agent has asked other members for their services.
-  bool needs_catalogue = false;
+  // After a start, the answer waits until the agent has fetched the cluster's data (hearsay/readiness.h).
+  bool needs_copy = false;
   // For callers with write permission; others may send 64 KiB. The default fits the largest value of the
   // key-value store in base64, with the JSON around it.
   std::size_t body_bytes_max = std::size_t{1536} << 10;

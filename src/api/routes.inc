@@ -108,31 +108,32 @@ ROUTE(SendQuery, "POST", "/v1/queries", write, query, QueryRequest, QueryResult,
 
 // ---- What members publish ----
 ROUTE(ListStates, "GET", "/v1/state", read, state, StateQuery, StateList,
-      "List what all members publish.")
+      "List what all members publish.", .needs_copy = true)
 ROUTE(GetState, "GET", "/v1/state/{name}", read, state, MemberName, State,
       "Show what one member publishes.", .lenient = true)
 ROUTE(ChangeState, "PATCH", "/v1/state", write, state, StateChange, StateWritten,
       "Change what this member publishes, atomically.", .lenient = true)
 ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, state, AggregateQuery, Aggregate,
-      "Aggregate a value that members publish.")
+      "Aggregate a value that members publish.", .needs_copy = true)
 
 // ---- The key-value store ----
 ROUTE(GetKv, "GET", "/v1/kv/{key}", read, kv, KvRead, Binary,
-      "Read the value of a key, as it is stored.", .other_type = &kShape<PlainText>, .headers = &kShape<KvHeaders>)
+      "Read the value of a key, as it is stored.", .needs_copy = true,
+      .other_type = &kShape<PlainText>, .headers = &kShape<KvHeaders>)
 ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, kv, KvPut, KvWritten,
       "Write a key.")
 ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, kv, KvTarget, KvWritten,
       "Delete a key.")
 ROUTE(ListKv, "GET", "/v1/kv", read, kv, KvQuery, KvEntries,
-      "List keys with their values.", .events = kKvEvents)
+      "List keys with their values.", .needs_copy = true, .events = kKvEvents)
 ROUTE(WriteKv, "POST", "/v1/kv", write, kv, KvWrite, KvWritten,
       "Write several keys atomically, with one version.", .lenient = true, .body_bytes_max = kKvWriteBodyMax)
 ROUTE(GetKvHistory, "GET", "/v1/kv-history/{key}", read, kv, KvKey, KvHistory,
-      "List the values that a key had.", .lenient = true)
+      "List the values that a key had.", .lenient = true, .needs_copy = true)
 ROUTE(ListKvHistory, "GET", "/v1/kv-history", read, kv, KvHistoryQuery, KvHistories,
-      "List the history of all keys that have changed.")
+      "List the history of all keys that have changed.", .needs_copy = true)
 ROUTE(GetKvSiblings, "GET", "/v1/kv-siblings/{key}", read, kv, KvKey, KvSiblings,
-      "List the concurrent values of a key.", .lenient = true)
+      "List the concurrent values of a key.", .lenient = true, .needs_copy = true)
 ROUTE(GetKvStatus, "GET", "/v1/kv-status", read, kv, KvStatusQuery, KvStatus,
       "Check whether all members have the same entries.")
 ROUTE(RepairKv, "POST", "/v1/kv-repair", write, agent, KvRepairRequest, KvRepaired,
@@ -140,15 +141,15 @@ ROUTE(RepairKv, "POST", "/v1/kv-repair", write, agent, KvRepairRequest, KvRepair
 
 // ---- Files ----
 ROUTE(ListFiles, "GET", "/v1/files", read, file, FileQuery, FileList,
-      "List the files of the cluster.")
+      "List the files of the cluster.", .needs_copy = true)
 ROUTE(GetFile, "GET", "/v1/files/{name}", read, file, FileName, FileStatus,
-      "Show who has a file.", .lenient = true)
+      "Show who has a file.", .lenient = true, .needs_copy = true)
 ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
       "Store a small file.", .body_bytes_max = kFilePartBytes)
 ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
       "Delete a file on all members.", .lenient = true)
 ROUTE(GetFileHistory, "GET", "/v1/file-history/{name}", read, file, FileName, FileHistory,
-      "List the versions of a file.")
+      "List the versions of a file.", .needs_copy = true)
 ROUTE(RollBackFile, "POST", "/v1/file-rollback", write, file, FileRollback, FileStored,
       "Announce the previous version of a file again.")
 ROUTE(GetFileContents, "GET", "/v1/file-contents/{id}", read, file, FileRange, Binary,
@@ -164,7 +165,7 @@ ROUTE(CancelUpload, "DELETE", "/v1/file-uploads/{id}", write, file, UploadId, De
 
 // ---- Rollouts ----
 ROUTE(ListRollouts, "GET", "/v1/rollouts", read, rollout, RolloutQuery, RolloutList,
-      "Show how far each rollout is, and its history.")
+      "Show how far each rollout is, and its history.", .needs_copy = true)
 ROUTE(ControlRollout, "POST", "/v1/rollouts/orders", write, kv, RolloutOrder, KvStamp,
       "Resume or abort a rollout, or skip a member.")
 ROUTE(StepRollout, "POST", "/v1/rollouts/steps", write, rollout, RolloutStep, RolloutTask,
@@ -175,9 +176,9 @@ ROUTE(GetRolloutValues, "GET", "/v1/rollouts/values", write, rollout, RolloutVer
 
 // ---- Services ----
 ROUTE(ListServices, "GET", "/v1/services", read, service, InstanceFilter, ServiceList,
-      "List the services that have instances.", .needs_catalogue = true, .events = kServiceEvents)
+      "List the services that have instances.", .needs_copy = true, .events = kServiceEvents)
 ROUTE(GetService, "GET", "/v1/services/{name}", read, service, ServiceQuery, InstanceList,
-      "List the instances of a service.", .needs_catalogue = true, .events = kServiceEvents)
+      "List the instances of a service.", .needs_copy = true, .events = kServiceEvents)
 ROUTE(ListInstances, "GET", "/v1/instances", read, service, LocalInstancesQuery, LocalInstances,
       "List the instances of one agent, with the output of their checks.", .lenient = true)
 ROUTE(SetMemberMaintenance, "PATCH", "/v1/instances", write, agent, Maintenance, LocalInstances,
@@ -194,21 +195,21 @@ ROUTE(SetInstanceMaintenance, "PATCH", "/v1/instances/{id}", write, service, Ins
 ROUTE(ReportCheck, "PUT", "/v1/checks/{id}", write, service, CheckReport, CheckReported,
       "Report the health of an instance that has a check with `ttl`.", .lenient = true)
 ROUTE(ListServiceTargets, "GET", "/v1/prometheus/targets", read, service, TargetFilter, List<PrometheusTarget>,
-      "List all instances with a port, for Prometheus.", .needs_catalogue = true)
+      "List all instances with a port, for Prometheus.", .needs_copy = true)
 ROUTE(ListAgentTargets, "GET", "/v1/prometheus/agents", read, members, Nothing, List<PrometheusTarget>,
-      "List the agents that other machines can reach, for Prometheus.", .lenient = true, .needs_catalogue = true)
+      "List the agents that other machines can reach, for Prometheus.", .lenient = true, .needs_copy = true)
 
 // ---- Leaders, owners, distances ----
 ROUTE(ListLeaders, "GET", "/v1/leader", read, leader, Nothing, LeaderList,
-      "List all leaders.", .lenient = true)
+      "List all leaders.", .lenient = true, .needs_copy = true)
 ROUTE(GetLeader, "GET", "/v1/leader/{name}", read, leader, LeaderName, Leader,
-      "Show who leads.", .lenient = true)
+      "Show who leads.", .lenient = true, .needs_copy = true)
 ROUTE(AnnounceLeader, "PUT", "/v1/leader/{name}", write, leader, LeaderClaim, Leader,
       "Announce a leader.", .lenient = true)
 ROUTE(ResignLeader, "DELETE", "/v1/leader/{name}", write, leader, Resignation, Resigned,
       "Announce that a leader has resigned.", .lenient = true)
 ROUTE(RedirectToLeader, "GET", "/v1/leader/{name}/go/{path}", read, leader, LeaderPath, Leader,
-      "Redirect a request of any method to the leader.", .lenient = true, .other_status = 307)
+      "Redirect a request of any method to the leader.", .lenient = true, .needs_copy = true, .other_status = 307)
 ROUTE(ListElections, "GET", "/v1/elections", read, leader, Nothing, ElectionList,
       "List the elections by voters in which this agent takes part.", .lenient = true)
 ROUTE(GetOwners, "GET", "/v1/ring/owners", read, members, RingQuery, Owners,

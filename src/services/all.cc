@@ -8,6 +8,7 @@
 #include "services/kv/service.h"
 #include "services/leader/leader.h"
 #include "services/queries/queries.h"
+#include "services/readiness/readiness.h"
 #include "services/rollout/service.h"
 #include "services/service.h"
 #include "services/state/service.h"
@@ -78,6 +79,7 @@ constexpr Entry kAll[] = {
           identity::UnknownDigest, identity::StartIdentities>(
         "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
+    entry<Readiness, AwaitReady, IsCatchingUp>("readiness", {}),
 };
 
 }  // namespace

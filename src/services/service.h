@@ -8,6 +8,7 @@
 // decision 0025 the reasons.
 #pragma once
 
+#include <algorithm>
 #include <any>
 #include <array>
 #include <cstdint>
@@ -26,6 +27,7 @@
 #include "membership/component/archive.h"
 #include "membership/component/context.h"
 #include "membership/component/stream_end.h"
+#include "services/copying.h"
 
 namespace hearsay::services {
 
@@ -46,6 +48,8 @@ class ServiceRegistry {
   virtual void on_kv_changed(component::Context& /*context*/, const std::vector<std::string>& /*keys*/) {}
   // This peer has none of a member's published values, and is about to be sent some. All services hear of it.
   virtual void on_first_values(component::Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
+  // Service::copy_from for all services, one after the other. The result is that of the least successful one.
+  virtual Copy copy_from(component::Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
   // What another service knows (Node::read).
   virtual std::any read(const std::any& question, Time now) const = 0;
 };
@@ -96,6 +100,9 @@ class Service {
   // This node is a gateway, and this member of another zone answers it. A service that compares its data with
   // random members does so with this one now: only near members are picked at random.
   virtual void compare_with(Context& /*context*/, MemberId /*peer*/) {}
+  // Fetches all of this service's data from a peer, for a node that has just started. It is called again and again
+  // while the result is Copy::running.
+  virtual Copy copy_from(Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
   // A zone is cut off, or back (MemberTable::is_unreachable). There are no outcomes for its members.
   virtual void on_zone_changed(Context& /*context*/) {}
 
@@ -157,6 +164,24 @@ inline void pick_hearsay_peers(const component::Context& context, base::Rng& rng
         return table::is_up(row.verdict) && component::speaks_hearsay(context, id);
       },
       picked);
+}
+
+// Whether a member that is up may yet turn out to run hearsay. With SWIM, only a probe shows what a new member
+// runs.
+inline bool has_unprobed_member(const component::Context& context) {
+  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
+    const table::Row& row = context.members.row(id);
+    return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain &&
+           !component::speaks_hearsay(context, id);
+  });
+}
+
+// Whether this node has peers to join, and has met none of them.
+inline bool is_still_joining(const component::Context& context) {
+  return context.members.size() == 1 && std::ranges::any_of(context.config.contact.seeds, [&](const auto& seed) {
+           const auto address = parse_address(seed);
+           return !address || *address != context.config.advertise;
+         });
 }
 
 using component::readable;

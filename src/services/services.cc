@@ -97,6 +97,17 @@ void Services::on_kv_changed(Context& context, const std::vector<std::string>& k
     let(context, i, [&](Service& service) { service.on_kv_changed(context, keys); });
 }
 
+Copy Services::copy_from(Context& context, MemberId peer) {
+  Copy result = Copy::complete;
+  // Backwards, so that the keys come first: their transfer waits for the certificates that the others need, too.
+  for (std::size_t i = slots_.size(); i-- > 0;) {
+    const Copy copy = let(context, i, [&](Service& service) { return service.copy_from(context, peer); });
+    if (copy == Copy::running || copy == Copy::failed) return copy;
+    if (copy == Copy::partial) result = copy;
+  }
+  return result;
+}
+
 std::any Services::read(const std::any& question, Time now) const {
   for (const Slot& slot : slots_) {
     const Handler* handler = find_handler(*slot.entry, question.type());

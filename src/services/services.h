@@ -33,6 +33,7 @@ class Services final : public ServiceRegistry {
   void on_first_values(Context& context, std::string_view member, MemberId peer) override;
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
+  Copy copy_from(Context& context, MemberId peer) override;
   std::any read(const std::any& question, Time now) const override;
   // False: no service here has this type of message. `done`: the result of Service::on_message.
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body, bool& done);

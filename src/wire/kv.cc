@@ -14,6 +14,7 @@ constexpr std::uint8_t kHasJustCome = 4;
 constexpr std::uint8_t kIsDeleted = 1, kIsTogether = 2, kEnds = 4;
 constexpr std::uint8_t kTellsKnown = 1;
 constexpr std::uint8_t kKnownIsExact = 2;
+constexpr std::uint8_t kIsCatchingUp = 4;
 constexpr std::size_t kRecordBytesMin = 1 + 2 + 1 + 1 + 1 + 4 + 8;
 constexpr std::size_t kKnownKvBytesMin = 1 + 1 + 4 + 8 + 4;
 
@@ -158,7 +159,8 @@ void encode(ByteWriter& out, const KvAsk& message) {
 void encode(ByteWriter& out, const KvAnswer& message) {
   begin_hearsay(out, HearsayType::kv_answer);
   out.u8(static_cast<std::uint8_t>((message.tells_known ? kTellsKnown : 0) |
-                                   (message.known_is_exact ? kKnownIsExact : 0)));
+                                   (message.known_is_exact ? kKnownIsExact : 0) |
+                                   (message.is_catching_up ? kIsCatchingUp : 0)));
   if (message.tells_known) {
     out.u32(static_cast<std::uint32_t>(message.known.size()));
     for (const KnownKv& known : message.known) write(out, known);
@@ -250,6 +252,7 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
   const std::uint8_t flags = in.u8();
   message.tells_known = (flags & kTellsKnown) != 0;
   message.known_is_exact = (flags & kKnownIsExact) != 0;
+  message.is_catching_up = (flags & kIsCatchingUp) != 0;
   if (message.tells_known) {
     message.known.resize(in.count(in.u32(), kKnownKvBytesMin));
     for (KnownKv& known : message.known) {

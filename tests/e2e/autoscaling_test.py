@@ -1,4 +1,4 @@
-"""Members that live for a moment: what they have written stays."""
+"""Members that live for a moment: they are ready only with the cluster's data, and what they have written stays."""
 import signal
 
 import pytest
@@ -28,3 +28,17 @@ def test_a_job_whose_writes_nobody_takes_says_so_and_fails(cluster):
     agent.ask("kv", "put", "result/7", "done")
     assert agent.end(signal.SIGTERM) == 1
     assert "no other member has confirmed the last writes of this member, such as result/7" in agent.log_text()
+
+
+@pytest.mark.parametrize("waits", [True, False], ids=["after_wait", "at_once"])
+def test_the_first_answers_of_a_new_agent_are_complete(cluster, waits):
+    server = cluster.hearsay("server", profile="lan").start()
+    server.ask("kv", "put", "app/limit", "250")
+    server.ask("service", "register", "web", "--port", "80")
+    server.api("PUT", "/v1/leader/jobs", {"epoch": 7, "address": "10.0.0.5:9000"})
+    agent = cluster.hearsay("pod", "--join", server.address, profile="lan").start()
+    if waits:
+        agent.ask("wait")
+    assert agent.ask("kv", "get", "app/limit").stdout == "250"
+    assert len(agent.api("GET", "/v1/services/web")["instances"]) == 1
+    assert agent.api("GET", "/v1/leader/jobs")["epoch"] == 7

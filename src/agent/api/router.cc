@@ -79,7 +79,7 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
     return false;
   }
   reply->set_guard(std::move(guard));
-  if (!route.options.needs_catalogue || !has_catalogue_ || has_catalogue_()) return true;
+  if (!route.options.needs_copy || !has_copy_ || has_copy_()) return true;
   reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
   return false;
 }

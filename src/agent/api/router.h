@@ -15,8 +15,8 @@ namespace hearsay::agent {
 
 class Router {
  public:
-  // Until `has_catalogue` is true, reads of services wait. Null: they never do.
-  explicit Router(std::function<bool()> has_catalogue = nullptr) : has_catalogue_(std::move(has_catalogue)) {}
+  // Until `has_copy` is true, reads of the cluster's data wait. Null: they never do.
+  explicit Router(std::function<bool()> has_copy = nullptr) : has_copy_(std::move(has_copy)) {}
 
   // The handler is `void handler(Context&, const Request&, const ReplyWith<Answer>&)`, or such a member function
   // of Context. The context must outlive the server.
@@ -71,7 +71,7 @@ class Router {
   const Served* find(const http::Request& request, std::string_view path) const;
   http::Response no_route(const http::Request& request) const;
 
-  std::function<bool()> has_catalogue_;
+  std::function<bool()> has_copy_;
   std::vector<std::shared_ptr<void>> contexts_;
   std::vector<Served> served_;
 };

@@ -10,6 +10,7 @@
 #include "agent/version.h"
 #include "api/openapi.h"
 #include "hearsay/kv.h"
+#include "hearsay/readiness.h"
 
 namespace hearsay::agent {
 namespace {
@@ -128,8 +129,8 @@ void reload_settings(const AgentSelf& self, api::Nothing, const ReplyWith<api::R
 
 }  // namespace
 
-// A node with peers to join is ready when it knows another member. The first node of a cluster has no peers but
-// itself, and is ready at once.
+// A node with peers to join is ready when it has fetched the cluster's data from another member. The first node of
+// a cluster has no peers but itself, and is ready at once.
 void find_readiness(const AgentSelf& self, std::function<void(std::string_view why_not)> done) {
   self.cluster.info([&self, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
     const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
@@ -140,6 +141,7 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
     if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
     if (info.is_seeking) return done("none of the peers to join has answered yet");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
+    if (self.cluster.read(IsCatchingUp{})) return done("it is fetching the cluster's keys, services and leaders");
     done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");
   });
 }

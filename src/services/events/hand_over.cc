@@ -24,15 +24,6 @@ constexpr std::size_t kListHeirs = 3;
 
 std::string subject_of_event(LamportTime time) { return std::to_string(time.value); }
 
-// With SWIM, only a probe shows what a new member runs.
-bool is_any_unprobed(const Context& context) {
-  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
-    const table::Row& row = context.members.row(id);
-    return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain &&
-           !component::speaks_hearsay(context, id);
-  });
-}
-
 Error unconfirmed_events() {
   return {Errc::timed_out, "no member has confirmed the last events of this node",
           "look whether they have arrived (GET /v1/events), and fire them again at another member"};
@@ -116,7 +107,7 @@ void HandOver::on_time(Context& context, base::Rng& rng) {
   if (!confirmed_ && streams_.empty()) send_list(context, rng);
   if (gossips) return;
   if (confirmed_) return finish(context, std::nullopt);
-  if (!streams_.empty() || (has_large_ && is_any_unprobed(context))) return;
+  if (!streams_.empty() || (has_large_ && has_unprobed_member(context))) return;
   if (!asked_.empty()) return finish(context, unconfirmed_events());
   if (!has_large_) return finish(context, std::nullopt);
   finish(context,

@@ -23,23 +23,6 @@ constexpr Duration kFirstByteWithin = std::chrono::seconds(1);
 constexpr unsigned kQuestionsForOne = 10;
 constexpr std::size_t kKeysNamed = 3;
 
-// Whether this node has peers to join, and has met none of them.
-bool is_still_joining(const Context& context) {
-  return context.members.size() == 1 && std::ranges::any_of(context.config.contact.seeds, [&](const auto& seed) {
-           const auto address = parse_address(seed);
-           return !address || *address != context.config.advertise;
-         });
-}
-
-// Whether a member may soon turn out to store keys. With SWIM, only a probe shows what a new member runs.
-bool expects_peer(const Context& context) {
-  return is_still_joining(context) || std::ranges::any_of(context.members.order(), [&](MemberId id) {
-           const table::Row& row = context.members.row(id);
-           return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain && !row.refuses &&
-                  !component::speaks_hearsay(context, id);
-         });
-}
-
 // Whether no member will ever miss the writes, because all others have left, or run Serf.
 bool is_last_store(const Context& context) {
   return !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {
@@ -75,7 +58,7 @@ void HandOver::on_time(Context& context, bool is_writing) {
   if (!is_needed || stream_.value != 0) return;
   if (!context.members.contains(peer_) || questions_ % kQuestionsForOne == 0) peer_ = pick_peer(context);
   if (peer_.valid()) return ask(context);
-  if (!expects_peer(context)) finish(context, unconfirmed());
+  if (!is_still_joining(context) && !has_unprobed_member(context)) finish(context, unconfirmed());
 }
 
 MemberId HandOver::pick_peer(const Context& context) {

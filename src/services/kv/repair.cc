@@ -135,6 +135,8 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   knows_theirs_ = false;
   gone_.clear();
   complete_ = true;
+  has_missed_ = false;
+  peer_was_new_ = false;
   trusts_peer_ = true;
   refused_.clear();
   not_signed_.clear();
@@ -304,6 +306,7 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
                        std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed) {
   stream_ = {};
   now_ms_ = now_ms;
+  peer_was_new_ = peer_was_new_ || answer.is_catching_up;
   is_only_witness_ = context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   look_at_known(answer, latest);
   if (bytes >= kPieceBytesAim) gone_.clear();  // later values may have been left out

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "membership/component/context.h"
+#include "services/copying.h"
 #include "services/kv/store.h"
 
 namespace hearsay::services::kv {
@@ -96,8 +97,14 @@ class Repair {
   // The entries of an answer were dropped, so this comparison neither makes writes known nor finds them deleted.
   void miss_answer() {
     complete_ = false;
+    has_missed_ = true;
     gone_.clear();
   }
+  // How far the comparison that has just ended has made this store a copy of the cluster's.
+  Copy copy() const {
+    return has_missed_ ? Copy::failed : trusts_peer_ && !peer_was_new_ ? Copy::complete : Copy::partial;
+  }
+  const Address& address() const { return at_; }
   bool trusts_peer() const { return trusts_peer_; }
 
  private:
@@ -150,6 +157,8 @@ class Repair {
   bool trusts_peer_ = true;
   bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;
+  bool has_missed_ = false;
+  bool peer_was_new_ = false;                      // it was catching up itself at one of its answers
   std::set<std::string, std::less<>> refused_;     // keys whose value of the other side this node has refused
   std::set<std::string, std::less<>> not_signed_;  // keys, because one may come twice
   std::map<std::string, Doubt> doubts_;            // by key

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "hearsay/readiness.h"
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
 
@@ -166,7 +167,10 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (type == HearsayType::kv_ask) {
     auto ask = wire::decode_kv_ask(body);
     if (ask) keep_permitted(context, origin, ask->records);
-    if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, keys)) return false;
+    const bool is_catching_up =
+        registry_ != nullptr && answer_in<IsCatchingUp>(registry_->read(IsCatchingUp{}, context.now.steady));
+    if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, is_catching_up, keys))
+      return false;
     writes_ += keys.size();
     if (!keys.empty()) on_changed(context, keys);
     return true;
@@ -198,13 +202,22 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
   const bool was_last = spreading_.on_answer(context, answer, bytes, keys);
   writes_ += keys.size();
   if (!keys.empty()) on_changed(context, keys);
-  if (was_last) end_repair(context, std::nullopt);
+  if (!was_last) return;
+  last_copy_.set(spreading_.repair().address(), spreading_.repair().copy());
+  end_repair(context, std::nullopt);
+}
+
+Copy Kv::copy_from(Context& context, MemberId peer) {
+  if (const auto result = last_copy_.take(context.members.address(peer))) return *result;
+  if (!spreading_.repair().runs()) spreading_.begin_repair(context, peer, {});
+  return Copy::running;
 }
 
 void Kv::on_stream_end(Context& context, StreamId stream, const std::string& why) {
   if (hand_over_.owns(stream)) return hand_over_.on_stream_end(context);
   const Repair& repair = spreading_.repair();
   if (!repair.owns(stream)) return;
+  last_copy_.set(repair.address(), Copy::failed);
   end_repair(context, Error{Errc::unreachable, "the comparison with " + repair.peer() + " has ended: " + why,
                             "what had come by then stays; try another member"});
 }

@@ -88,6 +88,7 @@ class Kv final : public Service {
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
+  Copy copy_from(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
@@ -125,6 +126,7 @@ class Kv final : public Service {
   Watches watches_;
   HolderQueries holders_;
   HandOver hand_over_;
+  LastCopy last_copy_;
   ChangedKeys changed_;        // not yet reported to the application
   std::uint64_t changes_ = 0;  // number of all changes, also of those that are not named
   Time notice_ = kNever;       // when to tell the application

@@ -173,7 +173,7 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
 
 // ---- repairs ----
 
-bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask,
+bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask, bool is_catching_up,
                        std::vector<std::string>& changed) {
   if (!origin.is_stream() || origin.answers_us() || !answers_.spend(context.now.steady)) {
     context.counters.add(Count::dropped_unexpected);
@@ -184,10 +184,12 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
                                  replica_->clock.latest(context.now), changed);
   context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
   replica_->witness(context, ask.records);
-  Bytes answer;
-  base::ByteWriter writer(answer);
-  encode(writer, answer_to(replica_->store, ask, rest.outranked));
-  context.out.answer(origin.stream, wire::OnStream{ByteView(answer).subspan(1)});
+  wire::KvAnswer answer = answer_to(replica_->store, ask, rest.outranked);
+  answer.is_catching_up = is_catching_up;
+  Bytes message;
+  base::ByteWriter writer(message);
+  encode(writer, answer);
+  context.out.answer(origin.stream, wire::OnStream{ByteView(message).subspan(1)});
   return true;
 }
 

@@ -49,7 +49,7 @@ class Spreading {
 
   // Another member compares its entries with ours. True: it was answered.
   bool on_ask(component::Context& context, const component::Origin& origin, const wire::KvAsk& ask,
-              std::vector<std::string>& changed);
+              bool is_catching_up, std::vector<std::string>& changed);
   // Handles the answer to our last question, which had `bytes` bytes. True: the comparison has ended.
   bool on_answer(component::Context& context, const wire::KvAnswer& answer, std::size_t bytes,
                  std::vector<std::string>& changed);

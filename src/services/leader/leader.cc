@@ -266,7 +266,7 @@ bool Leaders::on_message(Context& context, const Origin& origin, HearsayType typ
   const auto news = wire::decode_leader_news(body);
   if (readable(context, news) == nullptr) return false;
   const bool answers = origin.answers_us();
-  if (answers && !end_exchange(origin.stream)) return false;
+  if (answers && !end_exchange(origin.stream, Copy::complete)) return false;
   for (const Lead& lead : news->leads) {
     if (is_permitted(context, lead)) take(context, lead, !origin.is_stream());
   }
@@ -342,12 +342,22 @@ void Leaders::exchange(Context& context, MemberId peer) {
   exchanges_.emplace_back(stream, place);
 }
 
-bool Leaders::end_exchange(StreamId stream) {
-  return std::erase_if(exchanges_, [&](const auto& one) { return one.first == stream; }) > 0;
+Copy Leaders::copy_from(Context& context, MemberId peer) {
+  if (const auto result = last_copy_.take(context.members.address(peer))) return *result;
+  exchange(context, peer);
+  return Copy::running;
+}
+
+bool Leaders::end_exchange(StreamId stream, Copy result) {
+  const auto found = std::ranges::find(exchanges_, stream, &std::pair<StreamId, Address>::first);
+  if (found == exchanges_.end()) return false;
+  last_copy_.set(found->second, result);
+  exchanges_.erase(found);
+  return true;
 }
 
 void Leaders::on_stream_end(Context& /*context*/, StreamId stream, const std::string& /*why*/) {
-  end_exchange(stream);
+  end_exchange(stream, Copy::failed);
 }
 
 Bytes Leaders::lines() const {

@@ -48,6 +48,7 @@ class Leaders final : public Service {
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
   void compare_with(Context& context, MemberId peer) override;
+  Copy copy_from(Context& context, MemberId peer) override;
   void on_zone_changed(Context& context) override;
   void on_identities_changed(Context& context) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -107,7 +108,7 @@ class Leaders final : public Service {
   void compare(Context& context);
   void exchange(Context& context, MemberId peer);
   // False: we did not open this stream.
-  bool end_exchange(StreamId stream);
+  bool end_exchange(StreamId stream, Copy result);
   // All entries as a message on a stream.
   Bytes lines() const;
 
@@ -121,6 +122,7 @@ class Leaders final : public Service {
   unsigned eager_ = 0;  // how many of the next comparisons come sooner
   Greetings greetings_;
   std::vector<std::pair<StreamId, Address>> exchanges_;  // with the peer's address
+  LastCopy last_copy_;
   Address last_asked_;
   Time exchange_after_{};         // the earliest time to ask the same peer again
   std::vector<MemberId> picked_;  // reused buffer

@@ -26,6 +26,7 @@ class StateService final : public Service {
     sync_.on_stream_end(context, stream);
   }
   void compare_with(Context& context, MemberId peer) override { sync_.compare_with(context, peer); }
+  Copy copy_from(Context& context, MemberId peer) override { return sync_.copy_from(context, peer); }
   void on_outcome(Context& context, const component::Outcome& outcome) override {
     sync_.on_outcome(context, outcome);
   }

@@ -409,6 +409,7 @@ void StateSync::on_message(Context& context, const Origin& origin, const wire::S
   std::uint64_t bytes = 0;
   for (const auto& delta : deltas.deltas) {
     const bool taken = take(context, delta);
+    if (fetched && !holds(context, delta)) has_skipped_ = true;
     if (fetched && taken) {
       ++members;
       for (const auto& entry : delta.entries) bytes += state::bytes_of(entry);
@@ -459,11 +460,34 @@ void StateSync::on_piece(Context& context, const wire::StateDeltas& piece, std::
     piece_ = context.after(pause);
     return;
   }
-  if (members == 0 && !catch_up_) fetch_after_ = context.after(kFetchPause);
+  if (members == 0 && !catch_up_ && !copies_from_) fetch_after_ = context.after(kFetchPause);
   end_catch_up(context, CatchUp::Stage::ended);
 }
 
+Copy StateSync::copy_from(Context& context, MemberId peer) {
+  const Address address = context.members.address(peer);
+  if (const auto result = last_copy_.take(address)) return *result;
+  if (fetching() || piece_ != kNever) return Copy::running;
+  copies_from_ = address;
+  has_skipped_ = false;
+  fetch_after_ = {};
+  fetch(context, address);
+  return Copy::running;
+}
+
+bool StateSync::holds(const Context& context, const wire::StateDelta& delta) const {
+  if (delta.owner == self_name(context)) return true;
+  const auto* owner = store_.find(delta.owner);
+  return owner != nullptr && !is_newer({0, delta.epoch, delta.to, 0}, owner->state.digest(0));
+}
+
+void StateSync::end_copy(Copy result) {
+  if (const auto from = std::exchange(copies_from_, std::nullopt)) last_copy_.set(*from, result);
+}
+
 void StateSync::end_catch_up(Context& context, CatchUp::Stage stage) {
+  // Values are skipped while their owner or its certificate is unknown, so another try may get them.
+  end_copy(stage == CatchUp::Stage::ended && !has_skipped_ ? Copy::complete : Copy::failed);
   fetch_first_ = 0;
   fetch_failures_ = 0;
   piece_ = kNever;
@@ -533,7 +557,7 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
 void StateSync::on_stream_end(Context& context, StreamId stream) {
   if (stream != fetch_) return;
   fetch_ = {};
-  if (!catch_up_) return;
+  if (!catch_up_) return end_copy(Copy::failed);
   if (++fetch_failures_ == kBulkTries) return end_catch_up(context, CatchUp::Stage::given_up);
   broadcast::pick_peers(
       context.members, rng_, 1,

@@ -24,6 +24,7 @@
 #include "hearsay/state.h"
 #include "membership/component/context.h"
 #include "services/comparing.h"
+#include "services/copying.h"
 #include "services/greetings.h"
 #include "services/state/store.h"
 #include "services/state/watch.h"
@@ -74,6 +75,7 @@ class StateSync {
   bool on_request(component::Context& context, const component::Origin& origin, const wire::StateDigests& theirs);
   void on_stream_end(component::Context& context, StreamId stream);
   void compare_with(component::Context& context, MemberId peer) { tell_hash(context, peer); }
+  Copy copy_from(component::Context& context, MemberId peer);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_identities_changed(component::Context& context);
   void on_time(component::Context& context);
@@ -112,6 +114,9 @@ class StateSync {
   // A piece has arrived. `members` and `bytes`: how much of it was new.
   void on_piece(component::Context& context, const wire::StateDeltas& piece, std::uint32_t members,
                 std::uint64_t bytes);
+  // Whether this node has these values now, or later ones.
+  bool holds(const component::Context& context, const wire::StateDelta& delta) const;
+  void end_copy(Copy result);
   void end_catch_up(component::Context& context, CatchUp::Stage stage);
   // The digests of all owners, beginning with this one.
   wire::StateDigests all_digests(const component::Context& context, std::uint64_t first) const;
@@ -159,6 +164,9 @@ class StateSync {
   Time fetch_began_{};
   unsigned fetch_failures_ = 0;  // successive ones
   std::optional<CatchUp> catch_up_;
+  std::optional<Address> copies_from_;  // set while the transfer is this node's first copy
+  bool has_skipped_ = false;            // that transfer has brought values that were not accepted
+  LastCopy last_copy_;
   base::PerSecond answers_{kStateAnswersPerSecond};
   Time refused_{};                 // when an owner was last told of a refusal
   Time warned_{};                  // when we last warned that our values are refused

@@ -1,0 +1,50 @@
+// Makes a new member's first copy of the cluster's data, and tells when it is done (hearsay/readiness.h).
+//
+// Each service makes its own transfer (Service::copy_from). This one picks the peer, and picks another if that one
+// fails or has just started itself. Nothing is sent until the application asks.
+#pragma once
+
+#include <vector>
+
+#include "hearsay/readiness.h"
+#include "services/service.h"
+
+namespace hearsay::services {
+
+class Readiness final : public Service {
+ public:
+  Readiness(const Config& /*config*/, base::Rng rng) : rng_(rng) {}
+
+  void on_command(Context& context, CommandId id, const AwaitReady& command);
+  bool read(const IsCatchingUp& /*question*/, Time /*now*/) const { return stage_ == Stage::copying; }
+
+  void meet(ServiceRegistry& registry) override { registry_ = &registry; }
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_time(Context& context) override;
+  Time next_deadline() const override { return due_; }
+  void hash(component::HashArchive& archive) override;
+
+ private:
+  enum class Stage : std::uint8_t {
+    unasked,
+    seeking,  // it has seeds, and has met nobody yet
+    alone,    // the same, but the application no longer waits
+    copying,
+    ready,
+  };
+  void enter(Context& context, Stage stage);
+  void continue_copy(Context& context);
+  // Invalid: there is none now.
+  MemberId pick_peer(const Context& context);
+
+  base::Rng rng_;
+  ServiceRegistry* registry_ = nullptr;
+  Stage stage_ = Stage::unasked;
+  Time since_{};  // of the stage
+  Time due_ = kNever;
+  std::vector<CommandId> commands_;
+  MemberId peer_;
+  std::vector<MemberId> partial_;  // all that these peers have was copied
+};
+
+}  // namespace hearsay::services

@@ -1,0 +1,88 @@
+// A new member is ready only when it has the cluster's keys, published values and leaders.
+#include "hearsay/readiness.h"
+
+#include "hearsay/kv.h"
+#include "hearsay/leader.h"
+#include "hearsay/state.h"
+#include "support/link.h"
+
+namespace hearsay::services {
+namespace {
+
+class FirstCopy : public testing::TestWithParam<Family> {
+ protected:
+  // Node 0 has one of each kind of data.
+  FirstCopy() {
+    start("");
+    link.command(0, Ask(CommandId{}, WriteKv{{{"limit", std::string(5000, 'x')}}}));
+    link.command(0, Ask(CommandId{}, WriteState{{{"role", "db"}}}));
+    link.command(0, Ask(CommandId{}, TakeLead{"jobs", 1, "10.0.0.1:80"}));
+    link.pass(std::chrono::seconds(30));
+  }
+  std::size_t start(const std::string& seed) {
+    Config config;
+    config.family = GetParam();
+    if (!seed.empty()) config.contact.seeds = {seed};
+    const std::size_t number = link.add(config, ++nodes_);
+    link.command(number, Ask(CommandId{9}, AwaitReady{}));
+    if (!seed.empty()) link.command(number, hearsay::Join{CommandId{1}, {seed}});
+    return number;
+  }
+  bool has_ended(std::size_t number) {
+    return std::ranges::any_of(link.notices(number), [](const Notice& notice) {
+      return notice.as<CommandDone>() != nullptr && notice.as<CommandDone>()->id == CommandId{9};
+    });
+  }
+  bool is_ready(std::size_t number) { return has_ended(number) && !link.node(number).read(IsCatchingUp{}); }
+  bool has_all(std::size_t number) {
+    const Node& node = link.node(number);
+    const auto state = node.read(ReadState{"n1"});
+    return node.read(ReadKv{"limit"}) && node.read(ReadLeader{"jobs"}) && state && !state->items.empty();
+  }
+  // Whether the nodes from `first` on become ready, and each only when it has everything.
+  bool become_ready_with_all(std::size_t first) {
+    for (int step = 0; step < 1000; ++step) {
+      bool are_ready = true;
+      for (std::size_t number = first; number < nodes_; ++number) {
+        if (is_ready(number) && !has_all(number)) return false;
+        are_ready = are_ready && is_ready(number);
+      }
+      if (are_ready) return true;
+      link.pass(std::chrono::milliseconds(10));
+    }
+    return false;
+  }
+
+  tests::Link link;
+  std::uint8_t nodes_ = 0;
+};
+
+TEST_P(FirstCopy, the_first_member_is_ready_at_once_and_stays_so) {
+  start("10.0.0.1");
+  EXPECT_TRUE(is_ready(0));
+}
+
+TEST_P(FirstCopy, a_new_member_has_everything_when_it_is_ready) {
+  EXPECT_TRUE(become_ready_with_all(start("10.0.0.1")));
+}
+
+TEST_P(FirstCopy, new_members_do_not_take_each_others_empty_copies_for_the_whole) {
+  for (int i = 1; i <= 4; ++i) start("10.0.0." + std::to_string(i));
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST_P(FirstCopy, a_member_whose_seed_is_down_stops_waiting_and_catches_up_when_it_is_back) {
+  link.cut(0);
+  start("10.0.0.1");
+  EXPECT_FALSE(has_ended(1));
+  link.pass(std::chrono::seconds(5));
+  EXPECT_TRUE(is_ready(1));
+  link.mend(0);
+  link.join(1, 1);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+INSTANTIATE_TEST_SUITE_P(Protocols, FirstCopy, testing::Values(Family::swim, Family::heartbeat));
+
+}  // namespace
+}  // namespace hearsay::services
