@@ -198,8 +198,8 @@ struct KvConfig {
   // Keys with one of these prefixes keep all values that were written without knowledge of each other, until a
   // write replaces them (ReadKvSiblings). For other keys the latest write counts. The same on all members. None.
   std::vector<std::string> siblings{};
-  // Bytes of former values that are remembered (ReadKvHistory), for all keys together, counted as in bytes_max. 32
-  // MiB; 0 .. 1 GiB.
+  // Bytes of former values that are remembered (ReadKvHistory), for all keys together: the value, the key
+  // twice, and 320 for each. 32 MiB; 0 .. 1 GiB.
   std::uint32_t history_bytes_max = 32u << 20;
   // Set by a Host. Without it, no signature is accepted.
   VerifySignature verify = nullptr;
@@ -207,11 +207,15 @@ struct KvConfig {
   bool keep = false;
   // The driver has a case for SaveKv, so the node need not find that out (action.h). Off.
   bool handles_save_kv = false;
+  // How many runs of members are remembered that have written keys, and whose values are all gone. By them a member
+  // that returns after tombstone_age is told what was deleted. Those whose values went first are forgotten first.
+  // The lowest value in the cluster counts. 16384; 8 .. 65536. Each takes about 250 bytes.
+  std::uint32_t past_writers_max = 16384;
 };
 
 // Limits of what peers can make a node hold. Everything beyond them is dropped and counted.
 struct Limits {
-  std::uint32_t members_max = 100000;            // rows, whatever their status
+  std::uint32_t members_max = 100000;            // rows; those that are down give way to new members
   std::uint32_t rumors_max = 8192;               // entries of the rumor queue
   std::uint32_t rumor_bytes_max = 4u << 20;      // bytes of the rumor queue
   std::uint32_t history_bytes_max = 256u << 10;  // changes kept with their evidence
@@ -291,6 +295,9 @@ struct Config {
   ZonesConfig zones{};
   // A node without an identity gets one with this invitation (identity.h), and hears nobody until then. "": none.
   std::string invitation{};
+  // This node will never return under its name once it has ended. All members forget it a second after it has left
+  // or failed, so that nothing waits for it. Published as the tag "_ephemeral". Off.
+  bool ephemeral = false;
 
   // The defaults of a profile. Name and advertise must still be set.
   static Config of(Profile profile);

@@ -66,6 +66,8 @@ struct FormerMember {
   // Only for a member of another zone: its Member::meta. If that zone is not heard, the member counts as
   // unreachable instead of failed.
   Bytes meta{};
+  // Since when it has been failed or missing; SerfConfig::forget_after counts from then. None: it was up.
+  std::optional<WallTime> down_since{};
 };
 
 // What a node borrows from its driver. Everything must outlive the node.
@@ -158,6 +160,13 @@ struct CutOff {
   std::uint32_t lost = 0;  // members that have failed
 };
 
+// How full a table is whose limit refuses more. Tables in which old entries give way are not listed.
+struct LimitUse {
+  std::string_view name;  // a constant, such as "kv_bytes"
+  std::uint64_t used = 0;
+  std::uint64_t most = 0;
+};
+
 // Figures about a node, for `hearsay info` and metrics.
 struct NodeInfo {
   Member self;
@@ -194,6 +203,8 @@ struct NodeInfo {
   std::uint32_t states_known = 0;
   std::uint64_t state_bytes = 0;
   std::uint32_t state_watches = 0;
+
+  std::vector<LimitUse> limits;
 
   // The figures of one service; all zero if it is switched off.
   template <SelfDescribing T>

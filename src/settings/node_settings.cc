@@ -47,6 +47,10 @@ Settings node_settings(Config& c) {
       {"coordinates", boolean(c.coordinates),
        "Learn how far members are from each other, and tell others, for `hearsay rtt` and `serf rtt`: 23 bytes in "
        "each answer to a probe, 130 for Serf. Without effect in the heartbeat family, which has no probes."},
+      {"ephemeral", boolean(c.ephemeral),
+       "This machine will never return under its name, like a spot machine or a pod. SIGTERM makes it leave, and "
+       "all "
+       "members forget it a second after it has left or failed. See docs/autoscaling.md."},
       {"swim.probe_interval", duration(c.swim.probe_interval, 10ms, 1h),
        "Time between two probes by this node. Shorter: more traffic. Longer: a crash is noticed later.", kReloads},
       {"swim.probe_timeout", duration(c.swim.probe_timeout, 1ms, 1h),
@@ -228,7 +232,13 @@ Settings node_settings(Config& c) {
        kReloads},
       {"kv.history_bytes_max", bytes(c.kv.history_bytes_max, {0, 1u << 30}),
        "Bytes of earlier values that are remembered for `hearsay kv history`.", kReloads},
-      {"limits.members_max", number(c.limits.members_max, {2, 10'000'000}), "Members, whatever their status.",
+      {"kv.past_writers_max", number(c.kv.past_writers_max, {8, 65536}),
+       "Runs of members that are remembered after their last value is gone, so that a member that was away for "
+       "long "
+       "learns what was deleted. The lowest value in the cluster counts. See docs/autoscaling.md.",
+       kReloads},
+      {"limits.members_max", number(c.limits.members_max, {2, 10'000'000}),
+       "Members, whatever their status. Near the limit, those that have left or failed are forgotten early.",
        kReloads},
       {"limits.rumors_max", number(c.limits.rumors_max, {16, 1'000'000}), "Rumors that wait to be sent."},
       {"limits.rumor_bytes_max", bytes(c.limits.rumor_bytes_max, {64u << 10, 1u << 30}),

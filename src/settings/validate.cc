@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/duration_text.h"
+#include "base/types/ephemeral.h"
 #include "base/types/zone_tags.h"
 #include "base/utf8.h"
 #include "hearsay/config.h"
@@ -139,7 +140,8 @@ std::vector<ConfigFault> validate(const Config& config) {
   } else if (config.advertise.port == 0) {
     faults.add("advertise", "the advertised port is 0", "advertise the port that this node is reached at");
   }
-  const Tags published = with_zone_tags(config.tags, config.zone, config.zones, std::string(kRunBytes, '-'));
+  const Tags published = with_zone_tags(with_ephemeral_tag(config.tags, config), config.zone, config.zones,
+                                        std::string(kRunBytes, '-'));
   if (auto complaint = tags_complaint(published); !complaint.empty()) {
     faults.add("tags", std::move(complaint),
                "they are sent with every update: use at most " + std::to_string(kMetaBytesMax) + " bytes");
