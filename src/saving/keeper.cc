@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/types/ephemeral.h"
 #include "hearsay/events.h"
 #include "hearsay/queries.h"
 #include "hearsay/state.h"
@@ -87,11 +88,11 @@ void Keeper::remember_peers(const std::string& own_zone, bool is_ours, base::Rng
   std::vector<std::string> down_contacts;
   for (const SavedPeer& peer : saved_.peers) {
     const bool far = is_far(peer, own_zone);
-    (far ? far_contacts : peer.is_down ? down_contacts : contacts_).push_back(peer.name + "/" + peer.address);
+    (far ? far_contacts : peer.down_since ? down_contacts : contacts_).push_back(peer.name + "/" + peer.address);
     const auto address = parse_address(peer.address);
     // Without its meta, a member of another zone would be declared failed.
-    if (is_ours && address && !(far && peer.meta.empty()))
-      former_.push_back({peer.name, *address, far ? peer.meta : Bytes()});
+    if (is_ours && address && !(far && peer.meta.empty()) && !peer.is_ephemeral)
+      former_.push_back({peer.name, *address, far ? peer.meta : Bytes(), peer.down_since});
   }
   const auto pick = [&](std::vector<std::string>& all, std::size_t most) {
     rng.shuffle(std::span(all));
@@ -116,10 +117,11 @@ std::vector<Command> Keeper::begin(Time now) {
 }
 
 bool Keeper::on_notice(Time now, const Notice& notice) {
+  noticed_ = notice.at;
   if (const auto* change = notice.as<MemberChange>()) {
     const std::string& name = change->member.name;
     if (change->what == MemberChange::What::left || change->what == MemberChange::What::forgotten) {
-      gone_.insert(name);
+      if (std::ranges::find(saved_.peers, name, &SavedPeer::name) != saved_.peers.end()) gone_.insert(name);
     } else {
       gone_.erase(name);
     }
@@ -149,15 +151,24 @@ void Keeper::keep_tags(Time now, std::optional<SavedTags> tags) {
 
 void Keeper::save_by(Time time) { due_ = std::min(due_, time); }
 
+WallTime Keeper::down_since(const std::string& name, Time since) const {
+  // A time that was saved stays, so that neither a restart nor a corrected clock changes it.
+  const auto saved = std::ranges::find(saved_.peers, name, &SavedPeer::name);
+  if (saved != saved_.peers.end() && saved->down_since) return *saved->down_since;
+  return std::chrono::floor<std::chrono::milliseconds>(noticed_.wall - (noticed_.steady - since));
+}
+
 std::vector<SavedPeer> Keeper::peers_to_keep(const NodeInfo& info, const std::vector<Member>& members) const {
   std::vector<SavedPeer> peers;
   std::vector<SavedPeer> far;
   for (const Member* next : likeliest_first(members)) {
     const Member& member = *next;
     if (member.is_self || member.status == Status::left) continue;
+    if (member.status == Status::failed && peers.size() >= kSavedPeersMax) break;
     SavedPeer peer{member.name, to_string(member.address), member.zone};
+    peer.is_ephemeral = is_ephemeral(member.tags);
     if (!is_far(peer, info.self.zone)) {
-      peer.is_down = member.status == Status::failed;
+      if (member.status == Status::failed) peer.down_since = down_since(member.name, member.status_since);
       peers.push_back(std::move(peer));
     } else if (member.status != Status::failed) {
       peer.meta = member.meta;
@@ -166,10 +177,14 @@ std::vector<SavedPeer> Keeper::peers_to_keep(const NodeInfo& info, const std::ve
   }
   std::set<std::string_view> missed_far;
   // Those that may still return come before those that have failed.
-  auto first_failed = std::ranges::find_if(peers, &SavedPeer::is_down);
+  auto first_failed =
+      std::ranges::find_if(peers, [](const SavedPeer& peer) { return peer.down_since.has_value(); });
   for (const FormerMember& missed : info.missed) {
     if (missed.meta.empty()) {
-      first_failed = 1 + peers.insert(first_failed, {missed.name, to_string(missed.address), {}, {}, true});
+      first_failed =
+          1 +
+          peers.insert(first_failed,
+                       {missed.name, to_string(missed.address), {}, {}, down_since(missed.name, noticed_.steady)});
     } else {
       missed_far.insert(missed.name);
     }
@@ -207,6 +222,7 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.left = info.has_left || has_left_;
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
+  gone_.clear();
   if (state == saved_) return std::nullopt;
   saved_ = state;
   return state;

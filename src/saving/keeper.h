@@ -61,6 +61,8 @@ class Keeper {
   void remember_peers(const std::string& own_zone, bool is_ours, base::Rng rng);
   // The members to look for at the next start.
   std::vector<SavedPeer> peers_to_keep(const NodeInfo& info, const std::vector<Member>& members) const;
+  // When a member went down, by the wall clock. `since`: the same as far as this run knows.
+  WallTime down_since(const std::string& name, Time since) const;
   void save_by(Time time);
 
   SavedState saved_;
@@ -69,9 +71,10 @@ class Keeper {
   std::vector<FormerMember> former_;
   bool has_left_ = false;
   std::optional<LamportTime> last_event_time_;  // set when the application ends
-  std::set<std::string> gone_;                  // members that left or were forgotten during this run
+  std::set<std::string> gone_;                  // saved peers that have left or were forgotten since take()
   Handled handled_;
   std::uint64_t taken_ = 0;
+  Now noticed_{};  // the time of the last notice
   Time latest_{};  // of a notice or a write
   Time due_ = kNever;
 };

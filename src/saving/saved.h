@@ -16,10 +16,11 @@ namespace hearsay::saving {
 
 struct SavedPeer {
   std::string name;
-  std::string address;   // "10.0.0.1:7946"
-  std::string zone{};    // empty: none, or written by an earlier version
-  Bytes meta{};          // only of members of other zones
-  bool is_down = false;  // it had failed, or was still missing since an earlier restart
+  std::string address;                   // "10.0.0.1:7946"
+  std::string zone{};                    // empty: none, or written by an earlier version
+  Bytes meta{};                          // only of members of other zones
+  std::optional<WallTime> down_since{};  // it had failed, or was still missing since an earlier restart
+  bool is_ephemeral = false;             // it may help to rejoin, but is not waited for
   bool operator==(const SavedPeer&) const = default;
 };
 

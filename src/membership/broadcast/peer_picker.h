@@ -1,10 +1,14 @@
 // Picks distinct random members to talk to, never ourselves.
 //
 // Small clusters are shuffled, so that every eligible member is found. In large ones the number of random draws is
-// bounded, because nothing that runs on every tick may walk all members.
+// bounded, because nothing that runs on every tick may walk all members. But if most members are down, as after
+// many short lives, draws would miss the few that are up. Then the table is walked as well.
 #pragma once
 
 #include <algorithm>
+#include <bit>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "base/rng.h"
@@ -23,7 +27,7 @@ void pick_among(std::span<const MemberId> order, const table::MemberTable& membe
                 std::size_t count, Eligible eligible, std::vector<MemberId>& out) {
   out.clear();
   const auto suits = [&](MemberId id) { return !members.is_self(id) && eligible(id, members.row(id)); };
-  if (order.size() <= kShuffledMax) {
+  if (order.size() <= kShuffledMax || members.up() < members.size() / 4) {
     for (const MemberId id : order) {
       if (suits(id)) out.push_back(id);
     }
@@ -42,6 +46,27 @@ template <class Eligible>
 void pick_peers(const table::MemberTable& members, base::Rng& rng, std::size_t count, Eligible eligible,
                 std::vector<MemberId>& out) {
   pick_among(members.nearby(), members, rng, count, eligible, out);
+}
+
+// Picks a near member that is down and eligible, to see whether it is back. Invalid: none was found. Of many, those
+// that went down last are picked most often: the others are mostly machines that were ended for good.
+template <class Eligible>
+MemberId pick_lost(const table::MemberTable& members, base::Rng& rng, Eligible eligible) {
+  std::vector<MemberId> lost;
+  if (members.count(Status::failed) <= kShuffledMax) {
+    pick_peers(members, rng, 1, eligible, lost);
+    return lost.empty() ? MemberId{} : lost.front();
+  }
+  for (const MemberId id : members.nearby()) {
+    if (!members.is_self(id) && eligible(id, members.row(id))) lost.push_back(id);
+  }
+  if (lost.empty()) return {};
+  // The last 1, 2, 4, ... of them are equally likely to be those among which one is drawn.
+  const auto halvings = rng.bounded(static_cast<std::uint64_t>(std::bit_width(lost.size())));
+  const auto picked = lost.begin() + static_cast<std::ptrdiff_t>(rng.bounded(lost.size() >> halvings));
+  std::ranges::nth_element(lost, picked, std::greater(),
+                           [&](MemberId id) { return std::pair(members.row(id).verdict_since, id); });
+  return *picked;
 }
 
 }  // namespace hearsay::broadcast

@@ -21,7 +21,7 @@ std::optional<std::string> Admission::refuses(const AdmissionConfig& policy, con
   if (table.zones().is_full()) {
     if (const std::string zone = zone_tags_in(alive.meta).zone; !zone.empty() && !table.zones().has(zone)) {
       return "its zone " + zone + " would be one more than the limit of " + std::to_string(kZonesMax) +
-             "; a zone counts until its members that have left are forgotten or pruned";
+             "; a zone counts while it has a member that has neither left nor failed";
     }
   }
   if (policy.admits_all()) return std::nullopt;

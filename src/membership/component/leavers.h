@@ -41,7 +41,8 @@ class Leavers {
   // The leave is complete: ends the commands.
   void tell(Context& context) {
     std::optional<Error> unheard;
-    if (began_ != Time{} && !is_heard(context)) {
+    // The others forget an ephemeral member whether it has left or failed.
+    if (began_ != Time{} && !context.config.ephemeral && !is_heard(context)) {
       unheard = Error{
           Errc::unreachable, "this node has left, but no other member was heard from meanwhile",
           "they will find it failed; `hearsay force-leave " + context.config.name + "` on one of them mends it"};

@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/hash.h"
+#include "base/types/ephemeral.h"
 #include "wire/serf.h"
 
 namespace hearsay::component {
@@ -9,7 +10,7 @@ namespace hearsay::component {
 ZoneTags zone_tags_in(ByteView meta) { return read_zone_tags(wire::decode_tags(meta)); }
 
 Tags own_tags(const Config& config, const table::MemberTable& members, const Tags& tags) {
-  return with_zone_tags(tags, config.zone, config.zones, members.zones().own_run);
+  return with_zone_tags(with_ephemeral_tag(tags, config), config.zone, config.zones, members.zones().own_run);
 }
 
 Bytes own_meta(const Config& config, const table::MemberTable& members, const Tags& tags) {

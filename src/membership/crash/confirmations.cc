@@ -180,6 +180,8 @@ void Confirmations::declare_dead(Context& context, const Case& one) {
     if (agrees(prober) && !context.members.is_self(prober.member) && context.members.contains(prober.member))
       claim.evidence.confirmers.emplace_back(context.members.name(prober.member));
   }
+  // The witnesses may have been forgotten meanwhile. Then the usual suspicion decides.
+  if (claim.evidence.confirmers.empty()) return;
   if (row.last_contact != Time{}) claim.evidence.silent_for = context.now.steady - row.last_contact;
   if (context.submit(std::move(claim)).accepted()) context.counters.add(Count::crashes_found);
 }

@@ -4,12 +4,27 @@
 
 namespace hearsay::crash {
 
+bool IsolationDetector::has_ended(const component::Outcome& outcome) const {
+  // Only a lifeline that the member's kernel has closed leads to a verdict without a suspicion. A refusal alone may
+  // be a firewall's.
+  const Evidence::Source source = outcome.claim->evidence.source;
+  const bool has_crashed = outcome.before == Status::alive &&
+                           (source == Evidence::Source::refused || source == Evidence::Source::gossip);
+  return has_crashed || stopping_.contains(outcome.member);
+}
+
 void IsolationDetector::on_outcome(component::Context& context, const component::Outcome& outcome) {
-  const bool forgotten = outcome.accepted() && std::holds_alternative<table::ForgetClaim>(outcome.claim->body);
-  if (!outcome.accepted() || (outcome.before == outcome.after && !forgotten)) return;
-  if (context.members.is_far(outcome.member)) return;
+  if (!outcome.accepted() || context.members.is_far(outcome.member)) return;
+  const bool forgotten = std::holds_alternative<table::ForgetClaim>(outcome.claim->body);
+  const bool was_there =
+      context.members.contains(outcome.member) && context.members.row(outcome.member).last_contact != Time{};
+  const bool is_lost = outcome.after == Status::failed && was_there && !has_ended(outcome);
+  if (outcome.claim->evidence.source == Evidence::Source::restarts) stopping_.insert(outcome.member);
+  if (outcome.raised || forgotten || !table::is_up(outcome.verdict)) stopping_.erase(outcome.member);
+  if (outcome.before == outcome.after && !forgotten && !outcome.appeared) return;
   // A node that left does not miss anybody.
   if (!table::is_up(context.members.self_row().verdict)) return;
+
   const Time now = context.now.steady;
   const std::uint32_t up = context.members.heard();
   while (!cut_off_ && !lost_.empty() && now - lost_.front().at > kLostWithin) lost_.pop_front();
@@ -17,9 +32,7 @@ void IsolationDetector::on_outcome(component::Context& context, const component:
     const auto over = std::ranges::find(lost_, outcome.member, &Loss::member);
     if (over != lost_.end()) lost_.erase(over);
   }
-  const bool was_there =
-      context.members.contains(outcome.member) && context.members.row(outcome.member).last_contact != Time{};
-  if (outcome.after == Status::failed && was_there) {
+  if (is_lost) {
     lost_.push_back({outcome.member, now});
     const auto lost = static_cast<std::uint32_t>(lost_.size());
     if (cut_off_) {
@@ -32,12 +45,17 @@ void IsolationDetector::on_outcome(component::Context& context, const component:
                    " are left beside this one: perhaps it is this node that is cut off"}});
     }
   } else if (cut_off_ && lost_.size() < up) {
-    cut_off_.reset();
-    lost_.clear();
-    context.out.notify(
-        {context.now, Warning{forgotten ? "the lost members are forgotten, so this node no longer counts as cut off"
-                                        : "most members are up again: this node is not cut off any more"}});
+    end_doubt(context, forgotten ? "the lost members are forgotten, so this node no longer counts as cut off"
+                                 : "most members are up again: this node is not cut off any more");
+  } else if (cut_off_ && outcome.appeared && table::is_up(outcome.verdict)) {
+    end_doubt(context, "a new member has joined, so this node no longer counts as cut off");
   }
+}
+
+void IsolationDetector::end_doubt(component::Context& context, const char* why) {
+  cut_off_.reset();
+  lost_.clear();
+  context.out.notify({context.now, Warning{why}});
 }
 
 }  // namespace hearsay::crash

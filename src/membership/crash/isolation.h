@@ -1,11 +1,13 @@
 // Detects that this node may be cut off. If it loses most of its cluster within a minute, it is more likely
 // isolated than everybody else dead. It warns, keeps what it knows, and reports the state in NodeInfo::cut_off,
 // which programs should check before they act on failures. Only members that this node has heard count, because
-// anybody can invent others that then fail.
+// anybody can invent others that then fail. Nor do members count whose process is known to have ended, as in a
+// scale-in.
 #pragma once
 
 #include <deque>
 #include <optional>
+#include <set>
 
 #include "hearsay/node.h"
 #include "membership/component/context.h"
@@ -21,7 +23,7 @@ class IsolationDetector {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(lost_);
+    archive(lost_, stopping_);
   }
 
  private:
@@ -33,6 +35,11 @@ class IsolationDetector {
       archive(member, at);
     }
   };
+  // Whether the failure is explained by something else than the network.
+  bool has_ended(const component::Outcome& outcome) const;
+  void end_doubt(component::Context& context, const char* why);
+
+  std::set<MemberId> stopping_;  // members that are up, and have announced a restart
   // Members that failed within the last minute (or, if cut off, since the minute before that) and are not back
   // yet.
   std::deque<Loss> lost_;

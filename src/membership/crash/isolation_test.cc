@@ -32,6 +32,22 @@ class IsolationDetectorTest : public tests::ComponentFixture {
   IsolationDetector isolation_detector;
 };
 
+TEST_F(IsolationDetectorTest, processes_that_have_ended_cause_no_doubt) {
+  for (const char* name : {"n2", "n3", "n4", "n5"}) {
+    table::Claim claim{table::DeadClaim{name, Incarnation{table->row(id(name)).incarnation}, "other"}, {}};
+    claim.evidence.source = Evidence::Source::refused;
+    tell(table->apply(now(), claim));
+  }
+  EXPECT_FALSE(isolation_detector.cut_off());
+}
+
+TEST_F(IsolationDetectorTest, the_doubt_ends_when_a_new_member_joins) {
+  for (const char* name : {"n2", "n3", "n4", "n5"}) fail(name);
+  ASSERT_TRUE(isolation_detector.cut_off());
+  tell(submit(alive("n7", 1, 7)));
+  EXPECT_FALSE(isolation_detector.cut_off());
+}
+
 TEST_F(IsolationDetectorTest, a_member_that_loses_most_within_a_minute_is_cut_off_until_they_are_back) {
   for (const char* name : {"n2", "n3", "n4"}) {
     EXPECT_FALSE(isolation_detector.cut_off());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/component/errors.h"
+#include "membership/component/zone_rules.h"
 #include "membership/engine/packer.h"
 #include "wire/serf.h"
 
@@ -39,7 +40,7 @@ HeartbeatProtocol::HeartbeatProtocol(const Shared& shared, const Resources& reso
 }
 
 void HeartbeatProtocol::start(Context& context) {
-  heartbeats_.set_meta(wire::encode_tags(context.config.tags));
+  heartbeats_.set_meta(component::own_meta(context.config, context.members, context.config.tags));
   heartbeats_.announce(context, context.config.first_incarnation);
   exchange_.start(context);
   verdicts_.start(context);
@@ -230,6 +231,7 @@ void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& o
   catch_up_.on_outcome(context, outcome);
   moves_.on_outcome(context, outcome);
   reap_.on_outcome(context, outcome);
+  heartbeats_.on_outcome(context, outcome);
   former_.on_outcome(context, outcome);
   if (outcome.accepted() && outcome.claim->kind == table::Claim::Kind::missed)
     heartbeats_.begin_life(context, outcome.member);

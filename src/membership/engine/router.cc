@@ -537,6 +537,8 @@ NodeInfo Router::info() const {
   info.lifelines = static_cast<std::uint32_t>(crash_.read().lifelines().open());
   info.watchers = static_cast<std::uint32_t>(crash_.read().lifelines().inbound());
   info.cut_off = crash_.read().cut_off();
+  info.limits = {{"members", members_.up(), config_.limits.members_max},
+                 {"zones", members_.zones().size(), kZonesMax}};
   services_.fill(info);
   protocol_->fill(info);
   if (envelope_.pairs_only && identity_->own_certificate() == nullptr) info.is_seeking = true;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/types/ephemeral.h"
 #include "hearsay/keys.h"
 #include "hearsay/leader.h"
 #include "hearsay/voting.h"
@@ -65,6 +66,11 @@ void Router::command(Context& context, const hearsay::SetTags& set_tags) {
         context, set_tags.id,
         {Errc::invalid_argument, "the tag zone names this node's zone, \"" + config_.zone + "\"",
          "to move the node, start it again with another Config::zone"});
+  }
+  if (is_ephemeral(set_tags.tags) && !config_.ephemeral) {
+    return services::refuse(context, set_tags.id,
+                            {Errc::invalid_argument, "the tag _ephemeral follows the setting ephemeral",
+                             "start this member again with ephemeral = true"});
   }
   const Tags tags = component::own_tags(config_, members_, set_tags.tags);
   Bytes meta = wire::encode_tags(tags);

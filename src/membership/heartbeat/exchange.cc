@@ -52,10 +52,9 @@ void Exchange::round(Context& context) {
   const std::uint32_t failed = context.members.count(Status::failed);
   if (context.members.up() < context.members.size()) maybe_ask_for_failed(context);
   if (failed > 0 && rng_.chance(failed_chance(failed, context.members.up() - 1))) {
-    broadcast::pick_peers(
-        context.members, rng_, 1, [](MemberId, const table::Row& row) { return row.verdict == Verdict::dead; },
-        picked_);
-    if (!picked_.empty()) contact(context, context.members.address(picked_[0]));
+    const MemberId lost = broadcast::pick_lost(
+        context.members, rng_, [](MemberId, const table::Row& row) { return row.verdict == Verdict::dead; });
+    if (lost.valid()) contact(context, context.members.address(lost));
   }
   maybe_contact_seed(context);
 }

@@ -23,6 +23,11 @@ std::optional<Incarnation> Forgotten::life_of(std::string_view name) const {
   return known->generation;
 }
 
+void Forgotten::tell_again(const Context& context, std::string_view name) {
+  const auto known = std::ranges::find(records_, name, &Record::name);
+  if (known != records_.end()) known->since = context.now.steady;
+}
+
 std::size_t Forgotten::tell(const Context& context, std::size_t room_bytes, wire::Heartbeat& message) {
   std::size_t used = 0;
   for (std::size_t looked = 0; looked < records_.size() && message.forgotten.size() < kForgottenTold; ++looked) {

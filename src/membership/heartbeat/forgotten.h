@@ -1,6 +1,6 @@
-// Members that the whole cluster is to forget (`hearsay force-leave --prune`). Their names and last generations
-// are gossiped for swim.gossip_to_the_dead. We remember them for as long as others may list the member as failed.
-// So no older message brings it back, and a node that was cut off is told when it asks.
+// Members that the whole cluster is to forget (`hearsay force-leave --prune`, or join/reap.h). Their names and last
+// generations are gossiped for swim.gossip_to_the_dead. We remember them for as long as others may list the member
+// as failed. So no older message brings it back, and a node that was cut off is told when it asks.
 #pragma once
 
 #include <optional>
@@ -22,6 +22,8 @@ class Forgotten {
   bool add(const component::Context& context, std::string_view name, Incarnation generation);
   // The last generation of this member; none if it was not forgotten.
   std::optional<Incarnation> life_of(std::string_view name) const;
+  // Gossips the record for another while.
+  void tell_again(const component::Context& context, std::string_view name);
   // Adds some of them to a message, each time the next ones. Returns the bytes that they take.
   std::size_t tell(const component::Context& context, std::size_t room_bytes, wire::Heartbeat& message);
   void drop_old(const component::Context& context);

@@ -30,7 +30,8 @@ Ruling rule(const Received& told, const Held& held) {
   if (told.generation < held.generation) return Ruling::stale;
   const bool new_life = told.generation > held.generation;
   if (told.left) {
-    const bool news = new_life || (held.verdict != Verdict::left && told.heartbeat >= held.heartbeat);
+    // Whoever forces a failed member to leave may have missed its last heartbeats.
+    const bool news = new_life || (held.verdict != Verdict::left && (down || told.heartbeat >= held.heartbeat));
     return news ? Ruling::left : Ruling::stale;
   }
   if (!new_life && held.verdict == Verdict::left) return Ruling::stale;
@@ -177,6 +178,9 @@ wire::HeartbeatEntry HeartbeatTable::entry(const Context& context, MemberId id, 
 
 bool HeartbeatTable::is_told(const Context& context, MemberId id) {
   const auto& row = context.members.row(id);
+  // A suspect that has found no majority must not return to those that have had one, and have forgotten it.
+  if (row.verdict == Verdict::suspect)
+    return context.now.steady - row.verdict_since < context.config.serf.forget_after / 2;
   if (table::is_up(row.verdict)) return true;
   return row.verdict == Verdict::left &&
          context.now.steady - row.verdict_since <= context.config.swim.gossip_to_the_dead;
@@ -196,6 +200,12 @@ void HeartbeatTable::hear(Context& context, const Origin& origin, const wire::He
 void HeartbeatTable::forget(Context& context, std::string_view name, Incarnation generation) {
   forgotten_.add(context, name, generation);
   submit_forget(context, name, Evidence::Source::command);
+}
+
+void HeartbeatTable::on_outcome(const Context& context, const component::Outcome& outcome) {
+  const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
+  if (forget != nullptr && forget->prunes && outcome.accepted())
+    forgotten_.add(context, forget->name, outcome.held);
 }
 
 void HeartbeatTable::submit_forget(Context& context, std::string_view name, Evidence::Source source) {
@@ -260,7 +270,9 @@ void HeartbeatTable::hear_one(Context& context, const Origin& origin, const wire
   if (!id.valid()) {
     if (entry.left || entry.generation.value == 0) return;
     if (const auto over = forgotten_.life_of(entry.name); over && entry.generation <= *over) {
-      if (entry.name == message.sender) tell_forgotten(context, origin, entry.name, *over);
+      if (entry.name == message.sender) return tell_forgotten(context, origin, entry.name, *over);
+      // The sender has missed it, and finds nobody who would share its suspicion.
+      forgotten_.tell_again(context, entry.name);
       return;
     }
     if (!entry.has_facts) {

@@ -154,6 +154,8 @@ class HeartbeatTable {
 
   // Makes the whole cluster forget a member that is down. This generation is never accepted again.
   void forget(component::Context& context, std::string_view name, Incarnation generation);
+  // Does the same for a member that the table has forgotten early.
+  void on_outcome(const component::Context& context, const component::Outcome& outcome);
   Forgotten& forgotten() { return forgotten_; }
 
   // Returns an empty message of ours with the next sequence number. The previous one becomes invalid.

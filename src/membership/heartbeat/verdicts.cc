@@ -70,7 +70,9 @@ void Verdicts::judge_one(Context& context, MemberId id, Duration silent, Level l
   if (context.members.excused_until(id) > context.now.steady) return;
   if (context.config.heartbeat.verdict == VerdictRule::majority) {
     auto agree = opinions_->suspecting(context, *heartbeats_, id);
-    if (!is_majority(agree.size(), context.members.up() - 1)) return;
+    // After a scale-in there may never be a majority again, and suspects must not pile up.
+    const bool is_long_gone = silent >= context.config.serf.forget_after;
+    if (!is_long_gone && !is_majority(agree.size(), context.members.up() - 1)) return;
     std::erase(agree, context.config.name);
     claim.evidence.confirmers = std::move(agree);
   } else if (level != Level::failed) {

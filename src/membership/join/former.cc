@@ -9,12 +9,17 @@ namespace {
 
 bool is_far(const FormerMember& one) { return !one.meta.empty(); }
 
+Duration down_for(const Context& context, const FormerMember& one) {
+  return one.down_since ? std::max(context.now.wall - *one.down_since, Duration{}) : Duration{};
+}
+
 void add_former(Context& context, const FormerMember& one, table::Claim::Kind kind) {
   if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
   table::Claim claim{table::AliveClaim{one.name, Incarnation{0}, one.address.ip_view(), one.address.port, one.meta,
                                        context.members.our_versions()},
                      {}};
   claim.kind = kind;
+  claim.down_for = down_for(context, one);
   claim.evidence.source = Evidence::Source::missed;
   context.submit(std::move(claim));
 }
@@ -22,7 +27,9 @@ void add_former(Context& context, const FormerMember& one, table::Claim::Kind ki
 }  // namespace
 
 void Former::start(const Context& context) {
-  std::erase_if(missed_, [&](const FormerMember& one) { return one.name == context.config.name; });
+  std::erase_if(missed_, [&](const FormerMember& one) {
+    return one.name == context.config.name || down_for(context, one) >= context.config.serf.forget_after;
+  });
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
   due_ = context.after(std::max<Duration>(kFindWithin, context.config.crash.pause_max));

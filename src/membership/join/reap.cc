@@ -1,5 +1,12 @@
 #include "membership/join/reap.h"
 
+#include <algorithm>
+#include <set>
+#include <string_view>
+
+#include "base/types/ephemeral.h"
+#include "wire/serf.h"
+
 namespace hearsay::join {
 
 using component::Context;
@@ -8,21 +15,69 @@ using component::Outcome;
 void Reap::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted()) return;
   if (!context.members.contains(outcome.member) || table::is_up(outcome.verdict)) {
-    forget_.cancel(outcome.member);
-    return;
+    cancel(outcome.member);
+  } else if (!context.members.is_self(outcome.member) && outcome.before != outcome.after) {
+    schedule(context, outcome.member, outcome.after);
   }
-  if (context.members.is_self(outcome.member) || outcome.before == outcome.after) return;
-  const auto& serf = context.config.serf;
-  forget_.set(outcome.member,
-              context.after(outcome.after == Status::left ? serf.tombstone_timeout : serf.forget_after));
+  make_room(context);
+  if (context.members.zones().is_full() && (outcome.appeared || outcome.before != outcome.after))
+    make_room_for_zones(context);
+}
+
+void Reap::cancel(MemberId member) {
+  for (auto* timers : {&left_, &failed_, &early_}) timers->cancel(member);
+}
+
+void Reap::schedule(const Context& context, MemberId member, Status status) {
+  cancel(member);
+  const SerfConfig& serf = context.config.serf;
+  // For a member that had failed before this node's restart, this is earlier than now.
+  const Time since = context.members.row(member).status_since;
+  if (is_ephemeral(wire::decode_tags(context.members.meta(member)))) {
+    early_.set(member, context.after(kEphemeralKept));
+  } else if (status == Status::left) {
+    left_.set(member, context.after(serf.tombstone_timeout));
+  } else {
+    failed_.set(member, later(since, serf.forget_after));
+  }
+}
+
+void Reap::make_room(const Context& context) {
+  const auto forget_oldest = [&](base::Timers<MemberId>& timers) {
+    if (const auto oldest = timers.take_due(timers.next_deadline())) early_.set(*oldest, context.now.steady);
+  };
+  while (left_.size() > kLeftKeptMax) forget_oldest(left_);
+  most_up_ = std::max<std::size_t>(most_up_, context.members.up());
+  while (failed_.size() > std::max(kFailedKeptMin, most_up_)) forget_oldest(failed_);
+  // A sixteenth of the table stays free, because many members may come in one message.
+  const std::size_t most = context.config.limits.members_max;
+  while (left_.size() + failed_.size() > 0 && context.members.size() + most / 16 >= most + early_.size())
+    forget_oldest(left_.size() > 0 ? left_ : failed_);
+}
+
+void Reap::make_room_for_zones(const Context& context) {
+  const table::MemberTable& members = context.members;
+  std::set<std::string_view> living;
+  for (const MemberId id : members.order()) {
+    if (members.is_far(id) && table::is_up(members.row(id).verdict)) living.insert(members.zones().of(id)->name);
+  }
+  for (const MemberId id : members.order()) {
+    if (!members.is_far(id) || living.contains(members.zones().of(id)->name)) continue;
+    cancel(id);
+    early_.set(id, context.now.steady);
+  }
 }
 
 void Reap::on_time(Context& context) {
-  while (const auto due = forget_.take_due(context.now.steady)) {
-    if (!context.members.contains(*due)) continue;
-    table::Claim claim{table::ForgetClaim{std::string(context.members.name(*due))}, {}};
-    claim.evidence.source = Evidence::Source::own_timer;
-    context.submit(std::move(claim));
+  for (auto* timers : {&left_, &failed_, &early_}) {
+    while (const auto due = timers->take_due(context.now.steady)) {
+      if (!context.members.contains(*due)) continue;
+      // Nobody finds out by itself that a member of another zone is down, and that zone may be gone.
+      const bool prunes = timers == &early_ || context.members.is_far(*due);
+      table::Claim claim{table::ForgetClaim{std::string(context.members.name(*due)), prunes}, {}};
+      claim.evidence.source = Evidence::Source::own_timer;
+      context.submit(std::move(claim));
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 // Forgets members that failed or left. They are kept for a while, because the table needs to know them if they
-// return. Then their rows are removed.
+// return. Then their rows are removed. That happens early if they have said that they will never return, or if
+// there are too many of them.
 #pragma once
 
 #include <string>
@@ -9,19 +10,39 @@
 
 namespace hearsay::join {
 
+// Nobody waits for a member that has left. Its row only answers late rumors about it, and informs operators.
+inline constexpr std::size_t kLeftKeptMax = 512;
+// A partition may take away all members at once. So more failed ones are kept if more have ever been up together.
+inline constexpr std::size_t kFailedKeptMin = 1000;
+// So long after it has gone down. Until then its status can be read, and a wrong verdict is mostly refuted.
+inline constexpr Duration kEphemeralKept = std::chrono::seconds(1);
+
 class Reap {
  public:
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_time(component::Context& context);
-  Time next_deadline() const { return forget_.next_deadline(); }
+  Time next_deadline() const {
+    return first_of(left_.next_deadline(), failed_.next_deadline(), early_.next_deadline());
+  }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(forget_);
+    archive(left_, failed_, early_, most_up_);
   }
 
  private:
-  base::Timers<MemberId> forget_;  // for every member that is down
+  void cancel(MemberId member);
+  void schedule(const component::Context& context, MemberId member, Status status);
+  // Moves the oldest members that are down to early_, while they are too many.
+  void make_room(const component::Context& context);
+  // Forgets the zones in which nobody is up.
+  void make_room_for_zones(const component::Context& context);
+
+  // Every member that is down is in one of these.
+  base::Timers<MemberId> left_;
+  base::Timers<MemberId> failed_;
+  base::Timers<MemberId> early_;
+  std::size_t most_up_ = 0;
 };
 
 }  // namespace hearsay::join

@@ -65,12 +65,10 @@ void Reconnect::try_failed(Context& context) {
   const std::uint32_t failed = context.members.count(Status::failed) +
                                (seeks_suspects(context.config) ? context.members.count(Status::suspect) : 0);
   if (failed == 0 || !rng_.chance(reconnect_chance(failed, context.members.near_up()))) return;
-  broadcast::pick_peers(
-      context.members, rng_, 1, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); },
-      picked_);
-  if (picked_.empty()) return;
+  const MemberId failed_one = broadcast::pick_lost(
+      context.members, rng_, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); });
+  if (!failed_one.valid()) return;
   // With its name, because another node may have the address now.
-  const MemberId failed_one = picked_[0];
   context.out.join(
       {std::string(context.members.name(failed_one)) + "/" + to_string(context.members.address(failed_one))});
 }

@@ -61,7 +61,6 @@ class Reconnect {
   Time alone_ = kNever;  // next contact with a seed while nobody is known
   Duration alone_pause_ = kAlonePause;
   Join* join_;
-  std::vector<MemberId> picked_;  // scratch
 };
 
 }  // namespace hearsay::join

@@ -149,7 +149,8 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     case Outcome::Kind::accepted:
       return true;
     case Outcome::Kind::refused:
-      return keep(context, intent);
+      // A table also names the many members that are down, which we will never get to know.
+      return !(origin.is_stream() && kept_.size() >= kBufferedMax / 2) && keep(context, intent);
     case Outcome::Kind::about_self:
       announce_join(context);
       return false;
@@ -218,6 +219,11 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
 }
 
 void Intents::on_outcome(Context& context, const Outcome& outcome) {
+  const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body);
+  if (forget != nullptr && forget->prunes && outcome.accepted()) {
+    const LamportTime now{clock_->reading().value - 1};
+    return remember(context, forget->name, now, kEarlyPruneKept, outcome.claim->evidence);
+  }
   if (component::is_overtaken(context, outcome)) return;
   if (!outcome.accepted()) return;
   if (const auto* intent = std::get_if<IntentClaim>(&outcome.claim->body)) {

@@ -25,6 +25,9 @@ namespace hearsay::serf {
 inline constexpr std::uint64_t kFirstJoinGap = 16;
 // At most this many intents about unknown members are kept.
 inline constexpr std::size_t kBufferedMax = 1024;
+// A member that is forgotten early (see join/reap.h) counts as pruned for this long. Otherwise late rumors would
+// bring it back, and zones that have missed its end would never hear of it.
+inline constexpr Duration kEarlyPruneKept = std::chrono::minutes(10);
 
 // The time at which a leave counts, if a message says that a member is leaving or has left at `told`. Serf's tables
 // also list a leave in progress with the leave's time, where it looks like a join. So a leave must win against a

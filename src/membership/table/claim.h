@@ -54,8 +54,9 @@ struct NewLifeClaim {  // it has restarted, and nobody declared it failed in bet
   std::string_view name;
   std::uint64_t began = 0;  // as the member says
 };
-struct ForgetClaim {   // deletes the row
-  std::string name{};  // a copy, because the row's own name is deleted, too
+struct ForgetClaim {    // deletes the row
+  std::string name{};   // a copy, because the row's own name is deleted, too
+  bool prunes = false;  // others may not know that it is down, so the protocol tells them as after a prune
 };
 
 // How far the source of a claim is trusted to add a new member.
@@ -86,6 +87,7 @@ struct Claim {
   Trust trust = Trust::proven;
   bool unheard = false;   // an AliveClaim from a peer for which the member's zone is cut off
   bool answered = false;  // an AliveClaim of an unknown member that was asked, and has answered
+  Duration down_for{};    // Kind::missed: it was down for this long already, before this node's restart
 
   // Only this node's last run knew the member. Its row has the incarnation 0, so any news of it counts for more.
   bool is_from_last_run() const { return kind == Kind::missed || kind == Kind::remembered; }

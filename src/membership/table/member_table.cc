@@ -126,7 +126,8 @@ Outcome MemberTable::appear(Now now, const Claim& claim, const AliveClaim& alive
   store_facts(row, alive);
   const bool is_missed = claim.kind == Claim::Kind::missed;
   if (is_missed) row.verdict = Verdict::dead;
-  row.verdict_since = row.status_since = now.steady;
+  row.verdict_since = now.steady;
+  row.status_since = now.steady - claim.down_for;
   ++counts_[static_cast<std::size_t>(status_of(row))];
   count_up(id, true);
   view_hash_ += view_share(row);

@@ -45,6 +45,7 @@ class ZoneTable {
   std::span<const MemberId> nearby() const { return nearby_; }
   // The addresses for other zones, of the members that have one.
   const std::map<MemberId, Address>& outside() const { return outside_; }
+  std::size_t size() const { return zones_.size(); }
   bool is_full() const;
   bool has(std::string_view name) const { return zones_.contains(name); }
   Zone* find(std::string_view name);

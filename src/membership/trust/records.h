@@ -84,6 +84,8 @@ class Records {
   std::vector<std::uint64_t> some_digests() const;
   // What a node may lack that has had these digests.
   std::vector<ByteView> since(std::span<const std::uint64_t> digests) const;
+  // Of all records.
+  std::size_t bytes() const { return bytes_; }
 
  private:
   bool may_sign(const Entry& entry) const;

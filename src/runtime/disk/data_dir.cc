@@ -135,6 +135,7 @@ boost::json::object encode_events(const saving::SavedEvents& events) {
                                           {"name", base::to_base64(as_bytes(event.name))},
                                           {"payload", base::to_base64(as_bytes(event.payload))},
                                           {"coalesce", event.coalesce}});
+    if (!event.from.empty()) waiting.back().as_object()["from"] = clean_text(event.from);
   }
   return {{"event_time", events.event_time.value},
           {"since", events.since.value},
@@ -162,7 +163,9 @@ std::optional<UserEvent> decode_waiting(const boost::json::value& value) {
   const auto payload = bytes_at(object, "payload");
   const auto coalesce = flag_at(object, "coalesce");
   if (!time || !name || !payload || !coalesce) return std::nullopt;
-  return UserEvent{{*time}, std::string(as_text(*name)), std::string(as_text(*payload)), *coalesce};
+  UserEvent event{{*time}, std::string(as_text(*name)), std::string(as_text(*payload)), *coalesce};
+  event.from = text_at(object, "from").value_or("");
+  return event;
 }
 
 std::optional<saving::SavedEvents> decode_events(const boost::json::value& value) {
@@ -212,6 +215,14 @@ Result<SavedKeys> decode_keys(std::string_view text) {
   return saved;
 }
 
+std::optional<WallTime> wall_time_at(const boost::json::object& object, std::string_view key) {
+  constexpr std::int64_t kLatestMs = Duration::max() / std::chrono::milliseconds(1);
+  const auto* value = object.if_contains(key);
+  if (value == nullptr || !value->is_int64() || value->get_int64() < 0 || value->get_int64() > kLatestMs)
+    return std::nullopt;
+  return WallTime(std::chrono::milliseconds(value->get_int64()));
+}
+
 }  // namespace
 
 std::string encode_state(const SavedState& state) {
@@ -220,7 +231,10 @@ std::string encode_state(const SavedState& state) {
     peers.push_back({{"name", clean_text(peer.name)}, {"addr", clean_text(peer.address)}});
     if (!peer.zone.empty()) peers.back().as_object()["zone"] = clean_text(peer.zone);
     if (!peer.meta.empty()) peers.back().as_object()["meta"] = base::to_base64(peer.meta);
-    if (peer.is_down) peers.back().as_object()["down"] = true;
+    if (peer.down_since)
+      peers.back().as_object()["down_since_ms"] =
+          peer.down_since->time_since_epoch() / std::chrono::milliseconds(1);
+    if (peer.is_ephemeral) peers.back().as_object()["ephemeral"] = true;
   }
   boost::json::object object;
   object["format"] = kFormat;
@@ -286,7 +300,8 @@ Result<SavedState> decode_state(std::string_view text) {
     auto meta = base::from_base64(text_at(entry.get_object(), "meta").value_or("")).value_or(Bytes());
     if (meta.empty() ? ++near > kSavedPeersMax : ++far > kSavedFarPeersMax) continue;
     state.peers.push_back({*peer_name, *address, text_at(entry.get_object(), "zone").value_or(""), std::move(meta),
-                           flag_at(entry.get_object(), "down").value_or(false)});
+                           wall_time_at(entry.get_object(), "down_since_ms"),
+                           flag_at(entry.get_object(), "ephemeral").value_or(false)});
   }
   if (object.if_contains("tags") != nullptr) {
     auto tags = tags_at(object, "tags");
