@@ -94,8 +94,11 @@ void Absences::on_excuse(Context& context, const Outcome& outcome, const table::
   const table::Claim& claim = *outcome.claim;
   const table::Row& row = context.members.row(outcome.member);
   if (claim.evidence.source != Evidence::Source::restarts || !table::is_up(row.verdict) ||
-      row.incarnation != excuse.incarnation.value || !index_->has_instances(excuse.name))
+      row.incarnation != excuse.incarnation.value)
     return;
+  // A node that has just started may get the member's instances later than its excuse.
+  const bool has_instances = index_->has_instances(excuse.name);
+  if (!has_instances && run_of(context, std::string(excuse.name)) != 0) return;
   const bool is_farewell = !claim.evidence.heard_from.valid();
   auto entry = absences_.find(excuse.name);
   const bool is_new = entry == absences_.end() || entry->second.incarnation != excuse.incarnation;
@@ -104,8 +107,8 @@ void Absences::on_excuse(Context& context, const Outcome& outcome, const table::
   } else if (is_new || entry->second.is_back) {
     return;
   }
-  if (is_farewell) return watch(context, *entry, outcome.member);
-  if (claim.verbatim.size() <= kTypeBytes) return;
+  if (is_farewell && has_instances) watch(context, *entry, outcome.member);
+  if (is_farewell || claim.verbatim.size() <= kTypeBytes) return;
   if (const auto message = wire::decode_excuse(claim.verbatim.subspan(kTypeBytes)))
     add_refused(context, *entry, message->prober, message->refused_ports);
 }
@@ -237,8 +240,13 @@ void Absences::on_time(Context& context) {
   for (auto entry = absences_.begin(); entry != absences_.end();) {
     Absence& absence = entry->second;
     const MemberId id = context.members.find(entry->first);
-    if (id.valid() && now >= absence.expires && !absence.is_back && is_silent(context, id, absence.has_published))
-      absence.expires = context.after(kRecheckInterval);
+    if (id.valid() && now >= absence.expires) {
+      // A member that came back may have ended again before its values arrived.
+      const bool waits = absence.is_back
+                             ? absence.is_out && context.members.row(id).verdict == table::Verdict::suspect
+                             : is_silent(context, id, absence.has_published);
+      if (waits) absence.expires = context.after(kRecheckInterval);
+    }
     if (!id.valid() || now >= absence.expires) {
       if (absence.is_out || !absence.refused.empty()) changed_.insert(entry->first);
       entry = absences_.erase(entry);
@@ -247,6 +255,7 @@ void Absences::on_time(Context& context) {
     if (now >= absence.out_at) {
       absence.out_at = kNever;
       take_out(*entry);
+      if (absence.is_back) absence.expires = context.after(kValuesWait);
       // For earlier releases, which have no such timer, and for members that have missed the excuse.
       if (absence.watches) absence.doubt_at = now;
     }
