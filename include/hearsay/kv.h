@@ -156,6 +156,8 @@ struct ReadKvHistory {
   using Answer = std::vector<KvUpdate>;
   std::string key;
 };
+// While this many runs of members have values in the store, further ones can only delete.
+inline constexpr std::size_t kKvWritersMax = 65536;
 inline constexpr std::size_t kKvHistoryMax = 32;
 // The same for all keys with a prefix that were written or deleted since a given time, ordered by bytes, after the
 // key `after`. If a write arrives late, for example after a partition, the time of the write counts. So look
@@ -273,6 +275,8 @@ struct KvFigures {
   // True shortly after a start: others may have later values, because the entries have not yet been compared with
   // another member. Ends within seconds, even if no member answers.
   bool behind = false;
+  std::uint32_t writers = 0;       // runs of members whose values are here; at most kKvWritersMax
+  std::uint32_t past_writers = 0;  // remembered ones without values (KvConfig::past_writers_max)
 };
 
 // ---- for drivers that save the store (Host does) ----
@@ -295,6 +299,10 @@ struct KnownKv {
   std::uint32_t life = 0;
   std::uint64_t until = 0;
   std::vector<Later> later;
+  // When its last value was replaced or deleted, as a KvVersion::time; 0: unknown. See KvConfig::past_writers_max.
+  std::uint64_t last_held = 0;
+  // The writer is forgotten, and a driver may delete what it has saved about it.
+  bool is_empty() const { return until == 0 && later.empty(); }
   bool operator==(const KnownKv&) const = default;
 };
 // A former value of a key. Later ones have higher numbers.
@@ -310,6 +318,8 @@ struct KvToKeep {
   std::vector<KnownKv> known;                     // replace what was saved about these writers
   std::vector<FormerKv> former{};                 // must be restored before all entries
   std::vector<std::uint64_t> former_forgotten{};  // numbers of former values to delete
+  // Past writers up to this time are forgotten. Replaces the saved one; must be restored after all entries.
+  std::optional<std::uint64_t> horizon{};
 };
 // The action SaveKv (action.h) as a notice, for drivers that only handle notices.
 struct KeepKv {

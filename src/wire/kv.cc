@@ -15,6 +15,8 @@ constexpr std::uint8_t kIsDeleted = 1, kIsTogether = 2, kEnds = 4;
 constexpr std::uint8_t kTellsKnown = 1;
 constexpr std::uint8_t kKnownIsExact = 2;
 constexpr std::uint8_t kIsCatchingUp = 4;
+constexpr std::uint8_t kIsEnding = 8;
+constexpr std::uint8_t kHandsOver = 2;
 constexpr std::size_t kRecordBytesMin = 1 + 2 + 1 + 1 + 1 + 4 + 8;
 constexpr std::size_t kKnownKvBytesMin = 1 + 1 + 4 + 8 + 4;
 
@@ -93,6 +95,23 @@ void write(ByteWriter& out, const KnownKv& known) {
   }
 }
 
+void write(ByteWriter& out, const KvWriterGroups& groups) {
+  for (std::size_t first = 0; first < groups.size(); first += 8) {
+    unsigned bits = 0;
+    for (unsigned bit = 0; bit < 8; ++bit) bits |= groups[first + bit] ? 1u << bit : 0u;
+    out.u8(static_cast<std::uint8_t>(bits));
+  }
+}
+
+KvWriterGroups read_groups(CheckedReader& in) {
+  KvWriterGroups groups;
+  for (std::size_t first = 0; first < groups.size(); first += 8) {
+    const unsigned bits = in.u8();
+    for (unsigned bit = 0; bit < 8; ++bit) groups[first + bit] = (bits >> bit & 1u) != 0;
+  }
+  return groups;
+}
+
 KnownKv read_known(CheckedReader& in) {
   KnownKv known;
   known.writer = in.name();
@@ -138,7 +157,7 @@ void encode(ByteWriter& out, const KvNews& message) {
 void encode(ByteWriter& out, const KvAsk& message) {
   begin_hearsay(out, HearsayType::kv_ask);
   write_name(out, message.sender);
-  out.u8(message.known ? kTellsKnown : 0);
+  out.u8(static_cast<std::uint8_t>((message.known ? kTellsKnown : 0) | (message.hands_over ? kHandsOver : 0)));
   out.u16(static_cast<std::uint16_t>(message.ranges.size()));
   for (const KvAsk::Range& range : message.ranges) {
     out.u64(range.first);
@@ -154,13 +173,14 @@ void encode(ByteWriter& out, const KvAsk& message) {
   out.u16(message.symbols_from);
   out.u16(message.symbols_to);
   write(out, message.wanted);
+  for (const std::uint64_t hash : message.writer_hashes) out.u64(hash);
 }
 
 void encode(ByteWriter& out, const KvAnswer& message) {
   begin_hearsay(out, HearsayType::kv_answer);
-  out.u8(static_cast<std::uint8_t>((message.tells_known ? kTellsKnown : 0) |
-                                   (message.known_is_exact ? kKnownIsExact : 0) |
-                                   (message.is_catching_up ? kIsCatchingUp : 0)));
+  out.u8(static_cast<std::uint8_t>(
+      (message.tells_known ? kTellsKnown : 0) | (message.known_is_exact ? kKnownIsExact : 0) |
+      (message.is_catching_up ? kIsCatchingUp : 0) | (message.is_ending ? kIsEnding : 0)));
   if (message.tells_known) {
     out.u32(static_cast<std::uint32_t>(message.known.size()));
     for (const KnownKv& known : message.known) write(out, known);
@@ -183,6 +203,10 @@ void encode(ByteWriter& out, const KvAnswer& message) {
     out.u32(symbol.count);
   }
   out.u32(message.done);
+  if (!message.tells_known) return;
+  out.u64(message.horizon);
+  write(out, message.same_writers);
+  for (const KnownKv& known : message.known) out.u64(known.last_held);
 }
 
 Decoded<KvView> decode_kv_view(ByteView body) {
@@ -220,7 +244,9 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
   CheckedReader in(body);
   KvAsk message;
   message.sender = in.name();
-  message.known = (in.u8() & kTellsKnown) != 0;
+  const std::uint8_t flags = in.u8();
+  message.known = (flags & kTellsKnown) != 0;
+  message.hands_over = (flags & kHandsOver) != 0;
   message.ranges.resize(in.count(in.u16(), 9));
   for (KvAsk::Range& range : message.ranges) {
     range.first = in.u64();
@@ -241,6 +267,8 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
   message.symbols_from = in.u16();
   message.symbols_to = in.u16();
   message.wanted = read_ids(in);
+  if (in.left() >= kKvWriterGroups * sizeof(std::uint64_t)) message.writer_hashes.resize(kKvWriterGroups);
+  for (std::uint64_t& hash : message.writer_hashes) hash = in.u64();
   in.require(message.symbols_from <= message.symbols_to && message.symbols_to <= kKvSymbolsMax, Fault::malformed);
   in.require(message.wanted.size() <= kKvIdsMax, Fault::malformed);
   return in.result(std::move(message));
@@ -251,6 +279,7 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
   KvAnswer message;
   const std::uint8_t flags = in.u8();
   message.tells_known = (flags & kTellsKnown) != 0;
+  message.is_ending = (flags & kIsEnding) != 0;
   message.known_is_exact = (flags & kKnownIsExact) != 0;
   message.is_catching_up = (flags & kIsCatchingUp) != 0;
   if (message.tells_known) {
@@ -277,6 +306,12 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
     symbol.count = in.u32();
   }
   message.done = in.u32();
+  if (message.tells_known &&
+      in.left() >= (1 + message.known.size()) * sizeof(std::uint64_t) + kKvWriterGroups / 8) {
+    message.horizon = in.u64();
+    message.same_writers = read_groups(in);
+    for (KnownKv& known : message.known) known.last_held = in.u64();
+  }
   return in.result(std::move(message));
 }
 

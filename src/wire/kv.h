@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -20,6 +21,10 @@ inline constexpr std::size_t kKvChildren = 16;
 // In one request.
 inline constexpr std::size_t kKvRangesMax = 2048;
 inline constexpr std::size_t kKvIdsMax = 65536;
+
+// Writers are divided into groups by their hashes, so that members can find those in which they differ.
+inline constexpr std::size_t kKvWriterGroups = 256;
+using KvWriterGroups = std::bitset<kKvWriterGroups>;
 
 // A coded symbol over all entries (services/kv/sketch): sum u64, check u32, count u32.
 struct KvSymbol {
@@ -79,13 +84,15 @@ struct KvNews {
 };
 
 // 50, on a stream: "where do we differ?"
-// - sender (length u8, name), flags u8 (1: tell me which writes you know);
+// - sender (length u8, name), flags u8 (1: tell me which writes you know; 2: I end, so pass on what you get from
+// me);
 // - count u16, ranges whose hashes are wanted: first position u64, level u8;
 // - count u16, ranges whose entries are wanted, except those that the sender has: first u64, last u64, count u32, a
 //   hash u64 of each entry that it has;
 // - count u32, entries that the receiver lacks;
 // - wanted symbols: the first u16, and the one after the last u16;
-// - count u32, hashes u64 of wanted entries.
+// - count u32, hashes u64 of wanted entries;
+// - optionally a hash u64 for each group of writers: what the sender believes that the receiver knows.
 struct KvAsk {
   struct Range {
     std::uint64_t first = 0;
@@ -98,23 +105,28 @@ struct KvAsk {
   };
   std::string_view sender;
   bool known = false;
+  bool hands_over = false;
   std::vector<Range> ranges;
   std::vector<List> lists;
   std::vector<KvRecord> records;
   std::uint16_t symbols_from = 0;
   std::uint16_t symbols_to = 0;
   std::vector<std::uint64_t> wanted;
+  std::vector<std::uint64_t> writer_hashes;  // none, or kKvWriterGroups
 };
 
 // 51, the answer. Whatever does not fit is left out at the end, and is asked for again.
 // - flags u8 (1: the writes that the sender knows follow: count u32, then writer (length u8, name), life u32, until
 //   u64, count u32 and pairs of u64; 2: the sender has really seen all of these, so one that it lacks is deleted;
-//   4: the sender has just started, and is still fetching entries itself);
+//   4: the sender has just started, and is still fetching entries itself; 8: the sender is about to end);
 // - count u16, the 16 hashes u64 of the next level for each range;
 // - count u16, for each list the last position u64 that the entries here reach, count u32 and the hashes u64 of
 //   those that the sender lacks;
 // - count u32, entries; the hash u64 of all entries of the sender; count u16, symbols;
-// - how many of the entries wanted by hash are here, or no longer exist, u32.
+// - how many of the entries wanted by hash are here, or no longer exist, u32;
+// - optionally, with flag 1: the horizon u64 (services/kv/known.h); 32 bytes with a bit for each group of writers
+// that
+//   is left out above because its hash is the one in the question; KnownKv::last_held u64 of each writer above.
 struct KvAnswer {
   struct List {
     std::uint64_t until = 0;
@@ -123,6 +135,7 @@ struct KvAnswer {
   bool tells_known = false;
   bool known_is_exact = false;
   bool is_catching_up = false;
+  bool is_ending = false;
   std::vector<KnownKv> known;
   std::vector<std::array<std::uint64_t, kKvChildren>> ranges;
   std::vector<List> lists;
@@ -130,6 +143,8 @@ struct KvAnswer {
   std::uint64_t hash = 0;
   std::vector<KvSymbol> symbols;
   std::uint32_t done = 0;
+  std::uint64_t horizon = 0;
+  KvWriterGroups same_writers;
 };
 
 // Writes the whole user message, including memberlist's type byte.

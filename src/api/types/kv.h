@@ -127,7 +127,9 @@ HEARSAY_STRUCT(KvFigures, "The key-value store of one agent.",
   (Count, progress, "How much of another member's entries has arrived, in percent."),
   (Text, clock_ms, "How far this machine's clock is ahead of most others'."),
   (Text, fault, "Why the store cannot be written to the disk, or empty."),
-  (bool, behind, "Whether it has still to be compared with that of another member."));
+  (bool, behind, "Whether it has still to be compared with that of another member."),
+  (Count, writers, "Runs of members whose values are here."),
+  (Count, past_writers, "Remembered runs of members whose values are all gone."));
 
 HEARSAY_STRUCT(KvKeyStatus, "The present version of a key.",
   (Text, key, "With `key`, instead of the figures above: the key."),

@@ -85,6 +85,8 @@ void KvFigures::fields(Fields& to) const {
   to.text("clock_ms", std::to_string(clock_ms));
   to.text("fault", fault);
   to.flag("behind", behind);
+  to.number("writers", writers, "runs of members whose values this node holds");
+  to.number("past_writers", past_writers, "remembered runs of members whose values are all gone");
 }
 
 std::string KvFigures::line() const {

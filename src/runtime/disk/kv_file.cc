@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <charconv>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -45,6 +46,12 @@ CREATE TABLE IF NOT EXISTS known (
   until INTEGER NOT NULL,     -- all its writes up to this time are known here, whatever became of them
   later TEXT NOT NULL,        -- and these: the time of each, and of the one before it
   sum INTEGER NOT NULL,
+  PRIMARY KEY (writer, life)
+) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS last_held (  -- the row without a writer has the horizon
+  writer TEXT NOT NULL,
+  life INTEGER NOT NULL,
+  time INTEGER NOT NULL,      -- its last value went then; decides which rows of `known` are deleted first
   PRIMARY KEY (writer, life)
 ) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS former (
@@ -257,6 +264,7 @@ class KvFile::Writer {
         std::ranges::all_of(what.forgotten, [&](const auto& key) { return forget(key); }) &&
         ((what.life == life_ && entries_ == before) || write_meta(what.life)) &&
         std::ranges::all_of(what.known, [&](const KnownKv& known) { return put(known); }) &&
+        (!what.horizon || put_horizon(*what.horizon)) &&
         std::ranges::all_of(what.former, [&](const FormerKv& former) { return put(former); }) &&
         std::ranges::all_of(what.former_forgotten, [&](auto number) { return drop_.run(number); }) && commit_.run();
     if (is_kept) life_ = what.life;
@@ -284,8 +292,16 @@ class KvFile::Writer {
                           std::int64_t{entry.together}, sum_of(entry));
   }
   bool put(const KnownKv& known) {
+    if (known.is_empty())
+      return forget_known_.run(known.writer, known.life) && forget_held_.run(known.writer, known.life);
     const std::string later = text_of(known.later);
-    return put_known_.run(known.writer, known.life, known.until, later, sum_of(known));
+    return put_known_.run(known.writer, known.life, known.until, later, sum_of(known)) &&
+           (known.last_held == 0 || put_held_.run(known.writer, known.life, known.last_held));
+  }
+  bool put_horizon(std::uint64_t horizon) {
+    const std::string nobody;
+    const std::uint32_t life = 0;
+    return horizon == 0 ? forget_held_.run(nobody, life) : put_held_.run(nobody, life, horizon);
   }
   bool put(const FormerKv& former) {
     const KvUpdate& what = former.what;
@@ -301,6 +317,9 @@ class KvFile::Writer {
   Statement put_entry_{*file_, "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"};
   Statement forget_{*file_, "DELETE FROM entries WHERE key = ?"};
   Statement put_known_{*file_, "INSERT OR REPLACE INTO known VALUES (?, ?, ?, ?, ?)"};
+  Statement forget_known_{*file_, "DELETE FROM known WHERE writer = ? AND life = ?"};
+  Statement put_held_{*file_, "INSERT OR REPLACE INTO last_held VALUES (?, ?, ?)"};
+  Statement forget_held_{*file_, "DELETE FROM last_held WHERE writer = ? AND life = ?"};
   Statement put_former_{*file_, "INSERT OR REPLACE INTO former VALUES (?, ?, ?, ?, ?, ?, ?, ?)"};
   Statement drop_{*file_, "DELETE FROM former WHERE number = ?"};
   Statement commit_{*file_, "COMMIT"};
@@ -425,15 +444,15 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) {
     pieces.push_back(piece);
   };
   add_piece();
-  // Former values come first, because the store adds entries to them that have ended meanwhile. Files of old
-  // versions have no such table.
-  bool has_former = false;
+  // Files of old versions lack some tables.
+  std::set<std::string> tables;
   {
-    Statement table(file, "SELECT count(*) FROM sqlite_schema WHERE name = 'former'");
-    has_former = table.next() && table.number(0) > 0;
+    Statement names(file, "SELECT name FROM sqlite_schema");
+    while (names.next()) tables.insert(names.bytes(0));
     if (file.failed()) return fault(kCannot, file);
   }
-  if (has_former) {
+  // Former values come first, because the store adds entries to them that have ended meanwhile.
+  if (tables.contains("former")) {
     Statement former(file,
                      "SELECT number, key, value, time, writer, life, ended_ms, sum FROM former ORDER BY number");
     while (former.next()) {
@@ -471,15 +490,23 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) {
   if (!counted.empty() && counted != std::to_string(found))
     return damaged("the number of its entries is " + std::to_string(found) + ", and should be " +
                    clean_text(counted));
-  Statement known(file, "SELECT writer, life, until, later, sum FROM known");
+  Statement known(
+      file, tables.contains("last_held")
+                ? "SELECT writer, life, until, later, sum, time FROM known LEFT JOIN last_held USING (writer, life)"
+                : "SELECT writer, life, until, later, sum, 0 FROM known");
   while (known.next()) {
     KnownKv& writer = piece->known.emplace_back();
     writer = {known.bytes(0), static_cast<std::uint32_t>(known.number(1)), known.number(2),
-              later_in(known.bytes(3))};
+              later_in(known.bytes(3)), known.number(5)};
     if (known.signed_number(4) != sum_of(writer))
       return damaged("what is known of " + clean_text(writer.writer) + " is not as it was written");
   }
   if (file.failed()) return fault(kCannot, file);
+  if (tables.contains("last_held")) {
+    Statement horizon(file, "SELECT time FROM last_held WHERE length(writer) = 0");
+    if (horizon.next()) piece->horizon = horizon.number(0);
+    if (file.failed()) return fault(kCannot, file);
+  }
   entries_ = static_cast<std::int64_t>(found);
   return pieces;
 }

@@ -51,6 +51,7 @@ class KvFileTest : public testing::Test {
     KvToKeep all;
     for (const auto& piece : pieces) {
       all.life = piece->life;
+      all.horizon = piece->horizon;
       all.entries.insert(all.entries.end(), piece->entries.begin(), piece->entries.end());
       all.known.insert(all.known.end(), piece->known.begin(), piece->known.end());
       all.former.insert(all.former.end(), piece->former.begin(), piece->former.end());
@@ -85,12 +86,13 @@ TEST_F(KvFileTest, what_was_kept_is_there_in_the_next_life) {
     KvFile file(path_, "data_dir");
     EXPECT_THAT(file.load().value(), IsEmpty());
     EXPECT_FALSE(fs::exists(path_)) << "there is nothing to keep";
-    ASSERT_TRUE(file.write({1, 9, entries, {}, {kKnown}}));
+    ASSERT_TRUE(file.write({1, 9, entries, {}, {kKnown}, {}, {}, 1234}));
   }
   const KvToKeep back = kept();
   EXPECT_EQ(back.entries, entries);
   EXPECT_THAT(back.known, ElementsAre(kKnown));
   EXPECT_EQ(back.life, 9u);
+  EXPECT_EQ(back.horizon, 1234u);
 }
 
 TEST_F(KvFileTest, the_latest_counts_and_what_is_forgotten_is_gone) {

@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "base/listed.h"
+#include "base/types/ephemeral.h"
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
 #include "services/service.h"
+#include "wire/serf.h"
 
 namespace hearsay::services::kv {
 
@@ -21,21 +23,63 @@ constexpr Duration kQuestionPause = std::chrono::milliseconds(50);
 constexpr Duration kFirstByteWithin = std::chrono::seconds(1);
 // A member that has not taken the writes after this many questions may refuse them, so another one is picked.
 constexpr unsigned kQuestionsForOne = 10;
-constexpr std::size_t kKeysNamed = 3;
+// After the hand-over, a leave takes at most this long. A program may also decide to go on.
+constexpr Duration kEndsWithin = std::chrono::seconds(15);
+constexpr std::size_t kKeysNamed = 10;
+constexpr std::size_t kNamesMax = 16;
 
-// Whether no member will ever miss the writes, because all others have left, or run Serf.
+bool is_going(const table::Row& row) {
+  return table::status_of(row) == Status::left || table::status_of(row) == Status::leaving;
+}
+
+// Whether no member will ever miss the writes, because all others leave, or run Serf. An ephemeral member writes
+// for a cluster that outlives it, even if that has no member at the moment.
 bool is_last_store(const Context& context) {
-  return !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {
+  if (is_still_joining(context) || context.config.ephemeral) return false;
+  return std::ranges::all_of(context.members.order(), [&](MemberId id) {
     const table::Row& row = context.members.row(id);
-    return context.members.is_self(id) || table::status_of(row) == Status::left || row.is_plain || row.was_plain;
+    return context.members.is_self(id) || is_going(row) || row.is_plain || row.was_plain;
   });
 }
 
 }  // namespace
 
-void HandOver::on_view(const wire::KvView& theirs) {
+void HandOver::on_write() {
+  if (replica_->store.known.lives_of(replica_->self).empty()) return;
+  owes_ = true;
+  witnesses_.clear();
+  missing_.reset();
+}
+
+void HandOver::take_over(std::string_view giver) {
+  owes_ = true;
+  witnesses_.clear();
+  if (givers_.size() >= kNamesMax) givers_.erase(givers_.begin());
+  givers_.emplace(giver);
+}
+
+void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
   const Store& store = replica_->store;
-  if (!is_confirmed_) is_confirmed_ = theirs.hash == store.tree().all().hash && theirs.known == store.known.hash();
+  const table::MemberTable& members = context.members;
+  if (!owes_ || theirs.hash != store.tree().all().hash || theirs.known != store.known.hash()) return;
+  if (witnesses_.contains(theirs.sender)) return;
+  std::erase_if(witnesses_, [&](const std::string& name) {
+    return !members.find(name).valid() || is_going(members.row(members.find(name)));
+  });
+  if (witnesses_.size() < kNamesMax && !is_ephemeral(wire::decode_tags(members.meta(members.find(theirs.sender)))))
+    witnesses_.emplace(theirs.sender);
+}
+
+bool HandOver::can_rely_on_witnesses(const Context& context) const {
+  const table::MemberTable& members = context.members;
+  const bool one_stays = std::ranges::any_of(witnesses_, [&](const std::string& name) {
+    const MemberId id = members.find(name);
+    return id.valid() && !is_going(members.row(id)) && std::ranges::count(ending_, id) == 0;
+  });
+  // If the whole cluster ends together, nobody misses the writes.
+  const bool is_one_away =
+      members.count(Status::failed) + members.count(Status::suspect) > 0 || unfit_.size() > ending_.size();
+  return one_stays || (!witnesses_.empty() && !is_one_away);
 }
 
 void HandOver::on_command(const Context& context, CommandId id, const HandOverWrites& command) {
@@ -44,33 +88,30 @@ void HandOver::on_command(const Context& context, CommandId id, const HandOverWr
   due_ = context.now.steady;
 }
 
-bool HandOver::has_written() const {
-  return std::ranges::any_of(replica_->store.known.all(),
-                             [&](const KnownKv& row) { return row.writer == replica_->self; });
-}
-
 void HandOver::on_time(Context& context, bool is_writing) {
   if (context.now.steady < due_) return;
-  const bool is_needed = !is_confirmed_ && has_written() && !is_last_store(context);
-  if (!is_needed && !is_writing) return finish(context, std::nullopt);
-  if (context.now.steady >= deadline_) return finish(context, unconfirmed());
+  const bool is_needed = owes_ && !is_last_store(context);
+  if ((!is_needed && !is_writing) || context.now.steady >= deadline_) return finish(context);
   due_ = std::min(deadline_, context.after(kQuestionPause));
   if (!is_needed || stream_.value != 0) return;
-  if (!context.members.contains(peer_) || questions_ % kQuestionsForOne == 0) peer_ = pick_peer(context);
+  if (!context.members.contains(peer_) || questions_ % kQuestionsForOne == 0) {
+    const MemberId former = std::exchange(peer_, pick_peer(context));
+    if (peer_ != former) missing_.reset();
+  }
   if (peer_.valid()) return ask(context);
-  if (!is_still_joining(context) && !has_unprobed_member(context)) finish(context, unconfirmed());
+  if (!is_writing && !is_still_joining(context) && !has_unprobed_member(context)) finish(context);
 }
 
 MemberId HandOver::pick_peer(const Context& context) {
   const table::MemberTable& members = context.members;
   const auto may_take = [&](MemberId id) {
     return !members.is_self(id) && table::is_up(members.row(id).verdict) && !members.is_unreachable(id) &&
-           component::speaks_hearsay(context, id) && std::ranges::find(silent_, id) == silent_.end();
+           component::speaks_hearsay(context, id) && std::ranges::find(unfit_, id) == unfit_.end();
   };
   // With identities, only a full writer can pass the writes on. A member that is leaving is the last choice.
   const auto merit = [&](MemberId id) {
     return std::tuple(table::status_of(members.row(id)) == Status::alive, is_full_writer(context, id),
-                      !members.is_far(id));
+                      !is_ephemeral(wire::decode_tags(members.meta(id))), !members.is_far(id));
   };
   std::vector<MemberId> best;
   for (const MemberId id : members.order()) {
@@ -85,6 +126,9 @@ void HandOver::ask(Context& context) {
   wire::KvAsk question;
   question.sender = replica_->self;
   question.known = true;
+  question.writer_hashes = replica_->store.known.group_hashes();
+  question.hands_over = true;
+  if (!missing_) missing_ = replica_->store.known.all();
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, question);
@@ -94,15 +138,25 @@ void HandOver::ask(Context& context) {
 }
 
 void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
+  if (answer.is_ending) {
+    ending_.push_back(peer_);
+    return on_stream_end(context);
+  }
   stream_ = {};
-  const auto own_writes_in = [&](std::vector<KnownKv> rows) {
-    std::erase_if(rows, [&](const KnownKv& row) { return row.writer != replica_->self; });
-    Known known;
-    known.merge(rows, UINT64_MAX);
-    return known;
-  };
-  if (own_writes_in(answer.known).has_all_of(own_writes_in(replica_->store.known.all()))) {
-    is_confirmed_ = true;
+  if (!missing_) return;
+  const Known& ours = replica_->store.known;
+  Known theirs;
+  theirs.merge(answer.known, UINT64_MAX);
+  std::erase_if(*missing_, [&](const KnownKv& row) {
+    const Known::Writer writer = ours.find(row.writer, row.life);
+    return writer == Known::kNobody || ours.is_behind(writer, answer.horizon) ||
+           answer.same_writers[ours.group_of(writer)] || theirs.has_all_of(row);
+  });
+  if (missing_->empty() && context.members.contains(peer_) && !is_full_writer(context, peer_)) {
+    // It has them now, but the others would not take them from it.
+    on_stream_end(context);
+  } else if (missing_->empty()) {
+    owes_ = false;
     due_ = context.now.steady;
   } else if (context.members.contains(peer_)) {
     replica_->tell_view(context, peer_, true);
@@ -111,7 +165,7 @@ void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
 
 void HandOver::on_stream_end(const Context& context) {
   stream_ = {};
-  silent_.push_back(std::exchange(peer_, {}));
+  unfit_.push_back(std::exchange(peer_, {}));
   due_ = context.now.steady;
 }
 
@@ -119,23 +173,31 @@ Error HandOver::unconfirmed() const {
   const Store& store = replica_->store;
   std::vector<std::pair<std::uint64_t, std::string_view>> written;
   for (const auto& [key, entry] : store.entries()) {
-    if (store.known.name(entry.writer) == replica_->self) written.emplace_back(entry.time, key_of_people(key));
+    const std::string& writer = store.known.name(entry.writer);
+    if (writer == replica_->self || givers_.contains(writer)) written.emplace_back(entry.time, key_of_people(key));
   }
   std::ranges::sort(written, std::greater());
   std::vector<std::string> latest;
   for (std::size_t i = 0; i < std::min(written.size(), kKeysNamed); ++i) latest.emplace_back(written[i].second);
+  if (written.size() > latest.size())
+    latest.push_back(std::to_string(written.size() - latest.size()) + " earlier ones");
   return {Errc::unreachable,
           "no other member has confirmed the last writes of this member" +
               (latest.empty() ? "" : ", such as " + base::listed(latest)),
           "look for them on another member (`hearsay kv history KEY`); if they are missing, write them there, or "
-          "start this member again with its data directory"};
+          "start this member again if it has a data directory"};
 }
 
-void HandOver::finish(Context& context, const std::optional<Error>& error) {
+void HandOver::finish(Context& context) {
+  const bool may_lose = owes_ && !is_last_store(context) && !can_rely_on_witnesses(context);
+  const auto error = may_lose ? std::optional(unconfirmed()) : std::nullopt;
+  ending_until_ = context.after(kEndsWithin);
+  missing_.reset();
   if (stream_.value != 0) context.out.close(std::exchange(stream_, {}));
   due_ = deadline_ = kNever;
   peer_ = {};
-  silent_.clear();
+  unfit_.clear();
+  ending_.clear();
   questions_ = 0;
   for (const CommandId command : std::exchange(commands_, {})) {
     if (error) {

@@ -1,11 +1,17 @@
 // Makes sure that another member has this node's writes before the node ends (HandOverWrites).
 //
 // Rumors are not enough: they wait for a gossip round, carry no large write, and confirm nothing. So the node asks
-// one member which writes it knows. While some of ours are missing, it tells that member to compare, and asks
+// one member which writes it knows. While some that we know are missing, it tells that member to compare, and asks
 // again. Members of every release understand both messages.
+//
+// That member may be the next one to end. So it owes the writes from then on as if they were its own, and a member
+// that is ending already takes none.
 #pragma once
 
 #include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/rng.h"
@@ -19,8 +25,11 @@ class HandOver {
   HandOver(const Replica& replica, base::Rng rng) : replica_(&replica), rng_(rng) {}
 
   // This node has made a write, or has restored those of earlier runs.
-  void on_write() { is_confirmed_ = false; }
-  void on_view(const wire::KvView& theirs);
+  void on_write();
+  // This member ends, and relies on us.
+  void take_over(std::string_view giver);
+  void on_view(const component::Context& context, const wire::KvView& theirs);
+  bool is_ending(Time now) const { return !commands_.empty() || now < ending_until_; }
 
   void on_command(const component::Context& context, CommandId id, const HandOverWrites& command);
   bool owns(StreamId stream) const { return stream_.value != 0 && stream == stream_; }
@@ -33,27 +42,36 @@ class HandOver {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, commands_, peer_, silent_, stream_, questions_, due_, deadline_, is_confirmed_);
+    archive(rng_, commands_, peer_, unfit_, stream_, questions_, due_, deadline_, owes_);
   }
 
  private:
-  bool has_written() const;
+  // Whether the writes outlive this node, although no member has taken them over.
+  bool can_rely_on_witnesses(const component::Context& context) const;
   // Invalid: there is no member to ask now.
   MemberId pick_peer(const component::Context& context);
   void ask(component::Context& context);
   Error unconfirmed() const;
-  void finish(component::Context& context, const std::optional<Error>& error);
+  void finish(component::Context& context);
 
   const Replica* replica_;
   base::Rng rng_;
-  bool is_confirmed_ = true;  // another member had all our writes, and there has been none since
+  bool owes_ = false;                          // it has written or taken over something since its last hand-over
+  std::set<std::string, std::less<>> givers_;  // the latest ones
+  // Members that have had the same entries since then, but do not know that we rely on them.
+  std::set<std::string, std::less<>> witnesses_;
   std::vector<CommandId> commands_;
+  // The writes that we knew at the first question to peer_, and that it has not confirmed. None: there was no
+  // question since the last write. Later writes of other members are their own business.
+  std::optional<std::vector<KnownKv>> missing_;
   MemberId peer_;
-  std::vector<MemberId> silent_;
+  std::vector<MemberId> unfit_;  // they are silent, or ending
+  std::vector<MemberId> ending_;
   StreamId stream_;
   unsigned questions_ = 0;
   Time due_ = kNever;
   Time deadline_ = kNever;
+  Time ending_until_{};
 };
 
 }  // namespace hearsay::services::kv

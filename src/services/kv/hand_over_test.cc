@@ -99,6 +99,34 @@ TEST_P(KvHandOver, a_member_needs_nobody_if_it_is_alone_or_its_writes_have_sprea
   EXPECT_EQ(hand_over(0), "done");
 }
 
+TEST_P(KvHandOver, a_member_that_has_taken_writes_over_owes_them_in_turn) {
+  start(3);
+  link.pass(std::chrono::seconds(10));
+  kill(0);
+  put(2, "result", "1");
+  EXPECT_EQ(hand_over(2), "done");
+  kill(2);
+  EXPECT_THAT(hand_over(1), testing::EndsWith("such as result"));
+}
+
+TEST_P(KvHandOver, two_members_that_end_together_do_not_rely_on_each_other) {
+  start(3);
+  link.pass(std::chrono::seconds(10));
+  kill(0);
+  EXPECT_EQ(hand_over(1), "done");
+  put(2, "large", std::string(100'000, 'x'));
+  EXPECT_THAT(hand_over(2), testing::EndsWith("such as large"));
+}
+
+TEST_P(KvHandOver, an_ephemeral_member_relies_on_no_other_one_that_merely_has_its_writes) {
+  config_.ephemeral = true;
+  start(2);
+  put(1, "result", "1");
+  link.pass(std::chrono::seconds(30));
+  kill(0);
+  EXPECT_THAT(hand_over(1), testing::EndsWith("such as result"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Protocols, KvHandOver, testing::Values(Family::swim, Family::heartbeat));
 
 }  // namespace

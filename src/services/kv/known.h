@@ -7,7 +7,9 @@
 // known.
 //
 // Others delete what a node knows and does not hold, so a write must never become known by mistake
-// (docs/decisions/0058).
+// (docs/decisions/0058). To forget a write can therefore lose no entry. Writers without values are *past* writers,
+// and the oldest of them are forgotten: all whose last value went before a time that the members share, the
+// *horizon* (docs/decisions/0074).
 #pragma once
 
 #include <cstdint>
@@ -15,18 +17,14 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "hearsay/kv.h"
+#include "wire/kv.h"
 
 namespace hearsay::services::kv {
 
-// Limit for writers, counting each of their lives. Each costs about 100 bytes for ever. Writes of further ones are
-// refused.
-inline constexpr std::size_t kWritersMax = 65536;
-// With fewer writers than this, a node begins a new life in each run in which it writes. With more, it continues
-// the life on its disk, which may be a backup that lacks some writes of that life.
-inline constexpr std::size_t kExactWritersMax = 4096;
 // Limit for later writes of one writer. If there are more, the oldest is forgotten. Then the write that replaced
 // its entry protects against it.
 inline constexpr std::size_t kLaterMax = 4096;
@@ -35,22 +33,27 @@ inline constexpr std::size_t kAllLaterMax = 65536;
 
 class Known {
  public:
-  using Writer = std::uint32_t;  // an index into this object only
+  using Writer = std::uint32_t;  // an index into this object only; trim() frees those without writes and entries
+  using Id = std::pair<std::string, std::uint32_t>;  // name and life
   static constexpr Writer kNobody = UINT32_MAX;
 
-  // kNobody: there are too many. There is always room for ourselves.
-  Writer writer(std::string_view name, std::uint32_t life, bool ours = false);
-  Writer find(std::string_view name, std::uint32_t life) const;
-  const std::string& name(Writer writer) const { return rows_[writer].writer; }
-  std::uint32_t life(Writer writer) const { return rows_[writer].life; }
-  std::uint64_t hash(Writer writer) const { return hashes_[writer]; }
-  const KnownKv& row(Writer writer) const { return rows_[writer]; }
-  std::size_t size() const { return rows_.size(); }
+  // `is_saved`: take_changed() will be called.
+  explicit Known(bool is_saved = false) : is_saved_(is_saved) {}
 
-  // Whether no life is continued from a disk, so that only writes are known that were really seen.
-  bool is_exact() const { return rows_.size() < kExactWritersMax; }
+  // Adds the writer if it is new.
+  Writer writer(std::string_view name, std::uint32_t life);
+  Writer find(std::string_view name, std::uint32_t life) const;
+  std::vector<Writer> lives_of(std::string_view name) const;
+  const std::string& name(Writer writer) const { return row(writer).writer; }
+  std::uint32_t life(Writer writer) const { return row(writer).life; }
+  std::uint64_t hash(Writer writer) const { return slots_[writer].id_hash; }
+  const KnownKv& row(Writer writer) const { return slots_[writer].row; }
+  std::size_t size() const { return by_id_.size(); }
+
+  // ---- writes ----
 
   bool has(Writer writer, std::uint64_t time) const;
+  bool has_all_of(const KnownKv& theirs) const;
   bool has_all_of(const Known& other) const;
   // `before`: the writer's previous write; 0: there was none.
   void add(Writer writer, std::uint64_t time, std::uint64_t before);
@@ -58,25 +61,70 @@ class Known {
   void add(Writer writer, std::uint64_t time) { add(writer, time, time - 1); }
   // Adds everything that another node knows, except writers with writes after `latest`.
   void merge(const std::vector<KnownKv>& theirs, std::uint64_t latest);
-  const std::vector<KnownKv>& all() const { return rows_; }
+  // The writers with writes; all, or those in these groups.
+  std::vector<KnownKv> all(const wire::KvWriterGroups& groups = wire::KvWriterGroups().set()) const;
   // Forgets all writes.
   void forget();
 
+  // ---- forgetting past writers ----
+
+  // The store has got an entry of this writer, or has lost one.
+  void hold(Writer writer, std::uint64_t time, bool is_value);
+  void release(Writer writer, bool is_value);
+  bool has_values(Writer writer) const { return slots_[writer].values > 0; }
+  std::size_t with_values() const { return with_values_; }
+  std::size_t past() const { return past_; }
+  std::uint64_t horizon() const { return horizon_; }
+  bool is_behind(Writer writer, std::uint64_t horizon) const;
+  void raise_horizon(std::uint64_t horizon);
+  // Raises the horizon if there are too many past writers, and frees the unused indexes.
+  void trim(std::size_t past_max);
+
+  // ---- comparing and saving ----
+
   // Equal for the same knowledge.
-  std::uint64_t hash() const;
-  // The writers with new writes since the last call.
-  std::set<Writer> take_changed() { return std::exchange(changed_, {}); }
-  const std::set<Writer>& changed() const { return changed_; }
+  std::uint64_t hash() const { return hash_; }
+  // The same for each group of writers. Empty if there are so few writers that they are cheaper to send than this.
+  std::vector<std::uint64_t> group_hashes() const;
+  // The groups for which another node has the same hash.
+  wire::KvWriterGroups equal_groups(const std::vector<std::uint64_t>& theirs) const;
+  std::size_t group_of(Writer writer) const { return hash(writer) % wire::kKvWriterGroups; }
+  // The writers that have changed since the last take_changed().
+  std::set<Id> changed() const;
+  std::set<Id> take_changed();
+  // Empty for a writer that is forgotten.
+  KnownKv row_to_save(const Id& id) const;
 
  private:
+  struct Slot {
+    KnownKv row;
+    std::uint64_t id_hash = 0;
+    std::uint64_t share = 0;    // of hash()
+    std::uint32_t entries = 0;  // in the store, with remembered deletions
+    std::uint32_t values = 0;
+    bool is_past = false;  // counted in past_
+  };
+  // Adds a later write; false: it was known.
+  bool insert(KnownKv& row, std::uint64_t time, std::uint64_t before);
   // Merges later writes that continue the complete ones.
   void close_up(KnownKv& row);
+  void clear(KnownKv& row);
+  // Call after each change of a writer's writes, or of whether it has values.
+  void on_changed(Writer writer);
 
-  std::vector<KnownKv> rows_;
-  std::size_t later_ = 0;              // in all rows
-  std::vector<std::uint64_t> hashes_;  // of name and life
-  std::map<std::pair<std::string, std::uint32_t>, Writer, std::less<>> by_name_;
+  bool is_saved_;
+  std::vector<Slot> slots_;
+  std::vector<Writer> free_;
+  std::set<Writer> maybe_unused_;
+  std::map<Id, Writer, std::less<>> by_id_;
+  std::size_t later_ = 0;  // in all rows
+  std::size_t with_values_ = 0;
+  std::size_t past_ = 0;
+  std::uint64_t latest_ = 0;  // of all times seen
+  std::uint64_t horizon_ = 0;
+  std::uint64_t hash_ = 0;
   std::set<Writer> changed_;
+  std::set<Id> freed_;  // changed, and without an index
 };
 
 }  // namespace hearsay::services::kv

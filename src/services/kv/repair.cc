@@ -69,8 +69,12 @@ wire::KvAnswer::List list_for(const Store& store, const wire::KvAsk::List& asked
 wire::KvAnswer answer_to(const Store& store, const wire::KvAsk& ask, const std::vector<std::string_view>& also) {
   wire::KvAnswer answer;
   answer.tells_known = ask.known;
-  if (ask.known) answer.known = store.known.all();
-  answer.known_is_exact = store.known.is_exact();
+  if (ask.known) {
+    answer.same_writers = store.known.equal_groups(ask.writer_hashes);
+    answer.known = store.known.all(~answer.same_writers);
+    answer.horizon = store.known.horizon();
+  }
+  answer.known_is_exact = true;
   for (const wire::KvAsk::Range& range : ask.ranges) {
     const unsigned level = range.level + 1u;
     auto& hashes = answer.ranges.emplace_back();
@@ -131,8 +135,10 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   ranges_.clear();
   lists_.clear();
   to_send_.clear();
-  theirs_ = {};
-  knows_theirs_ = false;
+  // Members mostly know the same writers, so the first answer has only those that differ from ours.
+  theirs_ = store.known.group_hashes().empty() ? Known() : store.known;
+  theirs_stage_ = Theirs::assumed;
+  their_horizon_ = 0;
   gone_.clear();
   complete_ = true;
   has_missed_ = false;
@@ -162,11 +168,12 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
 void Repair::ask(Context& context, const Store& store) {
   wire::KvAsk question;
   question.sender = context.config.name;
-  question.known = !knows_theirs_ || theirs_.is_exact();  // each time, to notice a restart
+  question.known = theirs_stage_ != Theirs::lost;  // each time, to notice a restart
+  question.writer_hashes = theirs_.group_hashes();
   ranges_.clear();
   lists_.clear();
   while (!to_ask_.empty() && ranges_.size() + lists_.size() < kRangesAsked) {
-    const Part part = to_ask_.front();
+    const Part part = to_ask_now(store, to_ask_.front());
     to_ask_.pop_front();
     (part.list ? lists_ : ranges_).push_back(part);
     if (!part.list) {
@@ -216,7 +223,8 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   const Entry* entry = store.find(key);
   const Known::Writer writer = theirs_.find(store.known.name(entry->writer), store.known.life(entry->writer));
   // A signed entry needs a signed deletion. A peer's claim is not enough.
-  if (writer == Known::kNobody || !theirs_.has(writer, entry->time) || store.is_guarded(key) || !trusts_peer_) {
+  if (theirs_stage_ != Theirs::told || writer == Known::kNobody || !theirs_.has(writer, entry->time) ||
+      store.is_guarded(key) || !trusts_peer_) {
     to_send_.insert(key);
     return;
   }
@@ -250,6 +258,17 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   doubts_anew_ = doubts_anew_ || may_be_forgotten;
 }
 
+// Entries come with all others of their write. So while a list has waited, we may have got more of its part than it
+// can name, and would get those again and again. Then the hashes tell what is still missing.
+Repair::Part Repair::to_ask_now(const Store& store, const Part& part) {
+  const std::uint64_t reach = HashTree::reach(part.level);
+  const bool ends_a_range = (part.last & reach) == reach && part.level < wire::kKvLevelMax;
+  if (!part.list || !ends_a_range) return part;
+  std::size_t held = 0;
+  store.tree().each(part.first, part.last, [&](const HashTree::Item&) { return ++held <= 2 * kListMax; });
+  return held > 2 * kListMax ? Part{part.last - reach, part.last, part.level, false} : part;
+}
+
 void Repair::drop(Store& store, const std::string& key, std::vector<std::string>& changed) {
   ++found_.dropped;
   changed.push_back(key);
@@ -257,16 +276,21 @@ void Repair::drop(Store& store, const std::string& key, std::vector<std::string>
 }
 
 void Repair::look_at_known(const wire::KvAnswer& answer, std::uint64_t latest) {
-  if (!answer.tells_known) return;
+  if (!answer.tells_known || theirs_stage_ == Theirs::lost) return;
+  if (theirs_stage_ == Theirs::told && answer.same_writers.all()) return;
   Known told;
+  told.merge(theirs_.all(answer.same_writers), latest);
   told.merge(answer.known, latest);
-  if (!std::exchange(knows_theirs_, true)) {
+  if (theirs_stage_ == Theirs::assumed) {
     theirs_ = std::move(told);
+    theirs_stage_ = Theirs::told;
     theirs_is_exact_ = answer.known_is_exact;
+    their_horizon_ = answer.horizon;
   } else if (!told.has_all_of(theirs_)) {
     // It has restarted and lost entries. They are not deleted, and must not become known here without arriving.
-    theirs_ = {};
-    gone_.clear();
+    theirs_ = Known();
+    theirs_stage_ = Theirs::lost;
+    miss_answer();
   }
 }
 
@@ -373,7 +397,11 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
       drop(store, key, changed);
     }
     found_.differs = store.tree().all().hash != answer.hash;
-    if (complete_) store.known.merge(theirs_.all(), latest);
+    if (complete_ && theirs_stage_ == Theirs::told) {
+      // Merges first, because the peer may have held a writer's value for longer than we have.
+      store.known.merge(theirs_.all(), latest);
+      if (trusts_peer_ && their_horizon_ <= latest) store.known.raise_horizon(their_horizon_);
+    }
     std::erase_if(doubts_, [&](const auto& doubt) {
       const Entry* entry = store.find(doubt.first);
       return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
@@ -403,7 +431,7 @@ void Repair::on_time(Context& context, const Store& store) {
 }
 
 std::uint8_t Repair::progress() const {
-  if (!runs() || !knows_theirs_) return 100;
+  if (!runs() || theirs_stage_ == Theirs::assumed) return 100;
   double left = 0;
   for (const Part& part : to_ask_) left += static_cast<double>(part.last - part.first);
   for (const Part& part : lists_) left += stream_.value != 0 ? static_cast<double>(part.last - part.first) : 0;

@@ -68,7 +68,7 @@ class Repair {
   bool on_answer(component::Context& context, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
                  std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed);
   // Ends the comparison: we stopped it, or nobody answers.
-  void end() { peer_.clear(), stream_ = {}, next_ = kNever; }
+  void end() { peer_.clear(), stream_ = {}, next_ = kNever, theirs_ = Known(); }
   void on_time(component::Context& context, const Store& store);
   Time next_deadline() const { return next_; }
 
@@ -91,7 +91,7 @@ class Repair {
   // The peer is no full writer (authors.h), so what it lacks is never taken for deleted.
   void distrust_peer() {
     // If its role has just been narrowed, we hold its list of everybody's writes, which will not arrive any more.
-    if (trusts_peer_ && knows_theirs_) miss_answer();
+    if (trusts_peer_ && theirs_stage_ != Theirs::assumed) miss_answer();
     trusts_peer_ = false;
   }
   // The entries of an answer were dropped, so this comparison neither makes writes known nor finds them deleted.
@@ -108,6 +108,12 @@ class Repair {
   bool trusts_peer() const { return trusts_peer_; }
 
  private:
+  // What theirs_ is.
+  enum class Theirs : std::uint8_t {
+    assumed,  // our own known writes, until the first answer
+    told,     // the peer's, as of its first answer
+    lost,     // empty, because the peer knows less than it did
+  };
   struct Part {
     std::uint64_t first = 0;
     std::uint64_t last = UINT64_MAX;
@@ -128,6 +134,8 @@ class Repair {
   void look_at_known(const wire::KvAnswer& answer, std::uint64_t latest);
   // Handles the answer for the entries that were wanted by id.
   void look_at_wanted(const Store& store, const wire::KvAnswer& answer);
+  // The part, or the range around it.
+  static Part to_ask_now(const Store& store, const Part& part);
   void drop(Store& store, const std::string& key, std::vector<std::string>& changed);
   // Handles symbols from the other side.
   void look_at(const Store& store, const wire::KvAnswer& answer);
@@ -150,7 +158,8 @@ class Repair {
   std::vector<std::uint64_t> lacking_;  // ids that only we have; handled after all wanted entries have come
   std::deque<std::uint64_t> wanted_;    // ids that only the other side has
   Known theirs_;
-  bool knows_theirs_ = false;
+  Theirs theirs_stage_ = Theirs::assumed;
+  std::uint64_t their_horizon_ = 0;
   bool theirs_is_exact_ = false;
   std::map<std::string, Doubt, std::less<>> gone_;  // dropped at the end, unless the other side has something later
   std::uint64_t now_ms_ = 0;                        // of the last answer

@@ -248,6 +248,81 @@ TEST_F(Histories, an_old_entry_does_not_count_as_deleted_if_there_is_no_room_for
   EXPECT_FALSE(compare(0, 1).differs);
 }
 
+// Member 1 meets short-lived writers, each of which replaces the key of the last one.
+class PastWriters : public Histories {
+ protected:
+  void meet_writers(std::uint32_t count, std::size_t kept) {
+    std::vector<std::string> changed;
+    for (const std::uint32_t last = lives_ + count; lives_ < last;) {
+      steady += seconds(1);
+      const wire::KvRecord record{"last_job", "value", false, false, 0, "pod", ++lives_, now_ms() << 16};
+      store(1).take({&record, 1}, 0, now_ms(), changed);
+      store(1).known.trim(kept);
+    }
+    expire();
+  }
+  std::uint32_t lives_ = 0;
+};
+
+TEST_F(PastWriters, are_forgotten_by_all_members_alike) {
+  begin(3, 1);
+  meet_writers(100, 1000);
+  compare(0, 1);
+  meet_writers(2000, 64);
+  for (const std::size_t at : {0u, 2u}) {
+    compare(1, at);
+    compare(at, 1);
+    store(at).known.trim(1000);
+    EXPECT_EQ(store(at).known.hash(), store(1).known.hash());
+    EXPECT_LE(store(at).known.size(), 65u);
+  }
+}
+
+TEST_F(PastWriters, a_key_of_long_ago_that_is_deleted_today_stays_deleted) {
+  begin(3, 1);
+  write(2, {"old"}, false, 1);
+  meet_writers(5000, 256);
+  write(1, {"old"}, true, 0);
+  meet_writers(200, 256);
+  ASSERT_EQ(store(1).find("old"), nullptr) << "the deletion is forgotten";
+  compare(1, 0);
+  compare(0, 1);
+  EXPECT_EQ(store(0).find("old"), nullptr);
+  EXPECT_EQ(store(1).find("old"), nullptr);
+}
+
+TEST_F(PastWriters, a_write_that_reached_nobody_is_kept_however_late_it_comes) {
+  begin(2, 1);
+  write(0, {"late"}, false, 0);
+  meet_writers(1000, 16);
+  compare(0, 1);
+  compare(1, 0);
+  EXPECT_TRUE(all_equal());
+  EXPECT_NE(store(1).find("late"), nullptr);
+  EXPECT_EQ(store(1).take_ancient(), std::vector<std::string>{"late"});
+}
+
+TEST_F(PastWriters, a_comparison_sends_only_those_that_differ) {
+  begin(2, 1);
+  meet_writers(10'000, 16384);
+  EXPECT_GT(compare(0, 1).bytes, 250'000u);
+  meet_writers(1, 16384);
+  EXPECT_LT(compare(0, 1).bytes, 10'000u);
+  EXPECT_EQ(store(0).known.hash(), store(1).known.hash());
+}
+
+TEST_F(Histories, a_first_copy_brings_each_large_write_about_once) {
+  begin(2, 1);
+  for (int i = 0; i < 20; ++i) {
+    std::vector<std::string> keys;
+    for (int j = 0; j < 1000; ++j) keys.push_back(std::string(300, 'k') + std::to_string(1000 * i + j));
+    write(0, keys, false, 0);
+    steady += seconds(1);
+  }
+  EXPECT_LT(compare(1, 0).bytes, 20'000u * 3 * 350);
+  EXPECT_TRUE(all_equal());
+}
+
 TEST_F(Histories, a_comparison_costs_what_differs_and_little_else) {
   begin(2, 1);
   for (int i = 0; i < 50; ++i) {

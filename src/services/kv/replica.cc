@@ -3,12 +3,15 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/listed.h"
 
 namespace hearsay::services::kv {
 
 using component::Context;
 
 namespace {
+
+constexpr std::size_t kAncientKeysNamed = 10;
 
 std::uint64_t hash_of(std::string_view name) {
   base::Hasher hasher;
@@ -49,8 +52,23 @@ void Replica::restore(const Context& context, const KvToKeep& kept) {
   std::vector<std::string> ended;  // entries that expired while this node was down
   store.expire(now_ms(context), ended);
   store.known.merge(kept.known, UINT64_MAX);
+  store.known.raise_horizon(kept.horizon.value_or(0));
   for (const KnownKv& known : kept.known)
     clock.witness(std::max(known.until, known.later.empty() ? 0 : known.later.back().time));
+}
+
+void Replica::forget_past_writers(Context& context) {
+  store.known.trim(context.config.kv.past_writers_max);
+  std::vector<std::string> keys = store.take_ancient();
+  if (keys.empty()) return;
+  const std::size_t count = keys.size();
+  keys.resize(std::min(count, kAncientKeysNamed));
+  if (count > keys.size()) keys.push_back(std::to_string(count - keys.size()) + " more");
+  context.out.notify(
+      {context.now,
+       Warning{"a member has brought keys that are older than all deletions that the cluster "
+               "remembers (kv.past_writers_max); they are kept, so delete them again if they had been deleted: " +
+               base::listed(keys)}});
 }
 
 void Replica::tell_view(Context& context, MemberId to, bool hurry, bool asks) const {

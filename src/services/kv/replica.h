@@ -33,6 +33,8 @@ class Replica {
   void witness(const component::Context& context, const std::vector<wire::KvRecord>& records);
   // Restores entries from the disk.
   void restore(const component::Context& context, const KvToKeep& kept);
+  // Keeps to KvConfig::past_writers_max, and warns of keys that have come from before the horizon.
+  void forget_past_writers(component::Context& context);
   // Sends a member the hash of our entries, and our time. `hurry`: the member should compare at once; `asks`: it
   // should only answer with its own.
   void tell_view(component::Context& context, MemberId to, bool hurry, bool asks = false) const;

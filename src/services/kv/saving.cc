@@ -72,8 +72,9 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
   saves_known_ = store.unsaved() == 0;
   if (saves_known_) {
     known_due_ = kNever;
+    what->horizon = store.known.horizon();
     known_.merge(store.known.take_changed());
-    for (const Known::Writer writer : known_) what->known.push_back(store.known.row(writer));
+    for (const Known::Id& writer : known_) what->known.push_back(store.known.row_to_save(writer));
   }
   add_entries(*what, store, keys_, writes);
   store.history.take_unsaved(*what, kGroupMax);
@@ -136,9 +137,10 @@ std::shared_ptr<const KvToKeep> Saving::rest(const Store& store, std::uint32_t l
         what->former.push_back({++number, store.update_of(entry.key, *held)});
     }
   }
-  std::set<Known::Writer> writers = store.known.changed();
+  what->horizon = store.known.horizon();
+  std::set<Known::Id> writers = store.known.changed();
   writers.insert(known_.begin(), known_.end());
-  for (const Known::Writer writer : writers) what->known.push_back(store.known.row(writer));
+  for (const Known::Id& writer : writers) what->known.push_back(store.known.row_to_save(writer));
   std::set<std::string> keys(keys_.begin(), keys_.end());
   keys.insert(store.unsaved_keys().begin(), store.unsaved_keys().end());
   add_entries(*what, store, {keys.begin(), keys.end()}, writes_);

@@ -67,7 +67,7 @@ class Saving {
   std::shared_ptr<const KvToKeep> group_;  // being saved; null: none
   std::vector<Write> writes_;              // in the group
   std::vector<std::string> keys_;          // keys of other nodes' entries in the group
-  std::set<Known::Writer> known_;          // writers whose known writes are in the group
+  std::set<Known::Id> known_;              // writers whose known writes are in the group
   bool saves_known_ = false;               // whether the group has known writes
   Time known_due_ = kNever;                // when to save the known writes at the latest
   Time pause_until_{};  // pause after the disk has refused a group; our own writes do not wait for it

@@ -25,6 +25,7 @@ void Kv::write_waiting(Context& context) {
 }
 
 void Kv::save(Context& context) {
+  replica_.forget_past_writers(context);
   if (!saving_.has_disk() || saving_.is_busy()) return;
   std::vector<Write> writes = writing_.take(context, kGroupMax);
   saving_.save(context, replica_.store, writing_.life(), std::move(writes));
@@ -83,6 +84,7 @@ void Kv::tell_application(Context& context) {
 void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   replica_.restore(context, *restored.what);
   writing_.restore(*restored.what);
+  replica_.forget_past_writers(context);
   hand_over_.on_write();
   ends_ = replica_.next_end(context);
   spreading_.wake(context);
@@ -145,7 +147,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     replica_.shared_settings.on_view(context, *view);
     if (writing_.on_clock()) write_waiting(context);
     spreading_.on_view(context, sender, *view);
-    hand_over_.on_view(*view);
+    hand_over_.on_view(context, *view);
     return false;
   }
   if (!component::vouches(context, origin)) {
@@ -167,10 +169,14 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (type == HearsayType::kv_ask) {
     auto ask = wire::decode_kv_ask(body);
     if (ask) keep_permitted(context, origin, ask->records);
+    // The asker may have found this node before this node has found anybody.
     const bool is_catching_up =
-        registry_ != nullptr && answer_in<IsCatchingUp>(registry_->read(IsCatchingUp{}, context.now.steady));
-    if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, is_catching_up, keys))
+        is_still_joining(context) || replica_.newcomer.is_behind() ||
+        (registry_ != nullptr && answer_in<IsCatchingUp>(registry_->read(IsCatchingUp{}, context.now.steady)));
+    const Standing standing{is_catching_up, hand_over_.is_ending(context.now.steady)};
+    if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, standing, keys))
       return false;
+    if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);
     writes_ += keys.size();
     if (!keys.empty()) on_changed(context, keys);
     return true;
@@ -295,6 +301,10 @@ void Kv::fill(NodeInfo& info) const {
   figures.progress = spreading_.repair().progress();
   figures.clock_ms = -replica_.clock.wrong_by_ms();
   figures.fault = saving_.fault();
+  figures.writers = static_cast<std::uint32_t>(store.known.with_values());
+  figures.past_writers = static_cast<std::uint32_t>(store.known.past());
+  info.limits.push_back({"kv_bytes", store.bytes(), store.bytes_max()});
+  info.limits.push_back({"kv_writers", figures.writers, kKvWritersMax});
   info.services.emplace_back(std::move(figures));
 }
 

@@ -173,7 +173,7 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
 
 // ---- repairs ----
 
-bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask, bool is_catching_up,
+bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask, Standing standing,
                        std::vector<std::string>& changed) {
   if (!origin.is_stream() || origin.answers_us() || !answers_.spend(context.now.steady)) {
     context.counters.add(Count::dropped_unexpected);
@@ -185,7 +185,8 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
   context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
   replica_->witness(context, ask.records);
   wire::KvAnswer answer = answer_to(replica_->store, ask, rest.outranked);
-  answer.is_catching_up = is_catching_up;
+  answer.is_catching_up = standing.is_catching_up;
+  answer.is_ending = standing.is_ending;
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, answer);

@@ -18,6 +18,12 @@ namespace hearsay::services::kv {
 
 inline constexpr unsigned kAnswersPerSecond = 256;
 
+// What an answer says about its sender.
+struct Standing {
+  bool is_catching_up = false;
+  bool is_ending = false;
+};
+
 class Spreading {
  public:
   explicit Spreading(Replica& replica) : replica_(&replica) {}
@@ -49,7 +55,7 @@ class Spreading {
 
   // Another member compares its entries with ours. True: it was answered.
   bool on_ask(component::Context& context, const component::Origin& origin, const wire::KvAsk& ask,
-              bool is_catching_up, std::vector<std::string>& changed);
+              Standing standing, std::vector<std::string>& changed);
   // Handles the answer to our last question, which had `bytes` bytes. True: the comparison has ended.
   bool on_answer(component::Context& context, const wire::KvAnswer& answer, std::size_t bytes,
                  std::vector<std::string>& changed);

@@ -114,6 +114,7 @@ bool Store::outranks(const wire::KvRecord& record, const Entry& entry) const {
 void Store::lift(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ -= bytes_of(key, entry);
+  known.release(entry.writer, !entry.deleted);
   if (entry.ends_ms != 0) ends_.erase({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
@@ -131,6 +132,7 @@ void Store::lift(Entries::iterator place) {
 void Store::settle(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ += bytes_of(key, entry);
+  known.hold(entry.writer, entry.time, !entry.deleted);
   if (entry.ends_ms != 0) ends_.insert({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
@@ -170,7 +172,6 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
   if (names_a_key_twice(write)) return Taken::malformed;
   const wire::KvRecord& first = write.front();
   const Known::Writer writer = known.writer(first.writer, first.life);
-  if (writer == Known::kNobody) return Taken::no_room;
   const bool is_known = from == From::others && known.has(writer, first.time);
   const auto is_same = [&](const wire::KvRecord& record, const Entry* held) {
     if (held == nullptr) return false;
@@ -235,6 +236,8 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     const bool is_same_value = was_visible ? !next.deleted && next.value == before_it->value : next.deleted;
     next.changed = !is_same_value ? number : before_it == nullptr ? 0 : before_it->changed;
     if (!next.deleted || was_visible) changed.emplace_back(record->key);
+    const bool is_ancient = first.time <= known.horizon() && from == From::others && !is_guarded(record->key);
+    if (is_ancient && !next.deleted && before_it == nullptr) ancient_.emplace_back(key_of_people(record->key));
     put(record->key, std::move(next), from);
   }
   if (before) {
@@ -268,7 +271,7 @@ void Store::remember(std::string_view key, const Entry& entry) {
 
 void Store::restore(const KeptKv& kept) {
   const Known::Writer writer = known.writer(kept.version.writer, kept.version.life);
-  if (writer == Known::kNobody || entries_.contains(kept.key)) return;
+  if (entries_.contains(kept.key)) return;
   // This node saved its deletion before it knew when the deletion may be forgotten.
   const std::uint64_t ends_ms =
       !kept.value && kept.ends_ms == 0 ? (kept.version.time >> 16) + tombstone_ms_ : kept.ends_ms;

@@ -47,7 +47,7 @@ class Store {
   using Entries = std::map<std::string, Entry, std::less<>>;
   using Place = Entries::const_iterator;
 
-  explicit Store(const KvConfig& config) : keep_(config.keep) { configure(config); }
+  explicit Store(const KvConfig& config) : known(config.keep), keep_(config.keep) { configure(config); }
   void configure(const KvConfig& config);
 
   enum class Taken {
@@ -56,7 +56,7 @@ class Store {
     dead,       // known, but replaced or deleted since
     older,      // the present entry is later
     blocked,    // the same, but others refuse the present entry, because its time is too far ahead
-    no_room,    // it exceeds KvConfig::bytes_max, or there are too many writers
+    no_room,    // it exceeds KvConfig::bytes_max
     refused,    // the writer lacks a valid signature
     malformed,  // no member sends this: a key twice, or more than fits into a write
   };
@@ -141,6 +141,10 @@ class Store {
   // Whether this write is here, or was.
   bool knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const;
 
+  // Keys that have come since the last call, and are from before the horizon (known.h). Nobody can tell whether
+  // they had not arrived before, or were deleted. They are kept.
+  std::vector<std::string> take_ancient() { return std::exchange(ancient_, {}); }
+
   // Keys whose entries were changed or removed since they were last saved: `most` of them, and the other keys of
   // their writes. On the disk, too, a part of a write would make the rest count as deleted.
   std::vector<std::string> take_unsaved(std::size_t most);
@@ -176,6 +180,7 @@ class Store {
   // For writes with several entries.
   std::map<std::pair<std::uint64_t, Known::Writer>, std::vector<const std::string*>> together_;
   std::vector<std::string> unsaved_;
+  std::vector<std::string> ancient_;
   bool keep_ = false;
   std::uint64_t bytes_ = 0;
   std::uint64_t bytes_max_ = 0;

@@ -54,6 +54,8 @@ bool Writing::withdraw(CommandId id) {
 }
 
 std::vector<Write> Writing::take(Context& context, std::size_t entries) {
+  // A further write of this life would follow one that nobody knows, and leave a gap for ever.
+  if (!waiting_.empty() && is_life_forgotten()) life_ = 0;
   std::vector<Write> taken;
   std::set<std::string, std::less<>> keys;
   std::size_t count = 0;
@@ -65,7 +67,7 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
     auto fault = fault_of_time(context, replica_->clock);
-    if (!fault) fault = fault_of_writers();
+    if (!fault) fault = fault_of_writers(next.changes);
     if (!fault) fault = fault_now(replica_->store, replica_->self, next.changes);
     for (const KvChange& change : next.changes) {
       if (!fault) fault = replica_->shared_settings.fault_of(replica_->store, change, context.now.steady);
@@ -81,21 +83,31 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
   return taken;
 }
 
-std::optional<Error> Writing::fault_of_writers() const {
+std::optional<Error> Writing::fault_of_writers(const std::vector<KvChange>& changes) const {
   const Known& known = replica_->store.known;
-  if (known.size() < kWritersMax || known.find(replica_->self, life_) != Known::kNobody) return std::nullopt;
+  if (known.with_values() < kKvWritersMax ||
+      std::ranges::none_of(changes, [](const auto& change) { return change.value.has_value(); }))
+    return std::nullopt;
+  const Known::Writer self = known.find(replica_->self, life_);
+  if (!is_from_disk_ && self != Known::kNobody && known.has_values(self)) return std::nullopt;
   return Error{
       Errc::wrong_state,
-      std::to_string(known.size()) + " runs of members have written keys, and no member accepts another one",
-      "write through a member that has written before, and still has its data directory"};
+      "the keys were written by " + std::to_string(known.with_values()) + " runs of members, which is the limit",
+      "delete keys of members that are gone, and give such keys a time to live"};
+}
+
+bool Writing::is_life_forgotten() const {
+  const Known& known = replica_->store.known;
+  const Known::Writer self = known.find(replica_->self, life_);
+  return last_ != 0 && (self == Known::kNobody || known.row(self).until < last_);
 }
 
 Write Writing::prepare(const Context& context, Waiting waiting) {
   Store& store = replica_->store;
   // The disk may be a backup. A write that continued its life would make the writes since the backup known, and so
   // deleted.
-  if (life_ == 0 || (is_from_disk_ && store.known.is_exact())) begin_life(context);
-  const Known::Writer self = store.known.writer(replica_->self, life_, true);
+  if (life_ == 0 || is_from_disk_) begin_life(context);
+  const Known::Writer self = store.known.find(replica_->self, life_);
   if (self != Known::kNobody) last_ = std::max(last_, store.known.row(self).until);
   Write write{waiting.id, last_, {}};
   const KvVersion version{last_ = replica_->clock.tick(context.now), replica_->self, life_};
@@ -177,7 +189,7 @@ void Writing::on_known(const std::vector<KnownKv>& known) {
 void Writing::take_back(const Context& context) {
   begin_life(context);
   Store& store = replica_->store;
-  const Known::Writer self = store.known.writer(replica_->self, life_, true);
+  const Known::Writer self = store.known.writer(replica_->self, life_);
   has_taken_back_ = true;
   replica_->clock.set_back(store.take_back(replica_->clock.latest(context.now), replica_->now_ms(context), self));
 }

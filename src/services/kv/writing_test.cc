@@ -56,15 +56,28 @@ class KvDisk : public tests::ComponentFixture {
   std::unique_ptr<Kv> kv_;
 };
 
-TEST_F(KvDisk, a_new_writer_is_refused_if_no_member_has_room_for_it) {
+TEST_F(KvDisk, a_new_writer_is_refused_while_too_many_have_values) {
   const auto kept = std::make_shared<KvToKeep>();
-  for (std::size_t i = 0; i < kWritersMax; ++i) kept->known.push_back({"past" + std::to_string(i), 1, 1, {}});
+  for (std::uint32_t life = 1; life <= kKvWritersMax; ++life)
+    kept->entries.push_back({"pods/" + std::to_string(life), "up", {kTakenBack + life, "pod", life}});
   tell(RestoreKv{kept});
   out->clear();
   put("a");
   const auto* end = std::get<Notice>(out->items().front()).as<CommandDone>();
   ASSERT_TRUE(end != nullptr && end->error);
-  EXPECT_TRUE(end->error->cause.starts_with("65536 runs of members have written")) << end->error->cause;
+  EXPECT_TRUE(end->error->cause.starts_with("the keys were written by 65536 runs")) << end->error->cause;
+}
+
+TEST_F(KvDisk, the_oldest_past_writers_are_deleted_from_it) {
+  config.kv.past_writers_max = 8;
+  const auto kept = std::make_shared<KvToKeep>();
+  for (std::uint32_t life = 1; life <= 100; ++life) kept->known.push_back({"pod", life, life, {}});
+  tell(RestoreKv{kept});
+  put("a");
+  const auto saved = group();
+  for (const KnownKv& row : saved->known)
+    EXPECT_EQ(row.is_empty(), row.writer == "pod" && row.life <= 93) << row.life;
+  EXPECT_EQ(saved->known.size(), 101u);
 }
 
 TEST_F(KvDisk, a_write_that_it_refused_leaves_no_gap) {

@@ -552,6 +552,8 @@ export interface KvFigures {
   clock_ms: string;
   fault: string;
   behind: boolean;
+  writers: number;
+  past_writers: number;
 }
 export interface KvHistories {
   since: string;
@@ -618,6 +620,8 @@ export interface KvStatus {
   clock_ms?: string;
   fault?: string;
   behind?: boolean;
+  writers?: number;
+  past_writers?: number;
   key?: string;
   version?: string;
   written?: string;
