@@ -24,8 +24,11 @@ namespace hearsay {
 inline constexpr std::size_t kLeaderNameBytesMax = 64;
 inline constexpr std::size_t kLeaderAddressBytesMax = 255;
 inline constexpr std::uint64_t kEpochMax = INT64_MAX;
-// Limit for names with a leader. A name is remembered as long as a member lives that knows it.
+// Limit for names that have a leader now.
 inline constexpr std::size_t kLeadersMax = 256;
+// Names without a leader are remembered, with their epochs, until there are more names than this. Then the one is
+// forgotten that has been without a leader for the longest time.
+inline constexpr std::size_t kLeaderNamesKept = 384;
 
 // The latest leader of a name that this member knows, present or former.
 struct Leader {
@@ -98,6 +101,7 @@ struct LeaderFigures {
   std::uint32_t names = 0;       // with a present or former leader
   std::uint32_t leaderless = 0;  // without a present one
   std::uint64_t conflicts = 0;   // epochs that two programs have claimed
+  std::uint32_t lost = 0;        // those whose leader has lapsed or gone within the last hour, and has no successor
 };
 
 // What is wrong with them; none: they are valid.

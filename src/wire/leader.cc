@@ -50,6 +50,7 @@ void encode(ByteWriter& out, const LeaderNews& message) {
     write_name(out, lead.member);
     out.raw(lead.proof);
   }
+  for (const std::uint64_t ended : message.ended_ms) out.u64(ended);
 }
 
 Decoded<LeaderView> decode_leader_view(ByteView body) {
@@ -66,6 +67,8 @@ Decoded<LeaderNews> decode_leader_news(ByteView body) {
   const std::size_t count = in.count(in.u16(), kLeadBytesMin);
   in.require(count <= LeaderNews::kLeadsMax, Fault::malformed);
   for (std::size_t i = 0; i < count && in.good(); ++i) message.leads.push_back(read_lead(in));
+  if (in.good() && in.left() >= count * sizeof(std::uint64_t)) message.ended_ms.resize(count);
+  for (std::uint64_t& ended : message.ended_ms) ended = in.u64();
   return in.result(std::move(message));
 }
 

@@ -37,11 +37,13 @@ struct LeaderView {
 
 // 42: a rumor about one leader; or, on a stream, all that the sender knows, answered with the same. count u16,
 // then for each: name (all texts have their length u8 first), epoch u64, version u32, flags u8 (1: resigned, 2:
-// lapsed, 4: with a proof), address, member, proof.
+// lapsed, 4: with a proof), address, member, proof. On a stream, the time since which each has been without a
+// leader may follow: ms since 1970 u64, or 0.
 struct LeaderNews {
   // Twice what a node accepts from its application, because two nodes may reach the limit at the same time.
   static constexpr std::size_t kLeadsMax = 2 * kLeadersMax;
   std::vector<Lead> leads;
+  std::vector<std::uint64_t> ended_ms{};  // none, or one for each
 };
 
 // Writes the whole user message, including memberlist's type byte.

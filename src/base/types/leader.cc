@@ -49,6 +49,7 @@ std::string LeaderChanged::line() const {
 void LeaderFigures::fields(Fields& to) const {
   to.number("names", names, "names that have or had a leader");
   to.number("leaderless", leaderless, "names that had a leader and have none now");
+  to.number("lost", lost, "names whose leader has lapsed or gone within the last hour, and has no successor");
   to.number("conflicts_total", conflicts, "epochs that two leaders have claimed");
 }
 

@@ -12,6 +12,14 @@ using wire::Lead;
 
 namespace {
 
+constexpr std::uint64_t kLostShownMs = 3'600'000;
+
+// Never 0, which stands for none.
+std::uint64_t wall_ms_of(const component::Context& context) {
+  return static_cast<std::uint64_t>(
+      std::max<std::int64_t>(context.now.wall.time_since_epoch() / std::chrono::milliseconds(1), 1));
+}
+
 template <class Known>
 Lead lead_of(std::string_view name, const Known& known) {
   return {known.epoch, known.resigned, known.version, known.state, known.address, known.member, name, known.proof};
@@ -56,9 +64,11 @@ std::optional<Error> Leaders::fault_of(const Context& context, const TakeLead& l
   }
   const auto line = known_.find(lead.name);
   if (line == known_.end()) {
-    if (known_.size() < kLeadersMax) return std::nullopt;
-    return Error{Errc::wrong_state, std::to_string(known_.size()) + " names are led already",
-                 "lead fewer; a name is remembered until all members have been restarted"};
+    const auto led =
+        static_cast<std::size_t>(std::ranges::count_if(known_, [](const Line& one) { return one.second.leads(); }));
+    if (led < kLeadersMax) return std::nullopt;
+    return Error{Errc::wrong_state, std::to_string(led) + " names are led already",
+                 "end a leadership that is no longer needed; `hearsay leader` shows all"};
   }
   const Known& known = line->second;
   const std::string epoch = "epoch " + std::to_string(lead.epoch) + " of " + lead.name;
@@ -171,11 +181,28 @@ void Leaders::lapse(Context& context) {
 
 // ---- entries of all nodes ----
 
-void Leaders::take(Context& context, const Lead& news, bool rumor) {
+bool Leaders::make_room(std::uint64_t ended_ms) {
+  if (known_.size() < kLeaderNamesKept) return true;
+  auto oldest = known_.end();
+  for (auto line = known_.begin(); line != known_.end(); ++line) {
+    if (line->second.ended_ms == 0 || own_.contains(line->first)) continue;
+    if (oldest == known_.end() || line->second.ended_ms < oldest->second.ended_ms) oldest = line;
+  }
+  if (oldest == known_.end()) return ended_ms == 0 && known_.size() < wire::LeaderNews::kLeadsMax;
+  if (ended_ms != 0 && ended_ms <= oldest->second.ended_ms) return false;
+  hash_ -= hash_of(message_of(lead_of(oldest->first, oldest->second)));
+  known_.erase(oldest);
+  return true;
+}
+
+void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t ended_ms) {
   auto line = known_.find(news.name);
   const bool is_new = line == known_.end();
   if (is_new) {
-    if (known_.size() >= wire::LeaderNews::kLeadsMax) return context.counters.add(Count::dropped_leaders);
+    if (!make_room(ended_ms)) {
+      if (ended_ms == 0) context.counters.add(Count::dropped_leaders);
+      return;
+    }
     line = known_.emplace(std::string(news.name), Known{}).first;
   }
   Known& known = line->second;
@@ -185,6 +212,8 @@ void Leaders::take(Context& context, const Lead& news, bool rumor) {
   std::string rival = same_epoch ? known.rival : "";
   if (same_epoch && before.version == news.version && before.address != news.address)
     rival = newer ? before.address : news.address;
+  if (newer) known.ended_ms = ended_ms;
+  if (before == news && known.ended_ms != 0) known.ended_ms = std::max(known.ended_ms, ended_ms);
   if (!newer && rival == known.rival) return;
   if (!rival.empty() && rival != known.rival) ++conflicts_;
   if (newer) {
@@ -243,6 +272,8 @@ void Leaders::on_identities_changed(Context& context) {
 }
 
 void Leaders::tell_application(Context& context, Line& line) {
+  Known& known = line.second;
+  known.ended_ms = known.leads() ? 0 : known.ended_ms != 0 ? known.ended_ms : wall_ms_of(context);
   Leader now = leader_of(line, context.now.steady);
   Leader& told = line.second.told;
   told.member = now.member;  // a change of the reporting member is not reported
@@ -267,8 +298,9 @@ bool Leaders::on_message(Context& context, const Origin& origin, HearsayType typ
   if (readable(context, news) == nullptr) return false;
   const bool answers = origin.answers_us();
   if (answers && !end_exchange(origin.stream, Copy::complete)) return false;
-  for (const Lead& lead : news->leads) {
-    if (is_permitted(context, lead)) take(context, lead, !origin.is_stream());
+  for (std::size_t i = 0; i < news->leads.size(); ++i) {
+    const std::uint64_t ended_ms = origin.is_stream() && !news->ended_ms.empty() ? news->ended_ms[i] : 0;
+    if (is_permitted(context, news->leads[i])) take(context, news->leads[i], !origin.is_stream(), ended_ms);
   }
   if (origin.is_stream() && !answers) {
     context.out.answer(origin.stream, wire::OnStream{lines()});
@@ -319,6 +351,7 @@ Time Leaders::next_deadline() const {
 }
 
 void Leaders::compare(Context& context) {
+  compared_ms_ = wall_ms_of(context);
   const Duration pause = eager_ > 0 ? kEagerCompare : kLeadersCompare;
   eager_ -= eager_ > 0 ? 1 : 0;
   tick_ = context.after(pause / 2 + rng_.within(pause));
@@ -362,7 +395,10 @@ void Leaders::on_stream_end(Context& /*context*/, StreamId stream, const std::st
 
 Bytes Leaders::lines() const {
   wire::LeaderNews news;
-  for (const auto& [name, known] : known_) news.leads.push_back(lead_of(name, known));
+  for (const auto& [name, known] : known_) {
+    news.leads.push_back(lead_of(name, known));
+    news.ended_ms.push_back(known.ended_ms);
+  }
   Bytes message;
   base::ByteWriter writer(message);
   wire::encode(writer, news);
@@ -398,8 +434,13 @@ std::vector<Leader> Leaders::read(const ReadLeaders& /*all*/, Time now) const {
 void Leaders::fill(NodeInfo& info) const {
   if (known_.empty()) return;
   const auto leaderless = std::ranges::count_if(known_, [](const Line& line) { return !line.second.leads(); });
-  info.services.emplace_back(
-      LeaderFigures{static_cast<std::uint32_t>(known_.size()), static_cast<std::uint32_t>(leaderless), conflicts_});
+  info.limits.push_back({"leaders", known_.size() - static_cast<std::size_t>(leaderless), kLeadersMax});
+  const auto lost = std::ranges::count_if(known_, [&](const Line& line) {
+    return !line.second.leads() && !line.second.resigned && line.second.ended_ms + kLostShownMs > compared_ms_;
+  });
+  info.services.emplace_back(LeaderFigures{static_cast<std::uint32_t>(known_.size()),
+                                           static_cast<std::uint32_t>(leaderless), conflicts_,
+                                           static_cast<std::uint32_t>(lost)});
 }
 
 void Leaders::hash(component::HashArchive& archive) {

@@ -9,6 +9,9 @@
 // its entries to a random peer, and new or returned members get it at once. If the hashes differ, both nodes
 // exchange all entries on a stream. Until a name has had a leader, nothing is sent.
 //
+// Beyond kLeaderNamesKept names, those are forgotten that have been without a leader for the longest time. Nodes
+// exchange these times and keep the later one, so that all forget the same names.
+//
 // Within an epoch, the reporting member may change. If it fails, or its time is over, another member with the same
 // report (`own_`) takes its place. After a restart, a member may receive an entry that its previous run sent, and
 // that it no longer supports. Then it revokes the entry.
@@ -68,12 +71,13 @@ class Leaders final : public Service {
     bool present = false;  // whether that member is present
     std::string rival;
     std::string proof;
-    Leader told{};  // last reported to the application
+    std::uint64_t ended_ms = 0;  // since when it has no leader, by the wall clock; 0: it has one
+    Leader told{};               // last reported to the application
 
     bool leads() const { return !resigned && state == wire::Lead::State::leads && present; }
     template <class Archive>
     void fields(Archive& archive) {
-      archive(epoch, resigned, version, state, address, member, present, rival);
+      archive(epoch, resigned, version, state, address, member, present, rival, ended_ms);
     }
   };
   using Line = std::map<std::string, Known, std::less<>>::value_type;
@@ -90,8 +94,10 @@ class Leaders final : public Service {
 
   // Why this declaration is refused; none: it is accepted.
   std::optional<Error> fault_of(const Context& context, const TakeLead& lead) const;
-  // Handles an entry from any node. `rumor`: others may not have received it.
-  void take(Context& context, const wire::Lead& news, bool rumor);
+  // Handles an entry from any node. `rumor`: others may not have received it. `ended_ms`: as the sender says.
+  void take(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms = 0);
+  // Makes room for a new name. False: it has ended before all others, or all others have leaders.
+  bool make_room(std::uint64_t ended_ms);
   // False: the cluster has identities, and the entry is not signed by a member that may lead this name.
   bool is_permitted(Context& context, wire::Lead news) const;
   // Sends the next entry of this epoch in our own name.
@@ -118,8 +124,9 @@ class Leaders final : public Service {
   std::map<std::string, Own, std::less<>> own_;
   std::uint64_t hash_ = 0;  // of all known entries, independent of their order of arrival
   std::uint64_t conflicts_ = 0;
-  Time tick_ = kNever;  // when to compare with a peer
-  unsigned eager_ = 0;  // how many of the next comparisons come sooner
+  std::uint64_t compared_ms_ = 0;  // the wall clock at the last comparison
+  Time tick_ = kNever;             // when to compare with a peer
+  unsigned eager_ = 0;             // how many of the next comparisons come sooner
   Greetings greetings_;
   std::vector<std::pair<StreamId, Address>> exchanges_;  // with the peer's address
   LastCopy last_copy_;

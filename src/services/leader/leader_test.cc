@@ -206,6 +206,21 @@ TEST_F(LeadersTest, so_many_names_are_led_and_no_more) {
   EXPECT_TRUE(error().starts_with("wrong_state: 512 names are led already"));
 }
 
+TEST_F(LeadersTest, names_that_have_ended_first_make_room_for_new_ones) {
+  for (std::size_t i = 0; i < 1000; ++i) {
+    ask(TakeLead{"job" + std::to_string(i), 1, "a:1", seconds(1)});
+    ASSERT_EQ(error(), "") << i;
+    pass(seconds(2));
+  }
+  EXPECT_EQ(leaders.read(ReadLeaders{}, steady).size(), kLeaderNamesKept);
+  EXPECT_FALSE(leaders.read(ReadLeader{"job615"}, steady));
+  EXPECT_TRUE(leaders.read(ReadLeader{"job616"}, steady));
+  pass(std::chrono::hours(1));
+  NodeInfo info;
+  leaders.fill(info);
+  EXPECT_EQ(info.of<LeaderFigures>().lost, 0u);
+}
+
 TEST_F(LeadersTest, a_member_that_knows_others_exchanges_all_and_a_silent_one_holds_up_no_other) {
   add(3);
   hear(lead(9, "a:1", "n2"));
