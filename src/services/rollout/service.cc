@@ -179,6 +179,7 @@ void Rollouts::fill(NodeInfo& info) const {
     return static_cast<std::uint32_t>(std::ranges::count_if(
         trackers_, [&](const auto& one) { return one.second.verdict().rollout.state == state; }));
   };
+  info.limits.push_back({"rollouts", trackers_.size(), kRolloutsMax});
   info.services.emplace_back(RolloutFigures{count(Rollout::State::running), count(Rollout::State::blocked),
                                             count(Rollout::State::halted)});
 }

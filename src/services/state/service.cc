@@ -55,6 +55,8 @@ void StateService::fill(NodeInfo& info) const {
   info.services.emplace_back(StateFigures{store.own().epoch().generation, store.own().version(),
                                           others_and_us - (store.own().empty() ? 1 : 0), store.bytes(),
                                           sync_.watches()});
+  info.limits.push_back({"state_bytes", store.bytes(), store.limits().total_bytes_max});
+  info.limits.push_back({"own_state_bytes", store.own().bytes(), store.limits().own_bytes_max});
   if (sync_.catch_up()) info.catch_ups.push_back(*sync_.catch_up());
 }
 

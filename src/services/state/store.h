@@ -45,6 +45,7 @@ class Store {
 
   Store(std::string_view self, Epoch epoch, const Limits& limits);
 
+  const Limits& limits() const { return limits_; }
   void set_limits(const Limits& limits) { limits_ = limits; }
 
   // ---- our own values ----

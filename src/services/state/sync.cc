@@ -367,6 +367,7 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
       return false;
     case state::Store::Taken::too_large:
       context.counters.add(Count::dropped_state_limit);
+      make_room(context);
       return false;
   }
   context.counters.add(Count::state_news);
@@ -587,6 +588,21 @@ void StateSync::on_outcome(Context& context, const component::Outcome& outcome) 
   if (store_.hash() == before && !may_know_nothing) return;
   pauses_.start_again();
   wake(context);
+}
+
+void StateSync::make_room(Context& context) {
+  if (store_.bytes() + state::kOwnerBytesMax <= store_.limits().total_bytes_max) return;
+  std::vector<NodeState> down;
+  for (const auto& [id, owner] : store_.owners()) {
+    if (!owner.counted) down.push_back(store_.read(owner, context.now.steady));
+  }
+  for (const NodeState& state : down) {
+    std::vector<std::string> keys;
+    for (const StateItem& item : state.items) keys.push_back(item.key);
+    store_.forget(state.member);
+    note(context, state.member, keys);
+  }
+  if (!down.empty()) wake(context);
 }
 
 void StateSync::note(Context& context, std::string_view owner, const std::vector<std::string>& keys) {

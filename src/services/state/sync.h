@@ -116,6 +116,9 @@ class StateSync {
                 std::uint64_t bytes);
   // Whether this node has these values now, or later ones.
   bool holds(const component::Context& context, const wire::StateDelta& delta) const;
+  // If the store is full, drops the values of members that are down. The next comparison brings the refused ones
+  // again.
+  void make_room(component::Context& context);
   void end_copy(Copy result);
   void end_catch_up(component::Context& context, CatchUp::Stage stage);
   // The digests of all owners, beginning with this one.

@@ -212,7 +212,7 @@ void StateWatch::ask(Context& context, const Store& store) {
   cost_.question_bytes += encoded_.size();
   // Enough time for the values, the question and the answers.
   if (pause_ == Duration::zero())
-    pause_ = context.config.state.sync_interval * broadcast::transmit_limit(1, context.members.size());
+    pause_ = context.config.state.sync_interval * broadcast::transmit_limit(1, context.members.up());
   ask_ = context.after(pause_);
   pause_ = std::min(2 * pause_, kAskPauseMax);
 }
@@ -270,7 +270,7 @@ void StateWatch::maybe_answer(Context& context, const state::OwnerState& state, 
   if (state.epoch() != asked.epoch || state.version() < asked.version || state.version() <= asked.told ||
       asked.answer != kNever || context.now.steady >= asked.until)
     return;
-  const Duration spread = std::clamp(kAnswerTimeEach * context.members.size(), kAnswerTimeMin, kAnswerTimeMax);
+  const Duration spread = std::clamp(kAnswerTimeEach * context.members.up(), kAnswerTimeMin, kAnswerTimeMax);
   asked.answer = context.after(rng_.within(spread));
 }
 
