@@ -1,24 +1,34 @@
 // Passes on the writes of a member that is about to end.
 //
 //   host->ask(WriteKv{{"jobs/7", "done"}}, 5s).value();
-//   host->ask(HandOverWrites{}, 5s).value();  // now the host may be destroyed
+//   host->ask(HandOverWrites{}, 5s).value();  // throws if no other member has it
 //
-// Host::leave does this by itself. For events, see HandOverEvents.
+// Host::leave and the host's destructor do this by themselves; the destructor only logs a failure. They pass on
+// events, too (HandOverEvents), and log if that fails.
 #pragma once
 
 #include <chrono>
+#include <string>
+#include <vector>
 
 #include "hearsay/time.h"
 
 namespace hearsay {
 
 // Ends when another member has every write of the shared configuration (kv.h) that this member has made, also in
-// earlier runs. Write no more after it. It ends at once if that is known already, or if the cluster has no other
-// member that could store keys. Errors: unreachable (no member has confirmed the writes; the cause names some
-// keys).
+// earlier runs, or has taken over from members that ended. Write no more after it. It ends at once if there are
+// none, or if the cluster has no other member that could store keys. Errors: unreachable (no member has confirmed
+// the writes; the cause names some keys).
 struct HandOverWrites {
   struct Answer {};
   Duration timeout = std::chrono::seconds(3);
+};
+
+// The IDs of the last changes of identities that were made on this member since its start. WatchIdentityChange
+// (identity.h) tells whether another member has them.
+struct ListOwnIdentityChanges {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::vector<std::string>;
 };
 
 }  // namespace hearsay

@@ -121,6 +121,8 @@ class Host final : public Membership {
   // CrashConfig::pause_max. To be seen as left, call leave() first. No callback runs afterwards, not even for
   // commands that have not ended; their functions are destroyed. Waits for a callback that runs on another thread,
   // so do not hold a lock that it may need.
+  //
+  // Unless a callback calls it, it first hands over as leave() does, and logs what no other member has confirmed.
   ~Host();
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
@@ -134,9 +136,10 @@ class Host final : public Membership {
   void join(std::vector<std::string> peers, Done done);
   // join(peers, {}): does not report the end.
   void join(std::vector<std::string> peers, std::initializer_list<std::monostate> nobody);
-  // Leaves the cluster, and waits until the others were told often enough, which takes a second or two. Then the
-  // host may be destroyed, or join again. Errors: unreachable: it has left, but no other member was heard from
-  // during the leave; the others as with join.
+  // Hands over what only this member has, for up to 3 s: writes, files, events, and changes of identities
+  // (hand_over.h). Leaves the cluster, and waits until the others were told often enough, which takes a second or
+  // two. Then the host may be destroyed, or join again. Errors: unreachable: it has left, but no other member was
+  // heard from during the leave, or none has confirmed what only this member had; the others as with join.
   Result<void> leave(Duration patience = std::chrono::seconds(30));
   void leave(Done done) override;
   // set_tags replaces all tags. change_tags changes some, and keeps the others.

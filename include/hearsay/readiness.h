@@ -3,7 +3,7 @@
 //
 //   auto host = Host::start(options).value();
 //   host->ask(AwaitReady{}, 60s).value();
-//   auto limit = host->read(ReadKv{"app/limit"});  // none: the key really does not exist
+//   auto limit = host->read(ReadKv{"app/limit"});  // none: the member that was copied has no such key
 #pragma once
 
 namespace hearsay {
@@ -12,9 +12,8 @@ namespace hearsay {
 // member that is ready itself. Ends when that is done. If all members have just started, it fetches from several of
 // them.
 //
-// It also ends if there is nobody to fetch from: at once without seeds, after 5 s if no seed answers or all members
-// run Serf, and after 10 s if every transfer fails. A transfer that makes progress may take longer. Later calls end
-// at once.
+// It also ends if there is nobody to fetch from: at once without seeds, and after 5 s if no seed answers or every
+// transfer fails. A transfer that makes progress may take longer. Later calls end at once.
 struct AwaitReady {
   struct Answer {};
 };

@@ -59,7 +59,7 @@ groups:
           summary: "{{ $labels.instance }} hears members with other keys"
           description: "`hearsay keys list` shows who has which key."
       - alert: HearsayLeaderless
-        expr: max by (job) (hearsay_leaders_leaderless) > 0
+        expr: max by (job) (hearsay_leaders_lost > 0 or hearsay_configured_elections_leaderless > 0)
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot save the shared configuration"
           description: "Look whether the disk of its data directory is full."
+      - alert: HearsayLimitNear
+        expr: max by (job, name) (hearsay_limit_used / hearsay_limit_max) >= 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The limit {{ $labels.name }} is near"
+          description: "docs/autoscaling.md says what makes room."
       - alert: HearsayLimitReached
         expr: >
           rate(hearsay_dropped_members_limit_total[5m]) + rate(hearsay_dropped_rumor_limit_total[5m])

@@ -17,6 +17,7 @@
 #include "agent/checks/local_services.h"
 #include "agent/config/secrets.h"
 #include "agent/handlers/handlers.h"
+#include "agent/log/limit_warnings.h"
 #include "agent/log/notices.h"
 #include "agent/member/local_files.h"
 #include "agent/part.h"
@@ -36,6 +37,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
         on_end(std::move(the_end)),
         load_timer(loop),
         log_timer(loop),
+        limit_timer(loop),
         reader(loop) {}
 
   // Reads the configuration in another thread, because its disk may hang.
@@ -89,6 +91,9 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   void configure_handlers(const std::vector<Leader>& leaders);
   void on_handler_notice(ServiceReport report);
   void watch_load();
+  // Adds those of the parts.
+  void add_figures(NodeInfo& info) const;
+  void watch_limits();
   void on_settings_changed();
   // Tells the servers who may do what now.
   void on_access_changed();
@@ -109,6 +114,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::function<void(int)> on_end;
   boost::asio::steady_timer load_timer;
   boost::asio::steady_timer log_timer;
+  boost::asio::steady_timer limit_timer;
+  LimitWarnings limit_warnings;
   NoticeLog notice_log{[this](LogLevel level, std::string_view line) { log.write(level, line); }};
 
   Secrets secrets;                       // also of earlier configurations, whose handlers may still run

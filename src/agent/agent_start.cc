@@ -14,6 +14,7 @@
 #include "agent/dns/dns_api.h"
 #include "agent/handlers/news_file.h"
 #include "agent/leader/elector.h"
+#include "agent/leader/figures.h"
 #include "agent/leader/voted_elections.h"
 #include "agent/member/mdns.h"
 #include "agent/overview/overview.h"
@@ -29,6 +30,7 @@
 namespace hearsay::agent {
 
 constexpr std::chrono::milliseconds kStopGrace{2000};
+constexpr std::chrono::seconds kLimitCheckInterval{10};
 
 Result<void> Agent::Impl::start() {
   // A part may use those before it, and gets notices after them.
@@ -98,7 +100,7 @@ Result<void> Agent::Impl::start_host() {
     return Failure(std::move(error));
   }
   host = std::move(*started);
-  cluster = std::make_unique<HostCluster>(*host, [this](const std::string& line) { log.warning(line); });
+  cluster = std::make_unique<HostCluster>(*host);
   cluster->ask(AwaitReady{}, weakly([](Impl& agent, const auto& /*end*/) { agent.has_first_copy = true; }));
   live.set_cluster(cluster.get());
   live.set_on_changed([this] { on_settings_changed(); });
@@ -132,8 +134,29 @@ Result<Part> Agent::Impl::start_own_keys() {
 }
 
 Result<Part> Agent::Impl::start_log() {
-  return Part{.reconfigure = [this] { log.set_level(config.log_level); },
+  return Part{.run = [this] { watch_limits(); },
+              .reconfigure = [this] { log.set_level(config.log_level); },
               .figures = [this] { return log.figures(); }};
+}
+
+void Agent::Impl::add_figures(NodeInfo& info) const {
+  for (const Part& part : parts) {
+    if (part.figures) info.services.push_back(part.figures());
+    if (part.limit) info.limits.push_back(part.limit());
+  }
+}
+
+void Agent::Impl::watch_limits() {
+  limit_timer.expires_after(kLimitCheckInterval);
+  limit_timer.async_wait(weakly([](Impl& agent, const boost::system::error_code& cancelled) {
+    if (cancelled || agent.ending) return;
+    agent.cluster->info(agent.weakly([](Impl& alive, NodeInfo info, const SocketCounters&, Now) {
+      if (alive.ending) return;
+      alive.add_figures(info);
+      for (const std::string& line : alive.limit_warnings.look_at(info.limits)) alive.log.warning(line);
+    }));
+    agent.watch_limits();
+  }));
 }
 
 Result<Part> Agent::Impl::start_files() {
@@ -141,6 +164,10 @@ Result<Part> Agent::Impl::start_files() {
   files = made.get();
   Part part{.object = made, .reconfigure = [this] { files->configure(config); }};
   if (files->engine() != nullptr) part.figures = [this] { return files->engine()->figures(); };
+  part.limit = [this] {
+    const ListKv names{.prefix = std::string(kFileKeyPrefix), .values = false};
+    return LimitUse{"files", cluster->read(names).size(), kFileNamesMax};
+  };
   return part;
 }
 
@@ -178,16 +205,13 @@ Result<Part> Agent::Impl::start_tokens() {
   part.figures = [this] {
     return AccessFigures{tokens->entries().size(), refusals.count(), tokens->fault().has_value()};
   };
+  part.limit = [this] { return LimitUse{"tokens", tokens->entries().size(), kTokensMax}; };
   return part;
 }
 
 Result<Part> Agent::Impl::start_api() {
   about.emplace(AgentSelf{*cluster, live, weakly(&Impl::on_left), weakly(&Impl::reload)});
-  about->add_figures = [this](std::vector<ServiceReport>& all) {
-    for (const Part& part : parts) {
-      if (part.figures) all.push_back(part.figures());
-    }
-  };
+  about->add_figures = [this](NodeInfo& info) { add_figures(info); };
   about->started = wall_now();
   about->facts = {.version = std::string(version()),
                   .gossip_addr = to_string(host->bound()),
@@ -352,6 +376,7 @@ Result<Part> Agent::Impl::start_etcd_elections() {
   made->configure(config.elections);
   return Part{.object = made,
               .reconfigure = [this, made] { made->configure(config.elections); },
+              .figures = [this] { return figures_of(config.elections, *cluster); },
               .step_down = [made](const Part::Done& done) { made->stop(done); }};
 }
 

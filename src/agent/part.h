@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/access/access.h"
+#include "hearsay/node.h"
 #include "hearsay/notice.h"
 
 namespace hearsay::agent {
@@ -28,6 +29,8 @@ struct Part {
   std::function<void(const Notice&)> on_notice{};
   // For /v1/info and /metrics.
   std::function<ServiceReport()> figures{};
+  // Its table that can become full.
+  std::function<LimitUse()> limit{};
   // Gives up what it leads, because the agent leaves or stops.
   std::function<void(Done)> step_down{};
   std::function<void(Done)> stop{};

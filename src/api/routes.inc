@@ -110,7 +110,7 @@ ROUTE(SendQuery, "POST", "/v1/queries", write, query, QueryRequest, QueryResult,
 ROUTE(ListStates, "GET", "/v1/state", read, state, StateQuery, StateList,
       "List what all members publish.", .needs_copy = true)
 ROUTE(GetState, "GET", "/v1/state/{name}", read, state, MemberName, State,
-      "Show what one member publishes.", .lenient = true)
+      "Show what one member publishes.", .lenient = true, .needs_copy = true)
 ROUTE(ChangeState, "PATCH", "/v1/state", write, state, StateChange, StateWritten,
       "Change what this member publishes, atomically.", .lenient = true)
 ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, state, AggregateQuery, Aggregate,
@@ -213,8 +213,8 @@ ROUTE(RedirectToLeader, "GET", "/v1/leader/{name}/go/{path}", read, leader, Lead
 ROUTE(ListElections, "GET", "/v1/elections", read, leader, Nothing, ElectionList,
       "List the elections by voters in which this agent takes part.", .lenient = true)
 ROUTE(GetOwners, "GET", "/v1/ring/owners", read, members, RingQuery, Owners,
-      "Show who owns a key.")
+      "Show who owns a key.", .needs_copy = true)
 ROUTE(GetRingStatus, "GET", "/v1/ring/status", read, members, RingQuery, RingStatus,
-      "Show each member's share of the ring.")
+      "Show each member's share of the ring.", .needs_copy = true)
 ROUTE(GetRoundTrips, "GET", "/v1/rtt", read, members, RoundTripQuery, RoundTrips,
       "Estimate round trips between members.")

@@ -75,8 +75,8 @@ constexpr Entry kAll[] = {
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,
-          JoinByInvitation, Certify, Revoke, WatchIdentityChange, ReadIdentities, ReadIdentityFile, IdentitySaved,
-          identity::UnknownDigest, identity::StartIdentities>(
+          JoinByInvitation, Certify, Revoke, WatchIdentityChange, ReadIdentities, ListOwnIdentityChanges,
+          ReadIdentityFile, IdentitySaved, identity::UnknownDigest, identity::StartIdentities>(
         "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
     entry<Readiness, AwaitReady, IsCatchingUp>("readiness", {}),

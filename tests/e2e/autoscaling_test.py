@@ -1,11 +1,16 @@
 """Members that live for a moment: they are ready only with the cluster's data, and what they have written stays."""
 import signal
+import sqlite3
+import time
+import urllib.request
 
 import pytest
 
+from support.cluster import wait_until
 
-def job(cluster, name, server):
-    agent = cluster.hearsay(name, "--join", server.address, profile="lan").start()
+
+def job(cluster, name, server, *flags):
+    agent = cluster.hearsay(name, "--join", server.address, *flags, profile="lan").start()
     agent.ask("wait", "--members", "2")
     return agent
 
@@ -21,12 +26,13 @@ def test_the_last_writes_of_a_short_job_are_handed_over(cluster, how):
     assert len(server.ask("kv", "get", "result/large").stdout) == 100_000
 
 
-def test_a_job_whose_writes_nobody_takes_says_so_and_fails(cluster):
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT], ids=["stop", "leave"])
+def test_a_job_whose_writes_nobody_takes_says_so_and_fails(cluster, how):
     server = cluster.hearsay("server", profile="lan").start()
     agent = job(cluster, "job", server)
     server.kill()
     agent.ask("kv", "put", "result/7", "done")
-    assert agent.end(signal.SIGTERM) == 1
+    assert agent.end(how) == 1
     assert "no other member has confirmed the last writes of this member, such as result/7" in agent.log_text()
 
 
@@ -42,3 +48,73 @@ def test_the_first_answers_of_a_new_agent_are_complete(cluster, waits):
     assert agent.ask("kv", "get", "app/limit").stdout == "250"
     assert len(agent.api("GET", "/v1/services/web")["instances"]) == 1
     assert agent.api("GET", "/v1/leader/jobs")["epoch"] == 7
+
+
+def statuses(agent):
+    return {member["name"]: member["status"] for member in agent.json("members")["members"]}
+
+
+def test_the_file_of_a_short_job_is_handed_over_or_named(cluster):
+    server = cluster.hearsay("server", "--data-dir", cluster.directory / "server", profile="lan").start()
+    source = cluster.directory / "result"
+    source.write_bytes(b"x" * 3_000_000)
+    first = job(cluster, "first", server, "--data-dir", cluster.directory / "first")
+    first.ask("file", "put", source)
+    assert first.end(signal.SIGINT) == 0, first.log_text()
+    server.ask("file", "get", "result", "--to", cluster.directory / "copy")
+    assert (cluster.directory / "copy").read_bytes() == source.read_bytes()
+
+    second = job(cluster, "second", server, "--data-dir", cluster.directory / "second")
+    server.kill()
+    source.write_bytes(b"y")
+    second.ask("file", "put", source)
+    second.end(signal.SIGTERM)
+    assert "no other member that is up has the contents of result" in second.log_text()
+
+
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
+def test_an_ephemeral_member_is_forgotten_at_once(cluster, how):
+    server = cluster.hearsay("server").start()
+    pod = cluster.hearsay("pod", "--join", server.address, "--set", "ephemeral=true").start()
+    cluster.agree({"server": "alive", "pod": "alive"})
+    pod.end(how)
+    wait_until("it is forgotten", lambda: statuses(server) == {"server": "alive"}, 60)
+
+
+def test_a_restart_does_not_begin_the_time_until_forgetting_again(cluster):
+    server = cluster.hearsay("server", "--data-dir", cluster.directory / "server", "--set", "crash.pause_max=1s").start()
+    worker = cluster.hearsay("worker", "--join", server.address).start()
+    cluster.agree({"server": "alive", "worker": "alive"})
+    worker.kill()
+    wait_until("it has failed", lambda: statuses(server)["worker"] == "failed", 60)
+    failed = time.monotonic()
+    server.end(signal.SIGTERM)
+    down_for = time.monotonic() - failed
+    server.start()
+    wait_until("it is listed again", lambda: "worker" in statuses(server), 60)
+    (listed,) = [member for member in server.json("members")["members"] if member["name"] == "worker"]
+    assert listed["status_age_ms"] >= 1000 * (down_for + 4)
+
+
+def test_past_writers_are_forgotten_also_on_the_disk(cluster):
+    data = cluster.directory / "server"
+    server = cluster.hearsay("server", "--data-dir", data, "--set", "kv.past_writers_max=8").start()
+    for number in range(12):
+        pod = cluster.hearsay(f"pod{number}", "--join", server.address).start()
+        pod.ask("wait", "--members", "2")
+        pod.ask("kv", "put", "last", str(number))
+        assert pod.end(signal.SIGTERM) == 0, pod.log_text()
+    assert server.ask("kv", "get", "last").stdout == "11"
+    server.end(signal.SIGTERM)
+    with sqlite3.connect(data / "kv.db") as saved:
+        assert saved.execute("SELECT count(*) FROM known").fetchone()[0] <= 9
+    server.start()
+    assert server.ask("kv", "get", "last").stdout == "11"
+
+
+def test_a_limit_that_is_near_has_a_warning_and_a_metric(cluster):
+    agent = cluster.hearsay("a", "--set", "kv.bytes_max=64KiB").start()
+    agent.ask("kv", "put", "large", "x" * 55_000)
+    wait_until("it warns", lambda: "the limit kv_bytes is near: 55069 of 65536 are used" in agent.log_text(), 60)
+    with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as metrics:
+        assert b'hearsay_limit_used{name="kv_bytes"} 55069' in metrics.read()

@@ -87,7 +87,8 @@ std::string cut_off_text(const CutOff& cut_off, Now now) {
 
 std::string cause_of(const Member* row, const std::vector<Notice>& history, const Explanation& told, Now now) {
   const std::string& name = told.member;
-  if (row == nullptr) return name + " is forgotten: it was down for long, or somebody had it forgotten";
+  if (row == nullptr)
+    return name + " is forgotten: it was ephemeral or down for long, or somebody had it forgotten";
   MemberHistory story;
   for (const Notice& notice : history) {
     const auto* change = std::get_if<MemberChange>(&notice.body);

@@ -179,6 +179,12 @@ std::string metrics_text(std::string_view version, WallTime started, const Figur
     out.sample(std::string("members{status=\"") + name_of(status) + "\"}",
                info.members[static_cast<std::size_t>(status)]);
   }
+  out.head("limit_used", "how much of a limit is used, by its name");
+  for (const LimitUse& limit : info.limits)
+    out.sample("limit_used{name=\"" + std::string(limit.name) + "\"}", limit.used);
+  out.head("limit_max", "the limit itself, by its name");
+  for (const LimitUse& limit : info.limits)
+    out.sample("limit_max{name=\"" + std::string(limit.name) + "\"}", limit.most);
   out.add(numbers_of(info));
   out.add("cut_off", "1: most members failed within a minute; perhaps it is this node that is cut off",
           info.cut_off ? 1u : 0u);

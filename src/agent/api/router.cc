@@ -80,6 +80,16 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
   }
   reply->set_guard(std::move(guard));
   if (!route.options.needs_copy || !has_copy_ || has_copy_()) return true;
+  // Before clients give up, and blame the agent.
+  constexpr std::chrono::seconds kWaitForCopyMax{8};
+  if (std::chrono::steady_clock::now() - started_ > kWaitForCopyMax) {
+    auto response =
+        http::error_response(503, "busy", "this agent is still fetching the cluster's keys, services and leaders",
+                             "`hearsay wait` returns when it has them");
+    response.fields.emplace_back("Retry-After", "1");
+    reply->respond(std::move(response));
+    return false;
+  }
   reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
   return false;
 }

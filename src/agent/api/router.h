@@ -15,7 +15,8 @@ namespace hearsay::agent {
 
 class Router {
  public:
-  // Until `has_copy` is true, reads of the cluster's data wait. Null: they never do.
+  // Until `has_copy` is true, reads of the cluster's data wait, or are refused if it takes long. Null: they never
+  // do.
   explicit Router(std::function<bool()> has_copy = nullptr) : has_copy_(std::move(has_copy)) {}
 
   // The handler is `void handler(Context&, const Request&, const ReplyWith<Answer>&)`, or such a member function
@@ -72,6 +73,7 @@ class Router {
   http::Response no_route(const http::Request& request) const;
 
   std::function<bool()> has_copy_;
+  std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   std::vector<std::shared_ptr<void>> contexts_;
   std::vector<Served> served_;
 };

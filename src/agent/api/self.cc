@@ -17,7 +17,7 @@ namespace {
 
 void with_figures(const AgentSelf& self, std::function<void(const Figures&)> use) {
   self.cluster.info([&self, use = std::move(use)](NodeInfo info, const SocketCounters& sockets, Now now) {
-    if (self.add_figures) self.add_figures(info.services);
+    if (self.add_figures) self.add_figures(info);
     use({info, sockets, self.server->counters(), now});
   });
 }

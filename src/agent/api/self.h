@@ -17,7 +17,7 @@ struct AgentSelf {
   std::function<void(const std::function<void(Result<Reloaded>)>& done)> reload{};  // null: reloads are refused
   // Calls `done` when all earlier changes are on the disk. Null: nothing is saved.
   std::function<void(std::function<void(const Result<void>&)> done)> when_saved{};
-  std::function<void(std::vector<ServiceReport>&)> add_figures{};  // those of the agent's parts
+  std::function<void(NodeInfo&)> add_figures{};  // those of the agent's parts
   bool has_left_before = false;  // it left its cluster before this start, and does not look for its members
   WallTime started{};
   api::AgentFacts facts{};

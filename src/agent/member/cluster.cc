@@ -5,8 +5,8 @@
 
 #include "agent/config/published.h"
 #include "hearsay/events.h"
-#include "hearsay/hand_over.h"
 #include "hearsay/kv.h"
+#include "runtime/host/on_loop.h"
 
 namespace hearsay::agent {
 namespace {
@@ -15,42 +15,20 @@ constexpr Duration kSignsOfLifeAge = std::chrono::seconds(1);
 
 }  // namespace
 
-void HostCluster::hand_over_events(std::function<void()> done) {
-  ends_ = true;
-  host_.ask(HandOverEvents{},
-            [weak = std::weak_ptr(warn_), done = std::move(done)](const Result<HandOverEvents::Answer>& end) {
-              const auto warn = weak.lock();
-              if (!warn) return;
-              // Other errors say that the node has left, or is defunct.
-              if (!end && (end.error().code == Errc::timed_out || end.error().code == Errc::too_large))
-                (*warn)(describe(end.error()));
-              done();
-            });
-}
-
 void HostCluster::hand_over(std::function<void(bool)> done) {
-  // Both run at once, because a supervisor waits only some seconds.
-  const auto has_all_writes = std::make_shared<bool>(true);
-  const auto one_done = [left = std::make_shared<int>(2), has_all_writes, done = std::move(done)] {
-    if (--*left == 0) done(*has_all_writes);
-  };
-  hand_over_events(one_done);
-  host_.ask(HandOverWrites{},
-            [weak = std::weak_ptr(warn_), has_all_writes, one_done](const Result<HandOverWrites::Answer>& end) {
-              const auto warn = weak.lock();
-              if (!warn) return;
-              *has_all_writes = end || end.error().code != Errc::unreachable;
-              if (!*has_all_writes) (*warn)(describe(end.error()));
-              one_done();
-            });
+  ends_ = true;
+  host::OnLoop::hand_over(host_,
+                          [weak = std::weak_ptr(alive_), done = std::move(done)](const Result<std::uint32_t>& end) {
+                            if (!weak.expired()) done(end.has_value());
+                          });
 }
 
 void HostCluster::leave(Done done) {
-  hand_over_events([this, done = std::move(done)] {
-    host_.leave([this, weak = std::weak_ptr(warn_), done](const Result<std::uint32_t>& left) {
-      if (!left && !weak.expired()) ends_ = false;  // the agent may go on
-      if (done) done(left);
-    });
+  ends_ = true;
+  host_.leave([this, weak = std::weak_ptr(alive_), done = std::move(done)](const Result<std::uint32_t>& left) {
+    if (weak.expired()) return;
+    if (!left) ends_ = false;  // the agent may go on
+    if (done) done(left);
   });
 }
 

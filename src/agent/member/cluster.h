@@ -36,8 +36,7 @@ class Cluster : public Services {
 // must not get an older list.
 class HostCluster final : public Cluster {
  public:
-  using Warn = std::function<void(const std::string&)>;
-  HostCluster(Host& host, Warn warn) : host_(host), warn_(std::make_shared<Warn>(std::move(warn))) {}
+  explicit HostCluster(Host& host) : host_(host) {}
   // For an agent that ends: passes on the events and writes that it has accepted, and refuses further ones. `done`
   // learns whether another member has the writes.
   void hand_over(std::function<void(bool has_all_writes)> done);
@@ -63,15 +62,14 @@ class HostCluster final : public Cluster {
   std::any read_any(const std::any& question) const override { return host_.read_any(question); }
 
  private:
-  void hand_over_events(std::function<void()> done);
-
   struct Snapshot {
     Members members;
     std::uint64_t version = 0;
     Time at{};
   };
   Host& host_;
-  std::shared_ptr<Warn> warn_;  // callbacks hold it weakly, because the host outlives this object
+  std::shared_ptr<bool> alive_ =
+      std::make_shared<bool>(true);  // callbacks hold it weakly, because the host outlives this object
   bool ends_ = false;
   std::shared_ptr<Snapshot> snapshot_ = std::make_shared<Snapshot>();
 };

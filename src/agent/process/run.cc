@@ -66,7 +66,12 @@ class Process {
 
   int run(AgentConfig config, const std::vector<std::string>& warnings, std::function<Loaded()> load) {
     auto started = Agent::start(
-        loop_, std::move(config), log_, [this](int status) { stop(status); }, std::move(load));
+        loop_, std::move(config), log_,
+        [this](int status) {
+          has_left_ = true;
+          stop(status);
+        },
+        std::move(load));
     if (!started) {
       log_.error("cannot start: " + started.error().cause +
                  (started.error().cure.empty() ? "" : "; " + started.error().cure));
@@ -153,7 +158,8 @@ class Process {
       return loop_.stop();
     }
     const AgentConfig& config = agent_->config();
-    const bool leave = signal == SIGINT ? config.leave_on_interrupt : config.leave_on_terminate;
+    const bool leave =
+        signal == SIGINT ? config.leave_on_interrupt : config.leave_on_terminate || config.node.ephemeral;
     if (!leave) {
       const auto& crash = config.node.crash;
       log_.info(std::string(name) + ": exiting without leaving; the others will see it as failed" +
@@ -163,8 +169,8 @@ class Process {
     ending_ = true;
     systemd_.stop();
     log_.info(std::string(name) + ": leaving the cluster; repeat the signal to exit at once");
-    const Duration limit =
-        2 * config.node.serf.broadcast_timeout + config.node.serf.leave_propagate_delay + std::chrono::seconds(5);
+    const Duration limit = 2 * config.node.serf.broadcast_timeout + config.node.serf.leave_propagate_delay +
+                           kStopLimit + std::chrono::seconds(3);
     limit_.expires_after(limit);
     limit_.async_wait([this, limit](const boost::system::error_code& cancelled) {
       if (cancelled) return;
@@ -193,8 +199,8 @@ class Process {
       if (!cancelled) loop_.stop();
     });
     agent_->hand_over([this](bool has_all_writes) {
-      // With a data directory, the next run passes them on.
-      if (!has_all_writes && agent_->config().data_dir.empty()) status_ = 1;
+      // With a data directory, the next run passes them on, unless this one has left.
+      if (!has_all_writes && (has_left_ || agent_->config().data_dir.empty())) status_ = 1;
       agent_->stop([this] { loop_.stop(); });
     });
   }
@@ -211,6 +217,7 @@ class Process {
   [[maybe_unused]] std::int64_t least_unused_ = 0;  // since the last trim
   [[maybe_unused]] std::chrono::steady_clock::time_point next_trim_{};
   int status_ = 0;
+  bool has_left_ = false;  // by a command
   bool ending_ = false;
   bool stopping_ = false;
 };

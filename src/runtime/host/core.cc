@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/listed.h"
-#include "hearsay/hand_over.h"
 #include "runtime/disk/keyring_file.h"
 #include "runtime/net/identity_crypto.h"
 #include "runtime/net/interfaces.h"
@@ -371,19 +370,6 @@ void Core::ask(std::any what, const std::shared_ptr<CommandId>& id, std::functio
     };
   }
   command(make, std::move(waiting));
-}
-
-void Core::leave(Host::Done done) {
-  const auto after_hand_over = [this, done = std::move(done)](const Result<std::uint32_t>& handed) {
-    // Other errors say that the node has left or stopped, which the leave reports itself.
-    const bool is_unconfirmed = !handed && handed.error().code == Errc::unreachable;
-    if (is_unconfirmed) callbacks_->log(LogLevel::warning, describe(handed.error()));
-    command([](CommandId id) { return Leave{id}; },
-            [done, handed, is_unconfirmed](const Result<std::uint32_t>& left) {
-              if (done) done(left && is_unconfirmed ? handed : left);
-            });
-  };
-  command([](CommandId id) { return Ask(id, HandOverWrites{}); }, after_hand_over);
 }
 
 void Core::manage_keys(KeyAction action, const Bytes& key, bool force, const Host::KeysDone& done) {

@@ -55,7 +55,12 @@ class Core : public std::enable_shared_from_this<Core> {
   // `done` is called on the loop's thread.
   void command(const std::function<Command(CommandId)>& make, Host::Done done);
   void command(const std::function<Command(CommandId)>& make, Waiting waiting);
-  // Hands over the writes, and then leaves, whether that has succeeded or not.
+  // Passes on what only this node has: writes, files, and changes of identities. Logs a warning for each kind that
+  // no other member has confirmed, and ends with the first of them (Errc::unreachable). In
+  // runtime/host/hand_over.cc.
+  void hand_over(Host::Done done);
+  void hand_over_only_files(Host::Done done);
+  // Hands over, and then leaves, whether that has succeeded or not.
   void leave(Host::Done done);
   void manage_keys(KeyAction action, const Bytes& key, bool force, const Host::KeysDone& done);
   void why(std::string member, std::function<void(Result<Explanation>)> done);
@@ -103,6 +108,11 @@ class Core : public std::enable_shared_from_this<Core> {
  private:
   // Decides where changes of the keyring are saved, if anywhere, and loads the saved keys.
   std::optional<Error> open_keyring(HostOptions& options);
+  // The parts of hand_over().
+  class Ending;
+  void hand_over_events(const std::shared_ptr<Ending>& ending);
+  void hand_over_identities(const std::shared_ptr<Ending>& ending);
+  void hand_over_files(const std::shared_ptr<Ending>& ending);
   void look_for_seeds();
   // Watches this machine's addresses, which may change, until the end.
   void watch_addresses();
@@ -161,6 +171,7 @@ class Core : public std::enable_shared_from_this<Core> {
   bool defunct_ = false;
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> leaves_ = false;
+  std::optional<Error> lost_at_leave_;     // what the last leave could not hand over
   std::atomic<std::uint64_t> missed_ = 0;  // notices that were dropped, and not yet reported
 
   std::atomic<std::uint64_t> version_ = 0;  // current version of the members

@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "hearsay/hand_over.h"
 #include "hearsay/zones.h"
 #include "runtime/host/core.h"
 #include "runtime/host/on_loop.h"
@@ -186,6 +187,19 @@ Result<std::unique_ptr<Host>> host::OnLoop::start(asio::io_context& loop, HostOp
 
 void host::OnLoop::finish_saving(Host& host) { host.impl_->core->finish_saving(); }
 
+void host::OnLoop::hand_over(Host& host, Host::Done done) {
+  const auto& core = host.impl_->core;
+  asio::post(core->loop(), [core, done = outside(*core, std::move(done))] { core->hand_over(done); });
+}
+
+void host::OnLoop::hand_over_files(Host& host) {
+  if (!host.impl_->thread.joinable()) return;
+  // What could not be handed over is logged.
+  (void)host.impl_->wait<std::uint32_t>(2 * HandOverWrites{}.timeout, [](Core& core, Host::Done done) {
+    core.hand_over_only_files(std::move(done));
+  });
+}
+
 void host::OnLoop::detach(Host& host) { host.impl_->has_companion = false; }
 
 bool host::OnLoop::attach(Host& host, std::weak_ptr<Companion> companion) {
@@ -202,10 +216,15 @@ void host::OnLoop::log(Host& host, LogLevel level, std::string line) {
 
 Host::~Host() {
   const auto& core = impl_->core;
-  core->stop_soon();
   // Must come first: the end of a command often destroys the host, and must not do so again from here.
   core->callbacks().close();
   const bool on_loop = core->on_loop();
+  if (!on_loop && impl_->thread.joinable()) {
+    // What could not be handed over is logged.
+    (void)impl_->wait<std::uint32_t>(2 * HandOverWrites{}.timeout,
+                                     [](Core& ending, Done done) { ending.hand_over(std::move(done)); });
+  }
+  core->stop_soon();
   if (on_loop) core->warn_unless_left();
   // Posted, because a callback of the pool may be destroying us.
   asio::post(core->loop(), [core, on_loop] {

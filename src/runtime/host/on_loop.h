@@ -19,6 +19,12 @@ class Companion {
   virtual void on_notice(const Notice& notice) = 0;
   // See net::Divert.
   virtual bool on_connection(int fd, ByteView first) = 0;
+  // What would be lost if the node ended now.
+  struct OnlyHere {
+    std::optional<Error> loss;
+    bool is_wanted_now = false;  // a member that is up will fetch some of it
+  };
+  virtual OnlyHere find_only_here(const Node& node, Now now) const = 0;
 };
 
 struct OnLoop {
@@ -30,6 +36,10 @@ struct OnLoop {
   // Takes effect soon, and does not wait. False: the host has one that was not detached.
   static bool attach(Host& host, std::weak_ptr<Companion> companion);
   static void detach(Host& host);
+  // See Core::hand_over. `done` is called on the loop.
+  static void hand_over(Host& host, Host::Done done);
+  // The same for files alone; waits for the end. Does nothing unless the host runs on a thread of its own.
+  static void hand_over_files(Host& host);
   // Saves for the last time, and unlocks the data directory at once, whereas the host's destructor leaves that to
   // the loop. REQUIRES: the host is destroyed next, on the loop's thread.
   static void finish_saving(Host& host);

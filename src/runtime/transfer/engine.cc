@@ -7,6 +7,8 @@
 #include <boost/asio/post.hpp>
 #include <system_error>
 
+#include "base/listed.h"
+#include "base/types/ephemeral.h"
 #include "hearsay/zones.h"
 #include "runtime/net/thread.h"
 #include "services/files/kept.h"
@@ -138,6 +140,31 @@ void Engine::on_notice(const Notice& notice) {
     concerns_us = has_files_;
   }
   if (concerns_us) asio::post(loop_, [this] { reconcile_soon(); });
+}
+
+Engine::OnlyHere Engine::find_only_here(const Node& node, Now now) const {
+  const auto read = [&](const std::any& question) { return node.read_any(question); };
+  if (files::read_announced(read).empty()) return {};
+  const files::View view = files::read_view(read, node.members(), now);
+  const files::OwnProgress own = progress();
+  OnlyHere found;
+  std::vector<std::string> names;
+  for (const files::Announced& file : view.files) {
+    const FileStatus status = files::status_of(view, file.name, own).value();
+    // An ephemeral member puts files for members that may come later.
+    const bool is_missed = !status.lacking.empty() || status.failed > 0 || is_ephemeral(view.self().member.tags);
+    if (status.file.state != FileInfo::State::held || files::count_holders(view, file.record.contents, own) > 1 ||
+        !is_missed)
+      continue;
+    names.push_back(file.name);
+    found.is_wanted_now = found.is_wanted_now || !status.lacking.empty();
+  }
+  if (names.empty()) return {};
+  found.loss =
+      Error{Errc::unreachable, "no other member that is up has the contents of " + base::listed(names),
+            "start this member again if it has a data directory, or put the files again; `hearsay file put "
+            "--wait 2` returns when another member has a file"};
+  return found;
 }
 
 bool Engine::on_connection(int fd, ByteView first) {

@@ -60,6 +60,7 @@ class Engine final : public host::Companion, public std::enable_shared_from_this
  private:
   void on_notice(const Notice& notice) override;
   bool on_connection(int fd, ByteView first) override;
+  OnlyHere find_only_here(const Node& node, Now now) const override;
 
   // ---- on the thread of the loop ----
 

@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include "runtime/disk/file.h"
+#include "runtime/host/on_loop.h"
 #include "runtime/net/signature.h"
 #include "runtime/transfer/engine.h"
 #include "runtime/transfer/local_file.h"
@@ -78,6 +79,7 @@ Result<std::unique_ptr<Files>> Files::start(Host& host, FilesOptions options) {
 }
 
 Files::~Files() {
+  host::OnLoop::hand_over_files(host_);
   engine_->stop();
   host_.ask(WriteState{{StateWrite{std::string(services::files::kHeldKey)}}});  // so that nobody waits for us
 }

@@ -135,7 +135,9 @@ void Events::on_command(Context& context, CommandId id, const ResumeEvents& last
     const wire::UserEvent event{waited.time, waited.name, as_bytes(waited.payload), waited.coalesce};
     clock_.follow(event.time);
     take(context, event);
-    delivery_.take(context, notice_of(event));
+    UserEvent notice = notice_of(event);
+    notice.from = waited.from;
+    delivery_.take(context, std::move(notice));
   }
   done<ResumeEvents>(context, id, {});
 }

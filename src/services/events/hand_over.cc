@@ -44,7 +44,9 @@ void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
 void HandOver::on_offered(const Context& context) { fresh_until_ = large_until_ = context.after(kEventFreshFor); }
 
 bool HandOver::is_needed(const Context& context) const {
-  return context.now.steady < fresh_until_ && context.members.up() > 1;
+  const bool has_others =
+      context.members.up() + context.members.count(Status::failed) > 1 || is_still_joining(context);
+  return context.now.steady < fresh_until_ && has_others;
 }
 
 void HandOver::begin(const Context& context, CommandId command, Duration timeout, Bytes list) {
@@ -104,11 +106,11 @@ void HandOver::on_time(Context& context, base::Rng& rng) {
     return finish(context, confirmed_ ? std::nullopt : std::optional(unconfirmed_events()));
   due_ = std::min(deadline_, context.after(kHandOverStep));
   const bool gossips = send_rumors(context, rng);
-  if (!confirmed_ && streams_.empty()) send_list(context, rng);
+  if (!confirmed_ && streams_.size() < kListHeirs) send_list(context, rng);
   if (gossips) return;
   if (confirmed_) return finish(context, std::nullopt);
   if (!streams_.empty() || (has_large_ && has_unprobed_member(context))) return;
-  if (!asked_.empty()) return finish(context, unconfirmed_events());
+  if (!asked_.empty() || context.members.up() == 1) return finish(context, unconfirmed_events());
   if (!has_large_) return finish(context, std::nullopt);
   finish(context,
          Error{Errc::too_large, "an event of this node does not fit into a packet, and no hearsay node is up",

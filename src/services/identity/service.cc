@@ -9,6 +9,7 @@ namespace hearsay::services::identity {
 namespace {
 
 constexpr std::string_view kSavedQuery = "_hearsay_identity";
+constexpr std::size_t kOwnChangesKept = 8;
 constexpr std::size_t kWatchersMax = 256;
 
 bool can_have_identity(const Config& config, const Resources& resources) {
@@ -81,7 +82,10 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
   if (!made) return refuse(context, id, made.error());
   if (made->entry == nullptr) return done<Certify>(context, id, {made->to_sign});
   parts_->spreading.tell(context, *made->entry);
-  parts_->saving.save_and_end<Certify>(context, id, {.id = wire::id_text(wire::key_id(made->entry->hash))});
+  // A member that lacks an earlier change fetches it together with these.
+  if (own_changes_.size() >= kOwnChangesKept) own_changes_.erase(own_changes_.begin());
+  own_changes_.push_back(wire::id_text(wire::key_id(made->entry->hash)));
+  parts_->saving.save_and_end<Certify>(context, id, {.id = own_changes_.back()});
 }
 
 void IdentityService::run(Context& context, CommandId id, const WatchIdentityChange& watch) {
@@ -206,6 +210,7 @@ void IdentityService::fill(NodeInfo& info) const {
     ++(holder.is_valid() ? figures.valid : figures.revoked);
     if (holder.is_valid() && holder.best->record.admits) ++figures.admitters;
   }
+  info.limits.push_back({"identity_bytes", keys.records.bytes(), trust::kCertificateBytesMax});
   info.services.emplace_back(figures);
 }
 

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "hearsay/hand_over.h"
 #include "hearsay/node.h"
 #include "services/identity/adoption.h"
 #include "services/identity/invitations.h"
@@ -38,6 +39,9 @@ class IdentityService final : public Service {
   }
   Identities read(const ReadIdentities& question, Time now) const;
   Bytes read(const ReadIdentityFile& question, Time now) const;
+  std::vector<std::string> read(const ListOwnIdentityChanges& /*question*/, Time /*now*/) const {
+    return own_changes_;
+  }
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   ServiceRegistry::Reply on_own_query(Context& context, std::string_view asker, std::uint64_t ticket,
@@ -96,6 +100,7 @@ class IdentityService final : public Service {
   ServiceRegistry* registry_ = nullptr;
   std::unique_ptr<Parts> parts_;
   Duration wall_offset_{};
+  std::vector<std::string> own_changes_;  // IDs of the latest ones
   bool is_invited_ = false;
   bool was_shut_out_ = false;
   std::uint64_t version_ = 0;

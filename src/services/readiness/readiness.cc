@@ -9,7 +9,7 @@ namespace {
 
 // How long to wait for a seed's answer, and then for a probe that finds a member which runs hearsay.
 constexpr Duration kFindPeerWithin = std::chrono::seconds(5);
-constexpr Duration kRetryCopyFor = std::chrono::seconds(10);
+constexpr Duration kRetryCopyFor = std::chrono::seconds(5);
 constexpr Duration kCopyStep = std::chrono::milliseconds(20);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 // After a power cut no member is ready. Then the copies of this many are enough.
@@ -49,7 +49,8 @@ void Readiness::continue_copy(Context& context) {
   const Duration spent = context.now.steady - since_;
   if (!context.members.contains(peer_)) peer_ = pick_peer(context);
   if (!peer_.valid()) {
-    if (!has_unprobed_member(context) || spent >= kFindPeerWithin) enter(context, Stage::ready);
+    if (!has_unprobed_member(context)) return enter(context, Stage::ready);
+    if (spent >= kFindPeerWithin) give_up(context);
     return;
   }
   switch (registry_->copy_from(context, peer_)) {
@@ -64,12 +65,16 @@ void Readiness::continue_copy(Context& context) {
     case Copy::failed:
       peer_ = {};
       due_ = context.after(kPauseAfterFailure);
-      if (spent < kRetryCopyFor) return;
-      context.out.notify(
-          {context.now, Warning{"no member has sent all keys, services and leaders since this one has started; "
-                                "it answers with what it has, and gets the rest by gossip"}});
-      return enter(context, Stage::ready);
+      if (spent >= kRetryCopyFor) give_up(context);
+      return;
   }
+}
+
+void Readiness::give_up(Context& context) {
+  context.out.notify(
+      {context.now, Warning{"no member has sent all keys, services and leaders since this one has started; "
+                            "it answers with what it has, and gets the rest by gossip"}});
+  enter(context, Stage::ready);
 }
 
 MemberId Readiness::pick_peer(const Context& context) {

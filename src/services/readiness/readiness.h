@@ -34,6 +34,7 @@ class Readiness final : public Service {
   };
   void enter(Context& context, Stage stage);
   void continue_copy(Context& context);
+  void give_up(Context& context);
   // Invalid: there is none now.
   MemberId pick_peer(const Context& context);
 

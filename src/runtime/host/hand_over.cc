@@ -1,0 +1,127 @@
+// The part of runtime/host/core that passes on what only this node has, before it stops or leaves.
+#include "hearsay/hand_over.h"
+
+#include <utility>
+
+#include "hearsay/events.h"
+#include "hearsay/identity.h"
+#include "runtime/host/core.h"
+#include "runtime/host/on_loop.h"
+
+namespace hearsay::host {
+namespace {
+
+constexpr Duration kHandOverWithin = HandOverWrites{}.timeout;
+constexpr Duration kFilesLookPause = std::chrono::milliseconds(50);
+
+}  // namespace
+
+// Collects the results of the parts, which run at once because a supervisor waits only some seconds.
+class Core::Ending {
+ public:
+  Ending(Core& core, Host::Done done) : core_(core), done_(std::move(done)) {}
+
+  // Reports a loss again that was logged before.
+  void repeat(const std::optional<Error>& loss) { first_loss_ = loss; }
+  void begin_part() { ++open_; }
+  void end_part(std::optional<Error> loss = {}) {
+    if (loss) core_.callbacks().log(LogLevel::warning, describe(*loss));
+    if (!first_loss_) first_loss_ = std::move(loss);
+    if (--open_ > 0 || !done_) return;
+    first_loss_ ? done_(Failure(*first_loss_)) : done_(0u);
+  }
+
+  const std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::now() + kHandOverWithin;
+
+ private:
+  Core& core_;
+  Host::Done done_;
+  unsigned open_ = 0;
+  std::optional<Error> first_loss_;
+};
+
+void Core::hand_over(Host::Done done) {
+  const auto ending = std::make_shared<Ending>(*this, std::move(done));
+  ending->begin_part();  // so that it does not end before all parts have begun
+  const bool runs = !stopping_ && !defunct_;
+  if (runs && pooled_->node().info().has_left) ending->repeat(lost_at_leave_);
+  if (runs && !pooled_->node().info().has_left) {
+    hand_over_events(ending);
+    ending->begin_part();
+    command([](CommandId id) { return Ask(id, HandOverWrites{}); },
+            [ending](const Result<std::uint32_t>& end) {
+              // Other errors say that the node has stopped meanwhile.
+              const bool is_lost = !end && end.error().code == Errc::unreachable;
+              ending->end_part(is_lost ? std::optional(end.error()) : std::nullopt);
+            });
+    hand_over_identities(ending);
+    ending->begin_part();
+    hand_over_files(ending);
+  }
+  ending->end_part();
+}
+
+// Serf agents confirm nothing, so this only warns.
+void Core::hand_over_events(const std::shared_ptr<Ending>& ending) {
+  ending->begin_part();
+  command([](CommandId id) { return Ask(id, HandOverEvents{}); },
+          [this, ending](const Result<std::uint32_t>& end) {
+            if (!end && (end.error().code == Errc::timed_out || end.error().code == Errc::too_large))
+              callbacks().log(LogLevel::warning, describe(end.error()));
+            ending->end_part();
+          });
+}
+
+void Core::hand_over_identities(const std::shared_ptr<Ending>& ending) {
+  const bool misses_members = pooled_->node().info().members[static_cast<std::size_t>(Status::failed)] > 0;
+  for (const std::string& change : pooled_->node().read(ListOwnIdentityChanges{})) {
+    const auto on_end = [ending, change, misses_members](const CommandDone& done) {
+      const auto* end = std::any_cast<QueryEnd>(&done.answer);
+      if (end == nullptr || end->answered >= 2 || (end->asked < 2 && !misses_members)) return ending->end_part();
+      ending->end_part(Error{Errc::unreachable,
+                             "no other member has confirmed the change " + change + " of the identities",
+                             "start this member again, or repeat the change at another admitter"});
+    };
+    ending->begin_part();
+    command(
+        [&](CommandId id) {
+          return Ask(id, WatchIdentityChange{change, {false, 2}, kHandOverWithin});
+        },
+        Waiting{on_end, nullptr});
+  }
+}
+
+void Core::hand_over_only_files(Host::Done done) {
+  const auto ending = std::make_shared<Ending>(*this, std::move(done));
+  ending->begin_part();
+  if (stopping_ || defunct_ || pooled_->node().info().has_left) return ending->end_part();
+  hand_over_files(ending);
+}
+
+void Core::hand_over_files(const std::shared_ptr<Ending>& ending) {
+  const auto companion = stopping_ ? nullptr : companion_.lock();
+  if (companion == nullptr) return ending->end_part();
+  Companion::OnlyHere files;
+  use([&](Node& node, Now now) { files = companion->find_only_here(node, now); });
+  if (!files.is_wanted_now || std::chrono::steady_clock::now() >= ending->deadline)
+    return ending->end_part(files.loss);
+  const auto timer = std::make_shared<asio::steady_timer>(loop_, kFilesLookPause);
+  timer->async_wait([self = shared_from_this(), ending, timer](const boost::system::error_code&) {
+    self->hand_over_files(ending);
+  });
+}
+
+void Core::leave(Host::Done done) {
+  hand_over([this, done = std::move(done)](const Result<std::uint32_t>& handed) {
+    const bool has_left = !stopping_ && !defunct_ && pooled_->node().info().has_left;
+    if (!has_left) lost_at_leave_ = handed ? std::nullopt : std::optional(handed.error());
+    command([](CommandId id) { return Leave{id}; },
+            [done, handed, has_left](const Result<std::uint32_t>& left) {
+              // A lost write matters more than a leave that nobody has heard.
+              const bool is_gone = left || left.error().code == Errc::unreachable;
+              if (done) done(is_gone && !handed && !has_left ? handed : left);
+            });
+  });
+}
+
+}  // namespace hearsay::host
