@@ -87,11 +87,15 @@ static inline hearsay_code hearsay_start_with(const hearsay_options* options, co
 }
 // Contacts these peers once, and waits until this host knows their members. The list ends with NULL.
 hearsay_code hearsay_join(hearsay_host* host, const char* const* peers);
-// Leaves the cluster, and waits until the others know: a second or two. With HEARSAY_UNREACHABLE it has left, but
-// has not heard from any other member.
+// Waits until this host has fetched the keys, services and leaders from another member, or has found nobody to
+// fetch them from (readiness.h). Call it after a start with seeds, or after hearsay_join. timeout_ms: 0 means 30 s.
+hearsay_code hearsay_wait_until_ready(hearsay_host* host, uint64_t timeout_ms);
+// Hands over what only this member has, leaves the cluster, and waits until the others know: a second or two. With
+// HEARSAY_UNREACHABLE it has left, but has not heard from any other member, or none has confirmed its last writes.
 hearsay_code hearsay_leave(hearsay_host* host);
 // Releases the handle. The host stops when its watches and rings are closed, too. Without hearsay_leave, the others
-// expect a restart, and report a failure after 30 s. Does nothing with NULL.
+// expect a restart, and report a failure after 30 s. It hands over as hearsay_leave does, but only logs a failure.
+// Does nothing with NULL.
 void hearsay_close(hearsay_host* host);
 
 // ---- members ----

@@ -114,6 +114,7 @@ def _declare() -> None:
     with_code: dict[str, list[Any]] = {
         "start_with_version": [c_int, POINTER(Options), Texts, new_handle],
         "join": [handle, Texts],
+        "wait_until_ready": [handle, c_uint64],
         "leave": [handle],
         "list_members": [handle, members],
         "set_tag": [handle, text, text],

@@ -73,8 +73,13 @@ class Host:
             self._has_left = False
             library.hearsay_join(host, _c.to_list(peers))
 
+    def wait_until_ready(self, timeout: float | None = None) -> None:
+        """Waits until this host has fetched the keys, services and leaders, or has found nobody to fetch them from."""
+        with self._handle.use() as host:
+            library.hearsay_wait_until_ready(host, _c.to_ms(timeout, "timeout"))
+
     def leave(self) -> None:
-        """Leaves the cluster, and waits until the others know: a second or two."""
+        """Hands over what only this member has, leaves the cluster, and waits until the others know: a second or two."""
         with self._handle.use() as host:
             self._has_left = True
             library.hearsay_leave(host)

@@ -218,6 +218,29 @@ TEST_F(CInterface, watches_rings_and_results_may_outlive_the_handle_of_their_hos
   EXPECT_EQ(std::string(notice->value, notice->value_bytes), std::string("v\0007", 3));
 }
 
+TEST_F(CInterface, a_short_job_reads_at_once_and_its_last_event_arrives) {
+  ASSERT_EQ(hearsay_kv_put(ada, "limit", "250", 3, 0), HEARSAY_OK);
+  hearsay_watch* watch = nullptr;
+  ASSERT_EQ(hearsay_watch_open(ada, HEARSAY_EVENT, nullptr, &watch), HEARSAY_OK);
+  const hearsay_members* members = nullptr;
+  ASSERT_EQ(hearsay_list_members(ada, &members), HEARSAY_OK);
+  const std::string address = owned(members)->items[0].address;
+  const char* const seeds[] = {address.c_str(), nullptr};
+
+  const hearsay_options options = on_loopback("job");
+  hearsay_host* job = nullptr;
+  ASSERT_EQ(hearsay_start(&options, &job), HEARSAY_OK);
+  EXPECT_EQ(hearsay_join(job, seeds), HEARSAY_OK);
+  EXPECT_EQ(hearsay_wait_until_ready(job, 0), HEARSAY_OK);
+  const hearsay_entries* entries = nullptr;
+  EXPECT_EQ(hearsay_kv_list(job, "", &entries), HEARSAY_OK);
+  EXPECT_EQ(owned(entries)->count, 1u);
+  EXPECT_EQ(hearsay_fire_event(job, "done", "", 0), HEARSAY_OK);
+  hearsay_close(job);
+  EXPECT_NE(next_of(watch), nullptr);
+  hearsay_watch_close(watch);
+}
+
 TEST_F(CInterface, a_watch_that_the_host_refuses_is_an_error) {
   ASSERT_EQ(hearsay_leave(ada), HEARSAY_OK) << hearsay_last_error();
   hearsay_watch* watch = nullptr;

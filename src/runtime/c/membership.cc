@@ -3,6 +3,7 @@
 #include <future>
 #include <string>
 
+#include "hearsay/readiness.h"
 #include "runtime/c/copy.h"
 #include "runtime/c/handle.h"
 #include "runtime/c/options.h"
@@ -73,6 +74,11 @@ hearsay_code hearsay_start_with_version(int version, const hearsay_options* opti
 
 hearsay_code hearsay_join(hearsay_host* host, const char* const* peers) {
   return call([&] { host_of(host).join(texts_of(peers), kCallPatience).value(); });
+}
+
+hearsay_code hearsay_wait_until_ready(hearsay_host* host, uint64_t timeout_ms) {
+  return call(
+      [&] { host_of(host).ask(AwaitReady{}, timeout_ms == 0 ? kCallPatience : from_ms(timeout_ms)).value(); });
 }
 
 hearsay_code hearsay_leave(hearsay_host* host) {
