@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "hearsay/events.h"
+#include "hearsay/hand_over.h"
+#include "hearsay/readiness.h"
+#include "sim/features/calm.h"
 
 namespace hearsay::sim {
 
@@ -13,7 +16,7 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
   for (const auto make :
        {removal_feature, reload_feature, query_feature, health_feature, election_feature, file_feature, key_feature,
-        event_feature, kv_feature, identity_feature, theft_feature, rollout_feature}) {
+        event_feature, kv_feature, identity_feature, theft_feature, rollout_feature, visit_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);
@@ -43,6 +46,9 @@ void Agents::after_start(Place place) {
   for (const Command& first : agent.keeper->begin(cluster_.now(place).steady)) cluster_.command(place, first);
   ask(place, RestoreKv{agent.disk.directory.kv.all()});
   for (const auto& feature : features_) feature->on_started(place);
+  ask(place, AwaitReady{}, [this, place](const CommandDone&) {
+    for (const auto& feature : features_) feature->on_ready(place);
+  });
 }
 
 bool Agents::rejoin(Place place) {
@@ -54,16 +60,27 @@ bool Agents::rejoin(Place place) {
   return true;
 }
 
-void Agents::stop(Place place, std::function<void()> end) {
-  ask(place, HandOverEvents{}, [this, place, end = std::move(end)](const CommandDone&) {
-    later(place, {}, [this, place, end] {
-      for (const auto& feature : features_) feature->on_stopping(place);
-      keeper(place).stop_following_events();
-      save_state(place);
-      // The time that handlers and servers take to end.
-      later(place, rng_.within(std::chrono::milliseconds(200)), end);
-    });
+void Agents::hand_over_writes(Place place, std::function<void()> done) {
+  for (const auto& feature : features_) feature->on_handing_over(place);
+  ask(place, HandOverWrites{}, [this, place, done = std::move(done)](const CommandDone& end) {
+    for (const auto& feature : features_) {
+      if (!end.error) feature->on_handed_over(place);
+    }
+    later(place, {}, done);
   });
+}
+
+void Agents::stop(Place place, std::function<void()> end) {
+  const auto one_done = [this, place, left = std::make_shared<int>(2), end = std::move(end)] {
+    if (--*left > 0) return;
+    for (const auto& feature : features_) feature->on_stopping(place);
+    keeper(place).stop_following_events();
+    save_state(place);
+    // The time that handlers and servers take to end.
+    later(place, rng_.within(std::chrono::milliseconds(200)), end);
+  };
+  ask(place, HandOverEvents{}, [this, place, one_done](const CommandDone&) { later(place, {}, one_done); });
+  hand_over_writes(place, one_done);
 }
 
 void Agents::on_end(Place place, bool in_order) {
@@ -150,6 +167,11 @@ CommandId Agents::command(Place place, const std::function<Command(CommandId)>& 
 CommandId Agents::ask(Place place, std::any what, Done done) {
   return command(
       place, [&](CommandId id) { return Ask(id, std::move(what)); }, std::move(done));
+}
+
+void Agents::on_refused(Place place, const Error& error) {
+  if (runs(place) && is_calm(plan_, clock() - kAftermath, clock()))
+    found(place, "a valid command succeeds", describe(error));
 }
 
 bool Agents::act(const Fault& fault, const base::Rng& rng) {

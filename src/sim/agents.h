@@ -41,6 +41,8 @@ class Agents final : public SimulatedCluster::Driver {
   // What its present run has started with.
   const Config& config(Place place) const { return agents_[place].config; }
   saving::Keeper& keeper(Place place) { return *agents_[place].keeper; }
+  // It was added by Fault::What::churn.
+  bool is_visitor(Place place) const { return agents_[place].is_visitor; }
   // Calls `work` in this process after a while, unless it ends before.
   void later(Place place, Duration after, std::function<void()> work) {
     cluster_.later(place, after, std::move(work));
@@ -51,15 +53,20 @@ class Agents final : public SimulatedCluster::Driver {
   CommandId command(Place place, const std::function<Command(CommandId)>& make, Done done = {});
   // The same for a command of a service.
   CommandId ask(Place place, std::any what, Done done = {});
+  // A valid command has failed. That is a finding, unless a fault or the node's own end explains it.
+  void on_refused(Place place, const Error& error);
   // Saves the state now, and calls `done` when it is on the disk.
   void when_saved(Place place, std::function<void()> done);
 
   // ---- for the fault injector ----
 
   void begin() { zero_ = cluster_.elapsed(); }
+  void expect_visitor(Place place) { agents_[place].is_visitor = true; }
   // The node has just started. Returns whether it has remembered peers, which it joins.
   bool rejoin(Place place);
-  // Hands over its events, and saves. Then `end` is to end the process.
+  // `done` may give inputs to the node.
+  void hand_over_writes(Place place, std::function<void()> done);
+  // Hands over its events and writes, and saves. Then `end` is to end the process.
   void stop(Place place, std::function<void()> end);
   void on_end(Place place, bool in_order);
   void back_up(Place place) { agents_[place].backup = agents_[place].disk.directory; }
@@ -87,6 +94,7 @@ class Agents final : public SimulatedCluster::Driver {
     std::vector<Bytes> configured_keys{};
     Time save_at = kNever;  // on the node's clock
     std::map<std::uint64_t, OpenCommand> commands{};
+    bool is_visitor = false;
   };
 
   void before_start(Place place, Config& config, Resources& resources) override;

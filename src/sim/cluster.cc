@@ -29,8 +29,7 @@ class Run {
         injector_(plan, measurements_),
         cluster_(injector_.cluster()) {
     if (plan.zoned) checkers_.push_back(zones_judge_their_own(plan));
-    // A prune may be overtaken by a join that its node had not heard of. sim/features/removals checks prunes.
-    if (!has_fault(plan, Fault::What::prune)) checkers_.push_back(nothing_forgotten_returns());
+    checkers_.push_back(nothing_forgotten_returns());
     if (plan.taped) cluster_.record(*plan.taped, &recorder_);
     if (agents_ != nullptr) {
       agents_->found = [this](Place place, const std::string& promise, const std::string& how) {
@@ -250,6 +249,20 @@ class Run {
     return claims;
   }
 
+  // Whether this node should know all other such nodes in the end, whatever its table says: it is one of the first,
+  // keeps its data directory, and nobody removes or forgets it.
+  bool stays_known(Place place) const {
+    using What = Fault::What;
+    if (agents_ == nullptr || place >= plan_.nodes || plan_.config.serf.forget_after <= injector_.clock())
+      return false;
+    return std::ranges::none_of(plan_.faults, [&](const Fault& fault) {
+      if (fault.what == What::force_leave || fault.what == What::prune) return fault.other == place;
+      const bool forgets = fault.what == What::wipe || fault.what == What::restore ||
+                           fault.what == What::lose_disk || fault.what == What::leave;
+      return forgets && fault.place == place;
+    });
+  }
+
   // Notes which nodes could contact each other now: members that have not left, a seed, a peer to join.
   void note_contacts() {
     const auto meet = [this](Place one, Place other) {
@@ -259,6 +272,9 @@ class Run {
       if (islands_.are_one(cluster_.size())) return;
       if (!runs(place)) continue;
       for (const Place contact : injector_.contacts(place)) meet(place, contact);
+      for (Place other = 0; other < place && stays_known(place); ++other) {
+        if (stays_known(other)) meet(place, other);
+      }
       for (const Member& member : cluster_.node(place).members()) {
         const auto known = member.status == Status::left ? std::nullopt : injector_.place_of(member.name);
         if (known) meet(place, *known);
@@ -310,6 +326,7 @@ class Run {
     trace_.add(describe(notice));
     if (watch_.notice) watch_.notice(injector_.clock(), joining_, observer, notice);
     injector_.heard(observer, notice);
+    for (const auto& checker : checkers_) checker->on_notice(cluster_.config(observer), notice);
     if (!joining_) zones_.on_notice(injector_.clock(), notice);
     if (const auto* defunct = std::get_if<Defunct>(&notice.body)) {
       findings_.add(moment() + cluster_.config(observer).name + ": defunct: " + defunct->why);

@@ -128,6 +128,8 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
       return plan_at(fault.at, [this, fault] {
         for (std::size_t i = 0; i < fault.count; ++i) join_anybody(add_node());
       });
+    case Fault::What::churn:
+      return plan_churn(fault, rng);
     case Fault::What::leave:
       return plan_at(fault.at, [this, place] { leave(place); });
     case Fault::What::tags:
@@ -216,7 +218,7 @@ void FaultInjector::start() {
   }
 }
 
-Place FaultInjector::add_node(std::span<const Member> known) {
+Place FaultInjector::add_node(std::span<const Member> known, std::optional<Place> replaces) {
   const Place place = actors_.size();
   Config config = plan_.config;
   config.name = name_of(place);
@@ -227,7 +229,7 @@ Place FaultInjector::add_node(std::span<const Member> known) {
   actors_.emplace_back();
   if (on_start) on_start(place);
   measurements_.on_start(place, cluster_.elapsed());
-  return cluster_.add(std::move(config), known);
+  return cluster_.add(std::move(config), known, replaces);
 }
 
 std::optional<Place> FaultInjector::anybody_but(Place place) const {
@@ -394,7 +396,8 @@ void FaultInjector::leave(Place place) {
   say(place, "is told to leave");
   actors_[place].leaves = ++commands_;
   measurements_.on_leave(place, cluster_.elapsed());
-  cluster_.command(place, Leave{CommandId{commands_}});
+  const auto announce = [this, place, id = CommandId{commands_}] { cluster_.command(place, Leave{id}); };
+  agents_ ? agents_->hand_over_writes(place, announce) : announce();
 }
 
 void FaultInjector::change_tags(Place place) {

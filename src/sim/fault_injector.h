@@ -88,7 +88,7 @@ class FaultInjector {
     bool in_order = false;
   };
   void plan_crash(Duration at, Place place, const End& end);
-  Place add_node(std::span<const Member> known = {});
+  Place add_node(std::span<const Member> known = {}, std::optional<Place> replaces = {});
   void start_joined();
   void join(Place place, Place contact);
   void save(Place place);
@@ -111,6 +111,11 @@ class FaultInjector {
   void plan_swizzle(const Fault& fault, base::Rng rng);
   void plan_mass_restart(const Fault& fault, base::Rng rng);
   void plan_power_cut(const Fault& fault, base::Rng rng);
+  // These are in sim/churn.cc.
+  void plan_churn(const Fault& fault, base::Rng rng);
+  Place add_visitor(bool recycles_address);
+  enum class Departure : std::uint8_t { stop, leave, crash, power_off };
+  void end_visit(Place place, Departure how);
   std::vector<Place> pick_share(double share, base::Rng& rng) const;
   std::optional<Place> anybody_but(Place place) const;
   void join_anybody(Place place);
@@ -133,6 +138,7 @@ class FaultInjector {
   std::map<std::uint64_t, std::string> writes_;  // first keys of writes, by command
   std::map<std::uint64_t, Place> joins_;         // requested since the clock's zero, by command
   std::map<Place, Duration> join_again_;         // when
+  std::vector<Place> departed_;                  // visitors whose addresses have not been given to another
   Duration zero_{};
 };
 

@@ -51,6 +51,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"keys", Subject::node, Lasts::no},
     {"file", Subject::node, Lasts::no},
     {"rollout", Subject::node, Lasts::no},
+    {"churn", Subject::count, Lasts::must},
 }};
 
 constexpr std::size_t kTurnsMax = 100'000;  // of one flapping cut
@@ -72,6 +73,11 @@ bool is_for_ever(const Fault& fault) {
   using What = Fault::What;
   if (fault.what == What::power_off) return fault.lasts == Duration{};
   return fault.what == What::crash || fault.what == What::dump;
+}
+
+Duration end_of(const Fault& fault) {
+  const Extra extra = kind_of(fault.what).extra;
+  return fault.at + fault.lasts + (extra == Extra::window || extra == Extra::takes ? fault.amount : Duration{});
 }
 
 std::optional<Fault::What> fault_named(std::string_view name) {

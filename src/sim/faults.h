@@ -56,6 +56,7 @@ struct Fault {
     keys,         // it is given a command that changes the keys of the cluster
     file,         // it announces a file, or deletes one
     rollout,      // it writes a version that all apply in stages, and that may be bad
+    churn,        // `count` short-lived nodes come and go within `lasts`, some with the name or address of another
   };
   What what = What::crash;
   Duration at{};
@@ -69,7 +70,7 @@ struct Fault {
   // Of a group: the first and the last node on the other side of the fault. None: all others.
   std::optional<std::pair<Place, Place>> against{};
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::rollout) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Fault::What::churn) + 1;
 inline bool needs_data_dirs(Fault::What what) { return what >= Fault::What::stop; }
 
 // What a kind of fault needs, and its name in command lines, files and logs.
@@ -93,6 +94,8 @@ struct FaultKind {
 const FaultKind& kind_of(Fault::What what);
 // A process ends and is not started again.
 bool is_for_ever(const Fault& fault);
+// When it is over, or has happened.
+Duration end_of(const Fault& fault);
 inline const char* name_of(Fault::What what) { return kind_of(what).name; }
 std::optional<Fault::What> fault_named(std::string_view name);
 

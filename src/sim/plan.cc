@@ -28,7 +28,7 @@ std::string zone_of(const ClusterPlan& plan, Place place) {
 
 bool can_have_identities(const ClusterPlan& plan) {
   return plan.config.family == Family::swim && !plan.joined && !has_fault(plan, Fault::What::keys) &&
-         !has_fault(plan, Fault::What::join_storm);
+         nodes_in_all(plan) == plan.nodes;
 }
 
 bool has_fault(const ClusterPlan& plan, Fault::What what) {
@@ -44,7 +44,8 @@ bool writes_kv(const ClusterPlan& plan) { return has_fault(plan, Fault::What::kv
 
 std::size_t nodes_in_all(const ClusterPlan& plan) {
   std::size_t nodes = plan.nodes;
-  for (const Fault& fault : plan.faults) nodes += fault.what == Fault::What::join_storm ? fault.count : 0;
+  for (const Fault& fault : plan.faults)
+    nodes += kind_of(fault.what).subject == FaultKind::Subject::count ? fault.count : 0;
   return nodes;
 }
 
@@ -69,7 +70,7 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
     complain("cluster.thief", "there is no identity to steal", "switch identities on");
   if (plan.identities && !can_have_identities(plan))
     complain("cluster.identities", "identities need the swim family, and nodes that all join at the start",
-             "leave out joined, join storms and changes of keys");
+             "leave out joined, join storms, churn and changes of keys");
   if (plan.voters == 2 || plan.voters > std::min(kVotersMax, plan.nodes)) {
     complain(
         "cluster.voters",

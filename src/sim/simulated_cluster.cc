@@ -24,6 +24,14 @@ constexpr Duration kRefusalInterval = std::chrono::seconds(1);
 constexpr int kRefusalsSaved = 6;
 // For the heap algorithms of the standard library, which put the greatest element first.
 constexpr auto kLater = [](const auto& left, const auto& right) { return right < left; };
+
+// The inverse of address_of().
+std::optional<Place> first_holder_of(const Address& address) {
+  if (!address.is_v4() || address.port != kPort || address.ip[0] != 10 || address.ip[3] == 0) return std::nullopt;
+  const bool is_own = address.ip[1] == 0 && address.ip[3] <= 250 && address.scope == 0;
+  return is_own ? std::optional(address.ip[2] * std::size_t{250} + address.ip[3] - 1) : std::nullopt;
+}
+
 }  // namespace
 
 std::string name_of(Place place) { return "n" + std::to_string(place); }
@@ -92,9 +100,15 @@ void SimulatedCluster::set_slow(Place place, Duration takes) {
   actors_[place].drained = 0;
 }
 
-Place SimulatedCluster::add(Config config, std::span<const Member> known) {
+Place SimulatedCluster::add(Config config, std::span<const Member> known, std::optional<Place> replaces) {
   const Place place = actors_.size();
   config.advertise = address_of(place);
+  if (replaces) {
+    CHECK(!is_up(*replaces));
+    std::swap(config.advertise, actors_[*replaces].config.advertise);
+    moved_in_[*first_holder_of(config.advertise)] = place;
+    moved_in_[place] = *replaces;
+  }
   actors_.push_back(new Actor);
   alarms_.add();
   Actor& actor = actors_.back();
@@ -358,10 +372,10 @@ void SimulatedCluster::perform(Place place) {
 }
 
 std::optional<Place> SimulatedCluster::place_of(const Address& address) const {
-  if (!address.is_v4() || address.port != kPort || address.ip[0] != 10 || address.ip[3] == 0) return std::nullopt;
-  const Place place = address.ip[2] * std::size_t{250} + address.ip[3] - 1;
-  const bool is_own = address.ip[1] == 0 && address.ip[3] <= 250 && address.scope == 0;
-  return is_own && place < actors_.size() ? std::optional(place) : std::nullopt;
+  const auto first = first_holder_of(address);
+  if (!first || *first >= actors_.size()) return std::nullopt;
+  const auto successor = moved_in_.find(*first);
+  return successor == moved_in_.end() ? *first : successor->second;
 }
 
 void SimulatedCluster::perform(Place place, const SendDatagram& send) {
@@ -371,7 +385,7 @@ void SimulatedCluster::perform(Place place, const SendDatagram& send) {
   if (on_sent) on_sent(place, *to, send.bytes, fate.lost);
   if (fate.rejected) refuse_datagram(*to, place);
   if (fate.lost) return;
-  const Address from = address_of(place);
+  const Address from = address_at(place);
   Arrival& arrival = arrive(*to, fate.delay, from, send.bytes);
   if (fate.flipped) arrival.datagram[*fate.flipped / 8] ^= static_cast<std::uint8_t>(1u << *fate.flipped % 8);
   if (fate.again) arrive(*to, *fate.again, from, send.bytes);
@@ -385,14 +399,14 @@ void SimulatedCluster::refuse_datagram(Place to, Place sender) {
   const auto delay = network_.carry_refusal(to, sender);
   if (!delay) return;
   arrive(sender, *delay, [this, to, sender](Actor& actor) {
-    tell(actor, sender, Recorder::Undelivered{address_of(to), NetFault::refused});
+    tell(actor, sender, Recorder::Undelivered{address_at(to), NetFault::refused});
   });
 }
 
 void SimulatedCluster::perform(Place place, const ResolveName& resolve) {
   Resolved resolved;
   if (const auto found = hosts_.find(resolve.host); found != hosts_.end()) {
-    Address address = address_of(found->second);
+    Address address = address_at(found->second);
     address.port = resolve.port;
     resolved.addresses.push_back(address);
   } else {

@@ -55,7 +55,8 @@ class SimulatedCluster {
 
   // Adds a node and starts it now. Its address is 10.0.X.Y:7946, from its number. Name, tags and settings come
   // from `config`. It knows the members `known` from the start (Resources::known); they must outlive the recorder.
-  Place add(Config config, std::span<const Member> known = {});
+  // `replaces`: it swaps addresses with this node, which must be down.
+  Place add(Config config, std::span<const Member> known = {}, std::optional<Place> replaces = {});
   // The process ends without a leave, and its memory is lost. Its kernel closes its streams, and refuses new ones.
   // If that `takes` a while, because the memory is freed or written to a core file, the kernel accepts streams
   // until then, and nobody answers.
@@ -251,6 +252,7 @@ class SimulatedCluster {
   // Does the same, and also closes the other end if it can be reached.
   void hang_up(const std::shared_ptr<Link>& link, bool at_acceptor, const char* why);
   std::optional<Place> place_of(const Address& address) const;
+  const Address& address_at(Place place) const { return actors_[place].config.advertise; }
 
   Driver* driver_ = nullptr;
   Network network_;
@@ -274,6 +276,7 @@ class SimulatedCluster {
   // How far each sender has used up the refusals of a node that is gone, by node and sender.
   std::map<std::pair<Place, Place>, Time> refusals_;
   std::map<std::string, Place> hosts_;
+  std::map<Place, Place> moved_in_;  // who has address_of(place) now, if it has changed hands
 };
 
 }  // namespace hearsay::sim

@@ -61,7 +61,7 @@ void SimulatedCluster::send_again(const std::shared_ptr<Link>& link, bool to_acc
 void SimulatedCluster::perform(Place place, const OpenStream& open) {
   if (on_connect) on_connect(open.to);
   Address node_address = open.to;
-  node_address.port = address_of(place).port;
+  node_address.port = address_at(place).port;
   const bool is_for_node = open.to == node_address;
   auto to = place_of(node_address);
   if (to && !is_for_node && !actors_[*to].ports.contains(open.to.port)) to.reset();
@@ -111,13 +111,13 @@ void SimulatedCluster::perform(Place place, const OpenStream& open) {
   links_[end_of(*link, false)] = link;
   links_[end_of(*link, true)] = link;
   // The link may hold this function, so it must not hold the link.
-  arrive_on(*link, true, [this, at = *to, id = link->acceptor_id, from = address_of(place)](Actor& actor) {
-    tell(actor, at, StreamInput{StreamOpened{id, from, true, address_of(at)}});
+  arrive_on(*link, true, [this, at = *to, id = link->acceptor_id, from = address_at(place)](Actor& actor) {
+    tell(actor, at, StreamInput{StreamOpened{id, from, true, address_at(at)}});
   });
   link->arrived[0] = link->arrived[1];
   arrive_on(*link, false, [this, link](Actor& actor) {
     if (is_held(*link, false)) {
-      tell(actor, link->dialler, StreamInput{StreamOpened{link->dialler_id, address_of(link->acceptor), false}});
+      tell(actor, link->dialler, StreamInput{StreamOpened{link->dialler_id, address_at(link->acceptor), false}});
     } else {
       actor.heard_nothing = true;
     }

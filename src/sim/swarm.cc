@@ -225,8 +225,7 @@ ClusterPlan any_plan(std::uint64_t seed, Family family, bool kv) {
   const auto rare_faults = rare.bounded(5);
   for (std::uint64_t i = 0; i < rare_faults; ++i) plan.faults.push_back(any_rare_fault(rare, plan.nodes, chaos));
   choose_writes(base::Rng(seed).fork("state"), plan, chaos);
-  // A node that is away for long may miss events.
-  if (!kv) choose_news(base::Rng(seed).fork("news"), plan, chaos);
+  choose_news(base::Rng(seed).fork("news"), plan, chaos);
   choose_endings(base::Rng(seed).fork("endings"), plan, chaos);
   if (rare.chance(0.6)) roughen(plan.network, rare, plan.config);
   plan.taped = rare.bounded(plan.nodes);
@@ -341,6 +340,23 @@ void add_fault(base::Rng& rng, ClusterPlan& plan, Fault fault, Duration longest)
   plan.faults.push_back(fault);
 }
 
+// Machines come and go, and the cluster is old: its limits are so low that they are reached.
+void add_churn(base::Rng rng, ClusterPlan& plan, Duration at) {
+  if (!rng.chance(0.25)) return;
+  const Fault churn{.what = Fault::What::churn,
+                    .at = at,
+                    .lasts = any_of(rng, seconds(10), seconds(60)),
+                    .count = 1 + rng.bounded(20)};
+  plan.faults.push_back(churn);
+  if (rng.chance(0.7)) plan.config.kv.past_writers_max = 8;
+  // A node that is stopped for longer than serf.forget_after wakes up with members that the others have forgotten.
+  const bool has_long_stop = std::ranges::any_of(plan.faults, [](const Fault& fault) {
+    return (fault.what == Fault::What::stop || fault.what == Fault::What::pause) && fault.lasts > seconds(60);
+  });
+  if (rng.chance(0.5) && !has_long_stop)
+    plan.config.serf.forget_after = plan.config.serf.tombstone_timeout = std::chrono::minutes(2);
+}
+
 }  // namespace
 
 ClusterPlan all_swarm_plan(std::uint64_t seed) {
@@ -369,13 +385,26 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
     for (auto left = 1 + rng.bounded(one.most); left > 0; --left)
       add_fault(rng, plan, {.what = one.what, .at = moments.pick()}, longest);
   }
+  base::Rng age = base::Rng(seed).fork("churn");
+  add_churn(age.fork("plan"), plan, any_of(age, Duration{}, longest));
+  // Clocks, slow processors and flapping links meet the features, too.
+  if (base::Rng rare = base::Rng(seed).fork("rare"); rare.chance(0.2)) {
+    Fault fault = any_rare_fault(rare, plan.nodes, longest);
+    if (fault.what == Fault::What::jump) fault.amount /= 4;  // see choose_kv
+    plan.faults.push_back(fault);
+  }
   Duration chaos = seconds(10);
-  for (const Fault& fault : plan.faults) chaos = std::max(chaos, fault.at + fault.lasts + fault.amount);
+  for (const Fault& fault : plan.faults) chaos = std::max(chaos, end_of(fault));
   if (plan.config.family == Family::swim && rng.chance(0.35)) add_zones(plan, chaos);
   plan.identities = can_have_identities(plan) && base::Rng(seed).fork("identities").chance(0.5);
+  // In Serf's format, pings and their rumors have no checksum. So without keys, a flipped bit makes another event.
+  if (!plan.identities)
+    std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
   plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
   base::Rng versions = base::Rng(seed).fork("rollouts");
-  for (auto left = versions.chance(0.25) ? 1 + versions.bounded(4) : 0; left > 0; --left)
+  // A rollout waits for members that are gone for good (docs/rollouts.md).
+  const bool rolls_out = versions.chance(0.25) && !has_fault(plan, Fault::What::churn);
+  for (auto left = rolls_out ? 1 + versions.bounded(4) : 0; left > 0; --left)
     plan.faults.push_back({.what = Fault::What::rollout,
                            .at = std::min(moments.pick(), chaos),
                            .place = versions.bounded(plan.nodes)});

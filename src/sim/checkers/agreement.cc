@@ -21,7 +21,9 @@ std::string disagreement_of(const View& view, const std::vector<std::optional<Me
     const auto subject = place_of(member.name);
     if (!subject || !claims[*subject]) {
       if (member.status == Status::suspect && no_majority) continue;
-      if (member.unreachable_since) continue;  // nobody is left in its zone to declare it failed
+      // Nobody is left in its zone to declare it failed.
+      const auto is_in_its_zone = [&](const auto& claim) { return claim && claim->zone == member.zone; };
+      if (member.unreachable_since && std::ranges::none_of(claims, is_in_its_zone)) continue;
       if (is_up(member))
         return shows() + (subject ? ", but it does not run" : ", but there is nobody of this name");
       continue;

@@ -39,6 +39,8 @@ class Checker {
   virtual void on_start(Place) {}
   // Its process has ended.
   virtual void on_end(Place) {}
+  // A node with these settings says this.
+  virtual void on_notice(const Config&, const Notice&) {}
   // `observer` reports this change. Returns what is wrong with it; empty: nothing.
   virtual std::string on_change(Place observer, const MemberChange& change) = 0;
   // What `observer` knows of a node's state has changed to this.

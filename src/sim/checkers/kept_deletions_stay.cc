@@ -2,6 +2,7 @@
 #include <set>
 
 #include "sim/checkers/checker.h"
+#include "sim/checkers/keys_in_doubt.h"
 
 namespace hearsay::sim {
 
@@ -12,6 +13,8 @@ class KeptDeletionsStay final : public Checker {
   const char* name() const override { return "no deleted shared key comes back"; }
 
   std::string on_change(Place, const MemberChange&) override { return {}; }
+
+  void on_notice(const Config& config, const Notice& notice) override { in_doubt_.on_notice(config, notice); }
 
   std::string on_disk(Place place, const KvToKeep* kept) override {
     auto& keys = keys_[place];
@@ -25,7 +28,7 @@ class KeptDeletionsStay final : public Checker {
       Life& life = keys[entry.key];
       if (life.version != entry.version || !entry.value) life.end();
       // A write that was never here may arrive late, when a later deletion has been forgotten.
-      if (entry.value && life.gone.contains(entry.version))
+      if (entry.value && life.gone.contains(entry.version) && !in_doubt_.has(entry.key))
         wrong = entry.key + " of " + to_string(entry.version) + " was gone";
       life.version = entry.version;
     }
@@ -41,6 +44,7 @@ class KeptDeletionsStay final : public Checker {
     }
   };
   std::map<Place, std::map<std::string, Life>> keys_;
+  KeysInDoubt in_doubt_;
 };
 
 }  // namespace

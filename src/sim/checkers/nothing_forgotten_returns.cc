@@ -13,6 +13,8 @@ class NothingForgottenReturns final : public Checker {
 
   void on_start(Place place) override {
     forgotten_[place].clear();
+    for (auto& [observer, forgotten] : forgotten_) forgotten.erase("n" + std::to_string(place));
+    ++starts_["n" + std::to_string(place)];
     up_.insert("n" + std::to_string(place));
   }
   void on_end(Place place) override { up_.erase("n" + std::to_string(place)); }
@@ -25,6 +27,9 @@ class NothingForgottenReturns final : public Checker {
       return {};
     }
     if (change.what == MemberChange::What::forgotten) {
+      // A prune may be overtaken by a join that its node had not heard of. sim/features/removals checks those.
+      const bool is_prune = change.evidence.source != Evidence::Source::own_timer;
+      if (is_prune && starts_[name] > 1) return {};
       forgotten[name] = change.member.incarnation;
       return {};
     }
@@ -37,6 +42,7 @@ class NothingForgottenReturns final : public Checker {
  private:
   std::map<Place, std::map<std::string, Incarnation>> forgotten_;
   std::set<std::string> up_;
+  std::map<std::string, unsigned> starts_;
 };
 
 }  // namespace

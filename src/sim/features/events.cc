@@ -18,6 +18,7 @@ class HandledEvents final : public Feature {
   using Feature::Feature;
 
   void on_started(Place place) override {
+    machines_[place].resumed = agents_.disk(place).directory.state->events->waiting;
     if (!agents_.keeper(place).has_left()) return;
     Machine& machine = machines_[place];
     machine.since.reset();
@@ -34,8 +35,13 @@ class HandledEvents final : public Feature {
     std::erase_if(machine.owed, [](const auto& one) { return !one.second.outlives_crash; });
     // A crash between the sync and the start of a handler loses that run.
     const auto& record = agents_.disk(place).directory.state->events->handled;
-    for (const UserEvent& event : agents_.node(place).read(ReadEvents{})) {
-      if (std::ranges::binary_search(record, id_of(event))) settle(machine, event);
+    std::vector<UserEvent> known = agents_.node(place).read(ReadEvents{});
+    known.insert(known.end(), machine.resumed.begin(), machine.resumed.end());
+    for (const UserEvent& event : known) {
+      const auto is_in = [&](const std::vector<EventId>& ids) {
+        return std::ranges::binary_search(ids, id_of(event));
+      };
+      if (is_in(record) && !is_in(machine.old_record)) settle(machine, event);
     }
   }
 
@@ -47,7 +53,7 @@ class HandledEvents final : public Feature {
       if (rng.chance(0.2)) event.payload.resize(8 + rng.bounded(4096), 'v');
       const bool waits = rng.chance(0.5);
       agents_.ask(fault.place, event, [this, place = fault.place, event, waits](const CommandDone& done) {
-        if (done.error) return;
+        if (done.error) return agents_.on_refused(place, *done.error);
         on_fired(place, {std::any_cast<const FiredEvent&>(done.answer).time, event.name, event.payload}, waits);
       });
     }
@@ -65,6 +71,13 @@ class HandledEvents final : public Feature {
         agents_.found(place, "no handler runs twice for a query", query->line());
     } else if (const auto* part = notice.as<PartOfAnswer>(); part != nullptr && watched_.contains(part->id.value)) {
       on_counted(std::any_cast<const QueryReply&>(part->part).from, watched_[part->id.value]);
+    }
+  }
+
+  void each_second() override {
+    for (auto& [place, machine] : machines_) {
+      if (!agents_.runs(place)) continue;
+      machine.old_record = std::exchange(machine.last_record, agents_.disk(place).directory.state->events->handled);
     }
   }
 
@@ -105,6 +118,10 @@ class HandledEvents final : public Feature {
     std::map<std::uint64_t, Owed> owed;
     std::set<std::string> queries;     // payloads
     std::optional<LamportTime> since;  // it is a member since then
+    std::vector<UserEvent> resumed;    // from its last run; with identities, the node does not list them
+    // What its disk named as handled at the last two full seconds. No handler starts that long after the sync.
+    std::vector<EventId> last_record;
+    std::vector<EventId> old_record;
     LamportTime last_fired{};
     std::uint64_t disturbed_at = 0;  // the latest event before its last crash or leave
   };

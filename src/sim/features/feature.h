@@ -27,6 +27,12 @@ class Feature {
   virtual void configure(Place, Config&) {}
   // Its node runs, and has not joined yet.
   virtual void on_started(Place) {}
+  // `hearsay wait` would return now.
+  virtual void on_ready(Place) {}
+  // It is told to stop or to leave, and takes no more writes.
+  virtual void on_handing_over(Place) {}
+  // It has reported that no write will be lost with it.
+  virtual void on_handed_over(Place) {}
   // It will end in order within moments.
   virtual void on_stopping(Place) {}
   // Its process ends; its node can still be read. Its writes and its calls of Agents::later end with it.
@@ -73,6 +79,8 @@ std::unique_ptr<Feature> theft_feature(Agents& agents);
 std::unique_ptr<Feature> rollout_feature(Agents& agents);
 // Events and their handlers.
 std::unique_ptr<Feature> event_feature(Agents& agents);
+// Short-lived members.
+std::unique_ptr<Feature> visit_feature(Agents& agents);
 // Writes of the shared configuration.
 std::unique_ptr<Feature> kv_feature(Agents& agents);
 

@@ -1,6 +1,7 @@
 // Members announce files, and say which they have. In the end all know the same files, and that all have them. The
 // pieces travel in sim/file_spread; here a member has a file a second after it has heard of it.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "hearsay/state.h"
@@ -19,6 +20,8 @@ class AnnouncedFiles final : public Feature {
     if (notice.as<KvChanged>() != nullptr) changed_.insert(place);
   }
 
+  void on_directory_replaced(Place place, bool) override { announced_.erase(place); }
+
   bool act(const Fault& fault, base::Rng rng) override {
     if (fault.what != Fault::What::file) return false;
     KvChange change;
@@ -29,7 +32,11 @@ class AnnouncedFiles final : public Feature {
       change.value = services::files::encode(record);
     }
     agents_.say(fault.place, (change.value ? "announces " : "deletes ") + change.key);
-    agents_.ask(fault.place, WriteKv{{change}});
+    if (!change.value) deleted_.insert(change.key);
+    agents_.ask(fault.place, WriteKv{{change}}, [this, place = fault.place, change](const CommandDone& done) {
+      if (change.value && done.error) agents_.on_refused(place, *done.error);
+      if (change.value && !done.error) announced_[place].insert(change.key);
+    });
     return true;
   }
 
@@ -48,6 +55,13 @@ class AnnouncedFiles final : public Feature {
     for (const Place place : together) {
       const auto view =
           services::files::read_view(reader_of(place), agents_.node(place).members(), agents_.cluster().now(place));
+      for (const Place origin : together) {
+        for (const std::string& key : announced_[origin]) {
+          const auto is_it = [&](const auto& file) { return std::string(kFileKeyPrefix) + file.name == key; };
+          if (!deleted_.contains(key) && std::ranges::none_of(view.files, is_it))
+            return name_of(place) + " does not list " + key + ", which " + name_of(origin) + " has announced";
+        }
+      }
       for (const auto& file : view.files) {
         const FileStatus status = status_of(view, file.name, held_by(place)).value();
         if (status.held < together.size()) return name_of(place) + " says of " + file.name + ": " + status.line();
@@ -68,7 +82,9 @@ class AnnouncedFiles final : public Feature {
   }
 
   const bool is_used_ = has_fault(agents_.plan(), Fault::What::file);
-  std::set<Place> changed_;  // they have not yet published what they hold
+  std::map<Place, std::set<std::string>> announced_;  // keys, by the node that has acknowledged them
+  std::set<std::string> deleted_;                     // sim/features/kv checks which write of these wins
+  std::set<Place> changed_;                           // they have not yet published what they hold
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "hearsay/catalogue.h"
 #include "sim/agents.h"
+#include "sim/features/calm.h"
 
 namespace hearsay::sim {
 namespace {
@@ -18,50 +19,33 @@ constexpr Duration kHealthyAgainMax = std::chrono::seconds(15);
 constexpr Duration kStaysInMin = std::chrono::seconds(4);
 constexpr Duration kUncheckedOutMax = std::chrono::seconds(7);
 constexpr Duration kRefusedOutMax = std::chrono::seconds(3);
-// For this long after a fault, nodes may still be catching up.
-constexpr Duration kAftermath = std::chrono::seconds(10);
+// A member's last message may take this long to reach everybody.
+constexpr Duration kLastWordsMax = std::chrono::seconds(2);
 
 // Whether a fault may make one of these two nodes doubt the other at this time.
 bool is_disturbed(const ClusterPlan& plan, Duration at, Place one, Place other) {
   return std::ranges::any_of(plan.faults, [&](const Fault& fault) {
     if (at < fault.at || at > fault.at + fault.lasts) return false;
-    return kind_of(fault.what).subject != FaultKind::Subject::node || fault.place == one || fault.place == other;
+    const auto is_hit = [&](Place place) { return place == one || place == other; };
+    const FaultKind::Subject subject = kind_of(fault.what).subject;
+    if (subject == FaultKind::Subject::link) return is_hit(fault.place) || is_hit(fault.other);
+    return subject != FaultKind::Subject::node || is_hit(fault.place);
   });
-}
-
-// The faults that may affect lifelines and rumors between `since` and `at`. None: the network itself does.
-std::optional<std::vector<Fault>> faults_between(const ClusterPlan& plan, Duration since, Duration at) {
-  using What = Fault::What;
-  const Network::Options& network = plan.network;
-  if (network.loss + network.corrupt + network.refuse + network.reset + network.stall > 0) return std::nullopt;
-  const auto is_harmless = [&](const Fault& fault) {
-    const What what = fault.what;
-    const bool is_over = fault.at + fault.lasts + fault.amount + kAftermath < since;
-    return fault.at > at ||
-           (is_over && (fault.lasts > Duration{} || kind_of(what).lasts == FaultKind::Lasts::no)) ||
-           what == What::health || what == What::write || what == What::event || what == What::query ||
-           what == What::kv || what == What::file;
-  };
-  std::vector<Fault> faults = plan.faults;
-  std::erase_if(faults, is_harmless);
-  return faults;
 }
 
 // Whether the stop of `owner` at `since` is the only such fault.
 bool is_only_stop(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
-  const auto faults = faults_between(plan, since, at);
-  return faults && std::ranges::all_of(*faults, [&](const Fault& fault) {
-           return fault.what == Fault::What::stop && fault.place == owner && fault.at <= since &&
-                  since - fault.at < kAftermath && fault.at + fault.lasts > at;
-         });
+  return !is_lossy(plan) && std::ranges::all_of(faults_between(plan, since, at), [&](const Fault& fault) {
+    return fault.what == Fault::What::stop && fault.place == owner && fault.at <= since &&
+           since - fault.at < kAftermath && fault.at + fault.lasts > at;
+  });
 }
 
 // Whether all such faults happen to `owner`, so that the others can tell each other what they find.
 bool is_only_victim(const ClusterPlan& plan, Place owner, Duration since, Duration at) {
-  const auto faults = faults_between(plan, since, at);
-  return faults && std::ranges::all_of(*faults, [&](const Fault& fault) {
-           return kind_of(fault.what).subject == FaultKind::Subject::node && fault.place == owner;
-         });
+  return std::ranges::all_of(faults_between(plan, since, at), [&](const Fault& fault) {
+    return kind_of(fault.what).subject == FaultKind::Subject::node && fault.place == owner;
+  });
 }
 
 class ServiceHealth final : public Feature {
@@ -119,6 +103,10 @@ class ServiceHealth final : public Feature {
       note_time_since(entry->second);
       entry = hands_out(place, entry->first.second) ? std::next(entry) : handed_out_.erase(entry);
     }
+  }
+
+  void on_input(Place place) override {
+    if (place < health_.size()) acted_[place] = agents_.clock();
   }
 
   void each_second() override {
@@ -220,7 +208,8 @@ class ServiceHealth final : public Feature {
     } else if (is_out) {
       silent_.try_emplace({place, owner}, agents_.clock());
     } else if (const auto since = silent_.extract({place, owner});
-               since && is_only_victim(agents_.plan(), owner, since.mapped(), agents_.clock())) {
+               since && agents_.clock() - acted_[owner] > kLastWordsMax &&
+               is_only_victim(agents_.plan(), owner, since.mapped(), agents_.clock())) {
       agents_.found(place, "an instance stays out while its member is silent", name_of(owner));
     }
   }
@@ -253,6 +242,7 @@ class ServiceHealth final : public Feature {
   std::map<std::pair<Place, Place>, Duration> left_out_;
   std::map<std::pair<Place, Place>, Duration> unchecked_;  // for how long the observer has known of the restart
   std::map<std::pair<Place, Place>, Duration> silent_;     // since when it leaves out a member that does not run
+  std::map<Place, Duration> acted_;                        // when each owner last handled an input
   std::optional<Duration> dead_max_;
   std::map<Place, Stop> stops_;  // members that were watched when they were told to end
   unsigned stop_count_ = 0;

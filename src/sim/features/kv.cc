@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sim/agents.h"
+#include "sim/checkers/keys_in_doubt.h"
 
 namespace hearsay::sim {
 
@@ -58,7 +59,8 @@ class KvFeature final : public Feature {
     members_[place] = {.directory_since = agents_.cluster().elapsed()};
   }
 
-  void on_notice(Place /*place*/, const Notice& notice) override {
+  void on_notice(Place place, const Notice& notice) override {
+    in_doubt_.on_notice(agents_.config(place), notice);
     const auto* part = std::get_if<PartOfAnswer>(&notice.body);
     const auto wait = part == nullptr ? waits_.end() : waits_.find(part->id.value);
     const auto* reply = wait == waits_.end() ? nullptr : std::any_cast<QueryReply>(&part->part);
@@ -150,8 +152,12 @@ class KvFeature final : public Feature {
   // What is wrong if this node should have the change; empty: nothing.
   std::string loss_of(const Change& change, Place place) {
     const auto held = version_at(place, change.key);
-    if (change.replaced && held == change.replaced->version) return text_of(change.key, *held) + " has come back";
-    if ((held && *held >= change.version) || ends_[change.key] >= change.version) return {};
+    if (change.replaced && held == change.replaced->version)
+      return in_doubt_.has(change.key) ? "" : text_of(change.key, *held) + " has come back";
+    if (held && *held >= change.version) return {};
+    // After a deletion is forgotten, an older write that its writer never saw may still arrive.
+    const bool may_be_forgotten = agents_.cluster().elapsed() >= agents_.plan().config.kv.tombstone_age;
+    if (ends_[change.key] >= change.version && (!held || may_be_forgotten)) return {};
     return text_of(change.key, change.version) + " is lost";
   }
 
@@ -178,6 +184,7 @@ class KvFeature final : public Feature {
     agents_.ask(place, WriteKv{std::move(asked)}, [this, place, changes, ends, waits](const CommandDone& done) {
       if (const auto* version = std::any_cast<KvVersion>(&done.answer))
         on_written(place, changes, *version, ends, waits);
+      if (done.error && done.error->code != Errc::not_found) agents_.on_refused(place, *done.error);
     });
   }
 
@@ -198,6 +205,7 @@ class KvFeature final : public Feature {
     Holder& member = members_[place];
     for (const Place writer : running) {
       for (const Change& change : members_[writer].safe) {
+        if (in_doubt_.has(change.key)) continue;
         if (!change.replaced || change.replaced->ends || version_at(place, change.key) != change.replaced->version)
           continue;
         if (++member.seconds_outdated >= kSecondsOutdated && !member.repairs) repair(place, writer, change);
@@ -223,20 +231,25 @@ class KvFeature final : public Feature {
   }
 
   bool have_met_and_differ(const std::vector<Place>& running) const {
-    std::set<std::uint64_t> hashes;
+    const auto sees = [&](Place one, Place other) {
+      const auto seen = agents_.node(one).member(name_of(other));
+      return seen && seen->status == Status::alive && !seen->unreachable_since;
+    };
+    std::map<Place, std::uint64_t> hashes;
     for (const Place place : running) {
-      for (const Place other : running) {
-        const auto seen = agents_.node(place).member(name_of(other));
-        if (!seen || seen->status != Status::alive) return false;
+      const std::uint64_t hash = agents_.node(place).info().of<KvFigures>().hash;
+      for (const auto& [other, its] : hashes) {
+        if (its != hash && sees(place, other) && sees(other, place)) return true;
       }
-      hashes.insert(agents_.node(place).info().of<KvFigures>().hash);
+      hashes[place] = hash;
     }
-    return hashes.size() > 1;
+    return false;
   }
 
   std::map<Place, Holder> members_;
   std::map<std::string, KvVersion> ends_;  // by key: the latest deletion, or value with a time to live
   std::map<std::uint64_t, Wait> waits_;    // by command
+  KeysInDoubt in_doubt_;
   std::uint64_t written_ = 0;
   int seconds_apart_ = 0;
 };

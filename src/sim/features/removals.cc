@@ -1,6 +1,7 @@
-// Operators remove members by force-leave and prune. As long as a node runs that has done it, all others follow.
+// Operators remove members by force-leave and prune. As long as a node runs that knows of it, all others follow.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "sim/agents.h"
 
@@ -21,13 +22,25 @@ class Removals final : public Feature {
     const bool is_later = knows_last_run(place, subject);
     agents_.command(place, make, [this, place, subject, prune, is_later](const CommandDone& done) {
       if (!done.error && is_later && !agents_.cluster().is_up(subject))
-        removals_.push_back({place, subject, prune});
+        removals_.push_back({place, subject, prune, {place}});
     });
     return true;
   }
 
   void on_started(Place place) override {
-    std::erase_if(removals_, [&](const Removal& one) { return one.by == place || one.subject == place; });
+    std::erase_if(removals_, [&](const Removal& one) { return one.subject == place; });
+    for (Removal& removal : removals_) removal.knowers.erase(place);
+  }
+
+  // A member that has followed a removal can pass it on, too.
+  void on_notice(Place place, const Notice& notice) override {
+    const auto* change = notice.as<MemberChange>();
+    if (change == nullptr || change->evidence.source == Evidence::Source::own_timer) return;
+    for (Removal& removal : removals_) {
+      const auto followed = removal.prune ? MemberChange::What::forgotten : MemberChange::What::left;
+      if (change->member.name == name_of(removal.subject) && change->what == followed)
+        removal.knowers.insert(place);
+    }
   }
 
   void on_ended(Place place, bool) override {
@@ -37,7 +50,7 @@ class Removals final : public Feature {
 
   std::string disagreement(const std::vector<Place>& together) override {
     for (const Removal& removal : removals_) {
-      if (std::ranges::count(together, removal.by) == 0) continue;
+      if (std::ranges::none_of(together, [&](Place place) { return removal.knowers.contains(place); })) continue;
       for (const Place place : together) {
         const auto member = agents_.node(place).member(name_of(removal.subject));
         if (!member || (!removal.prune && member->status == Status::left)) continue;
@@ -66,8 +79,9 @@ class Removals final : public Feature {
     Place by = 0;
     Place subject = 0;
     bool prune = false;
+    std::set<Place> knowers;  // in their present runs
   };
-  std::vector<Removal> removals_;  // neither of the two nodes has started since
+  std::vector<Removal> removals_;  // the subject has not started since
   std::map<Place, LastRun> last_runs_;
 };
 
