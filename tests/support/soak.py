@@ -12,6 +12,7 @@ from support.kv_crashes import KvCrashes
 from support.loss import UnderLoss
 from support.namespaces import NetworkCluster
 from support.soak_all import Soak
+from support.soak_churn import Churn
 
 
 def losses(text):
@@ -21,7 +22,7 @@ def losses(text):
 
 def arguments():
     parser = argparse.ArgumentParser(prog="script/soak")
-    parser.add_argument("what", nargs="?", choices=["loss", "kv", "all"], default="loss")
+    parser.add_argument("what", nargs="?", choices=["loss", "kv", "all", "churn"], default="loss")
     parser.add_argument("--minutes", type=float, default=10)
     parser.add_argument("--nodes", type=int)
     parser.add_argument("--loss", type=losses, action="append", metavar="UDP/TCP")
@@ -29,8 +30,10 @@ def arguments():
     parser.add_argument("--seed", type=int)
     parser.add_argument("--zones", action="store_true")
     parser.add_argument("--family", choices=["swim", "heartbeat"])
+    parser.add_argument("--ephemeral", action="store_true")
     options = parser.parse_args()
-    modes = {"nodes": ["loss", "all"], "loss": ["loss"], "without_serf": ["loss"], "seed": ["all"], "zones": ["all"], "family": ["all"]}
+    modes = {"nodes": ["loss", "all", "churn"], "ephemeral": ["churn"], "loss": ["loss"], "without_serf": ["loss"],
+             "seed": ["all"], "zones": ["all"], "family": ["all"]}
     for name, where in modes.items():
         if options.what not in where and getattr(options, name) is not parser.get_default(name):
             parser.error(f"--{name.replace('_', '-')} has no meaning for \"{options.what}\"; leave it out")
@@ -88,6 +91,17 @@ def everything(options):
     return 1 if findings else 0
 
 
+def churn(directory, options):
+    directory.mkdir(parents=True)
+    cluster = Cluster(directory)
+    try:
+        findings = Churn(cluster, options.nodes or 5000, options.ephemeral).run()
+    finally:
+        cluster.close()
+    print("\n".join(["soak: failed", *findings[:20]]) if findings else "soak: passed")
+    return 1 if findings else 0
+
+
 def main():
     options = arguments()
     if options.what == "all":
@@ -97,6 +111,8 @@ def main():
     shutil.rmtree(directory, ignore_errors=True)
     if options.what == "kv":
         return crash(directory, options.minutes)
+    if options.what == "churn":
+        return churn(directory, options)
     clusters = []
     try:
         for udp, tcp in wanted:
