@@ -147,9 +147,9 @@ void Known::on_changed(Writer writer) {
   slot.share = slot.row.is_empty() ? 0 : share.value();
   hash_ += slot.share;
 
-  past_ -= slot.is_past ? 1 : 0;
+  if (slot.is_past) --past_;
   slot.is_past = slot.values == 0 && !slot.row.is_empty();
-  past_ += slot.is_past ? 1 : 0;
+  if (slot.is_past) ++past_;
   if (slot.row.is_empty()) maybe_unused_.insert(writer);
   if (is_saved_) changed_.insert(writer);
 }
@@ -162,7 +162,7 @@ void Known::hold(Writer writer, std::uint64_t time, bool is_value) {
   ++slot.entries;
   if (!is_value || slot.values++ > 0) return;
   ++with_values_;
-  past_ -= std::exchange(slot.is_past, false) ? 1 : 0;
+  if (std::exchange(slot.is_past, false)) --past_;
 }
 
 void Known::release(Writer writer, bool is_value) {
