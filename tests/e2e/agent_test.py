@@ -109,6 +109,7 @@ def test_all_faults_of_a_configuration_are_reported_at_once(cluster, tmp_path):
 
 def test_without_a_data_directory_that_is_said_once(cluster):
     agent = cluster.hearsay("a").start()
+    agent.says("joined a")
     assert agent.log_text().count("--data-dir") == 1
 
 

@@ -45,6 +45,7 @@ def test_a_damaged_state_file_is_put_aside(cluster, damage):
     (data / "state.json").write_bytes(damaged)
     a.start()
     assert [file.read_bytes() for file in data.glob("state.damaged-*")] == [damaged]
+    a.says("continues without its saved state")
     assert a.log_text().count("continues without its saved state") == 1
     a.kill()
     a.start()
