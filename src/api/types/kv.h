@@ -128,8 +128,8 @@ HEARSAY_STRUCT(KvFigures, "The key-value store of one agent.",
   (Text, clock_ms, "How far this machine's clock is ahead of most others'."),
   (Text, fault, "Why the store cannot be written to the disk, or empty."),
   (bool, behind, "Whether it has still to be compared with that of another member."),
-  (Count, writers, "Runs of members whose values are here."),
-  (Count, past_writers, "Remembered runs of members whose values are all gone."));
+  (Count, writers, "Runs of members whose values are here.", kOmitEmpty),
+  (Count, past_writers, "Remembered runs of members whose values are all gone.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvKeyStatus, "The present version of a key.",
   (Text, key, "With `key`, instead of the figures above: the key."),

@@ -552,8 +552,8 @@ export interface KvFigures {
   clock_ms: string;
   fault: string;
   behind: boolean;
-  writers: number;
-  past_writers: number;
+  writers?: number;
+  past_writers?: number;
 }
 export interface KvHistories {
   since: string;
