@@ -70,9 +70,10 @@ class KeyChanges final : public Feature {
         named_.insert(one.name);
       }
     }
-    // A prune is the operator's word that the member is gone. It takes it out of the command that runs there.
+    // A prune takes a member out of the command that runs there.
     const auto* member = notice.as<MemberChange>();
-    if (member != nullptr && member->what == MemberChange::What::forgotten && commands_.contains(place))
+    if (member != nullptr && member->what == MemberChange::What::forgotten && commands_.contains(place) &&
+        is_forced_)
       protected_.erase(member->member.name);
     const auto* changed = notice.as<KeysChanged>();
     if (changed != nullptr && changed->action != KeyAction::install && !given_.contains(place))
