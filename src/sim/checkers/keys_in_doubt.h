@@ -18,10 +18,12 @@ class KeysInDoubt {
     const auto* warning = notice.as<Warning>();
     if (warning == nullptr || config.kv.past_writers_max >= KvConfig{}.past_writers_max) return;
     if (warning->text.find("kv.past_writers_max") != std::string::npos)
-      lists_.push_back(warning->text.substr(warning->text.rfind(':')));
+      lists_.push_back(warning->text.substr(warning->text.rfind(':')) + ",");
   }
   bool has(const std::string& key) const {
-    return std::ranges::any_of(lists_, [&](const std::string& list) { return list.find(" " + key) != list.npos; });
+    return std::ranges::any_of(lists_, [&](const std::string& list) {
+      return list.find(" " + key + ",") != list.npos || list.find(" " + key + " ") != list.npos;
+    });
   }
 
  private:
