@@ -30,7 +30,7 @@ Ruling rule(const Received& told, const Held& held) {
   if (told.generation < held.generation) return Ruling::stale;
   const bool new_life = told.generation > held.generation;
   if (told.left) {
-    // Whoever forces a failed member to leave may have missed its last heartbeats.
+    // The node that ran `force-leave` may have missed the failed member's last heartbeats.
     const bool news = new_life || (held.verdict != Verdict::left && (down || told.heartbeat >= held.heartbeat));
     return news ? Ruling::left : Ruling::stale;
   }

@@ -141,7 +141,7 @@ class Visits final : public Feature {
       const std::string name = name_of(visitor);
       const auto member = node.member(name);
       if (member && member->unreachable_since) continue;  // only its own zone could say that it is gone
-      // Whoever asks for a majority wants a minority to wait.
+      // With this setting, a minority must not declare a failure.
       if (member && member->status == Status::suspect && !forgets_soon &&
           config.heartbeat.verdict == VerdictRule::majority)
         continue;
