@@ -519,7 +519,7 @@ def hanging(step):
     def call(*arguments):
         if os.path.exists("../" + step.__name__):
             os.rename("../" + step.__name__, step.__name__)
-            os.kill(os.getpid(), signal.SIGSTOP)
+            signal.raise_signal(signal.SIGSTOP)  # os.kill would signal the main thread, and this one would run on for a moment
         return step(*arguments)
     return call
 
