@@ -21,6 +21,20 @@ constexpr std::size_t kHurryPeers = 3;
 constexpr std::uint32_t kViewsForNewcomer = 5;
 // While rumors are on their way, a difference is ignored, but at most this many times in a row.
 constexpr unsigned kPassedOverMax = 3;
+// Somebody may still wait for the confirmation of a deletion of this age.
+constexpr std::uint64_t kFreshDeletionMs = 60'000;
+constexpr std::size_t kFreshDeletionsMax = 256;
+
+// A comparison brings only the deletions of values that the asker has, but makes all of them known there. The asker
+// would then confirm a deletion that it cannot apply to an older value which is still on its way.
+void add_fresh_deletions(const Store& store, const wire::KvAsk& ask, std::uint64_t now_ms,
+                         std::vector<std::string_view>& keys) {
+  const auto known_there = store.known.equal_groups(ask.writer_hashes);
+  const std::uint64_t since_ms = now_ms - std::min(now_ms, kFreshDeletionMs);
+  for (const std::string_view key : store.deleted_since(since_ms, now_ms, kFreshDeletionsMax)) {
+    if (!known_there[store.known.group_of(store.find(key)->writer)]) keys.push_back(key);
+  }
+}
 
 }  // namespace
 
@@ -184,7 +198,9 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
                                  replica_->clock.latest(context.now), changed);
   context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
   replica_->witness(context, ask.records);
-  wire::KvAnswer answer = answer_to(replica_->store, ask, rest.outranked);
+  std::vector<std::string_view> also = rest.outranked;
+  if (ask.known) add_fresh_deletions(replica_->store, ask, replica_->now_ms(context), also);
+  wire::KvAnswer answer = answer_to(replica_->store, ask, also);
   answer.is_catching_up = standing.is_catching_up;
   answer.is_ending = standing.is_ending;
   Bytes message;

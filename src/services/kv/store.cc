@@ -25,6 +25,12 @@ std::uint64_t number_of(std::uint64_t time) {
   return (time >> 16) * 1024 + std::min<std::uint64_t>(time & 0xffff, 1023);
 }
 
+// Then its end is by that clock too, and ours cannot judge it. A time with a counter does not count: the writer has
+// only followed a later write of somebody else.
+bool is_dated_by_later_clock(const Entry& entry, std::uint64_t now_ms) {
+  return (entry.time & 0xffff) == 0 && entry.time >> 16 > now_ms + kEndToleratedMs;
+}
+
 bool names_a_key_twice(std::span<const wire::KvRecord> write) {
   if (write.size() < 2) return false;
   std::vector<std::string_view> keys;
@@ -188,7 +194,8 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     if (is_same(record, held)) {
       // For one of the two nodes, the entry has already expired, and its clock may be wrong. So our clock must
       // agree. Otherwise a clock that is ahead would delete the entries of all members.
-      const bool agrees = held->ends_ms == 0 || held->ends_ms <= now_ms + kEndToleratedMs;
+      const bool agrees =
+          held->ends_ms == 0 || held->ends_ms <= now_ms + kEndToleratedMs || is_dated_by_later_clock(*held, now_ms);
       if (record.deleted && !held->deleted && agrees) news.push_back(&record);
       has_ended = has_ended || (held->deleted && !record.deleted);
       continue;
@@ -555,6 +562,28 @@ std::vector<std::string_view> Store::together_with(const std::string& key, const
 bool Store::knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const {
   const Known::Writer found = known.find(writer, life);
   return found != Known::kNobody && known.has(found, time);
+}
+
+bool Store::has_applied(std::span<const wire::KvRecord> write) const {
+  const auto removes_a_value = [this](const wire::KvRecord& record) {
+    const Entry* held = record.deleted ? find(record.key) : nullptr;
+    return held != nullptr && !held->deleted && outranks(record, *held);
+  };
+  return knows(write.front().writer, write.front().life, write.front().time) &&
+         std::ranges::none_of(write, removes_a_value);
+}
+
+std::vector<std::string_view> Store::deleted_since(std::uint64_t since_ms, std::uint64_t now_ms,
+                                                   std::size_t most) const {
+  // A deletion ends tombstone_ms_ after it was made. Values that expire at such a time are among them.
+  const auto first = ends_.lower_bound({since_ms + tombstone_ms_, {}});
+  auto place = ends_.lower_bound({now_ms + tombstone_ms_ + kEndToleratedMs, {}});
+  std::vector<std::string_view> keys;
+  for (std::size_t looks = 0; place != first && looks < most; ++looks) {
+    const std::string_view key = (--place)->second;
+    if (find(key)->deleted) keys.push_back(key);
+  }
+  return keys;
 }
 
 void Store::note_unsaved(const std::string& key) {

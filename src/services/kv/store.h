@@ -140,6 +140,10 @@ class Store {
   std::uint64_t deleted() const { return entries_.size() - tree_.all().count; }
   // Whether this write is here, or was.
   bool knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const;
+  // Whether taking it again would change nothing. A deletion may be known while a value that it removes is here.
+  bool has_applied(std::span<const wire::KvRecord> write) const;
+  // The keys that were deleted since this time, the latest first, and at most `most` of them.
+  std::vector<std::string_view> deleted_since(std::uint64_t since_ms, std::uint64_t now_ms, std::size_t most) const;
 
   // Keys that have come since the last call, and are from before the horizon (known.h). Nobody can tell whether
   // they had not arrived before, or were deleted. They are kept.
