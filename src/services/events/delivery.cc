@@ -27,7 +27,9 @@ void Delivery::take(Context& context, UserEvent event) {
   }
   Burst& burst = known->second;
   burst.until = std::min(until, burst.at_latest);
-  if (event.time < burst.newest) return drop(event);
+  // Equal times need a fixed order, too. Otherwise an event that was dropped before a restart could come again and
+  // replace the one that it was dropped for, and neither would be handled.
+  if (event.time < burst.newest || (burst.last && id_of(event) < id_of(*burst.last))) return drop(event);
   if (burst.last) drop(*burst.last);
   burst.newest = event.time;
   burst.last = std::move(event);

@@ -100,6 +100,7 @@ void Events::fire(Context& context, const Fire& fire) {
       context.keys != nullptr ? context.keys->prove(trust::Purpose::event, signed_part(event)) : Bytes();
   event.proof = proof;
   take(context, event);
+  hand_over_.on_fired(context, event.name);
   if (const Bytes packet = packet_of(context, event); !packet.empty()) {
     hand_over_.gossip(context, event.time, packet);
   } else {
@@ -288,10 +289,13 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
   const auto decoded = wire::decode_serf(body);
   if (readable(context, decoded) == nullptr) return false;
   if (const auto* event = std::get_if<wire::UserEvent>(&*decoded); event != nullptr) {
+    // First, because an event that is refused must not move the clock, and so make other events look old.
+    if (!is_permitted(context, *event)) return false;
     if (!clock_.witness(context.now.steady, event->time)) {
       context.counters.add(Count::dropped_malformed);
-    } else if (is_permitted(context, *event) && take(context, *event)) {
+    } else if (take(context, *event)) {
       context.counters.add(Count::user_events);
+      hand_over_.on_heard(context);
       // An event from a stream was meant only for this node.
       if (!origin.verbatim.empty() && tells_on(context))
         context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, {}, origin.verbatim);
@@ -349,7 +353,7 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
       // Serf's list does not say which events allow coalescing.
       const wire::UserEvent one{slot.time, event.name, event.payload,
                                 delivery_.coalesces(context.now.steady, std::string(event.name)), event.proof};
-      if (clock_.witness(context.now.steady, one.time) && is_permitted(context, one) && take(context, one))
+      if (is_permitted(context, one) && clock_.witness(context.now.steady, one.time) && take(context, one))
         hear(context, one, from_afar);
     }
   }
@@ -357,6 +361,7 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
 
 void Events::hear(Context& context, const wire::UserEvent& event, bool from_afar) {
   context.counters.add(Count::user_events);
+  if (event.time >= since_) hand_over_.on_heard(context);
   const Bytes packet = packet_of(context, event);
   if (packet.empty()) {
     if (tells_on(context)) offer(context, event);
@@ -370,6 +375,8 @@ void Events::learn(Context& context, const Origin& origin, LamportTime time) {
   if (time.value == 0) return;
   if (!clock_.learn(context.now.steady, time, origin.answers_us()))
     return context.counters.add(Count::dropped_malformed);
+  // No member takes older events any more, so lists that have them would never become equal.
+  recent_.drop_before({clock_.reading().value - std::min(clock_.reading().value, kEventTimesMax)});
   if (std::exchange(is_new_, false) && !context.config.events.replay) since_ = std::max(since_, time);
   if (!std::exchange(knows_clock_, true)) fire_waiting(context);
 }

@@ -125,6 +125,27 @@ TEST_F(EventsTest, a_member_that_is_asked_for_an_event_that_it_lacks_looks_for_i
   EXPECT_TRUE(asked[0].starts_with("request 10.0.0.2:7946 event-wanted time=20")) << asked[0];
 }
 
+TEST_F(EventsTest, events_that_nobody_would_take_any_more_are_not_compared) {
+  add(2);
+  hear({{5}, "deploy", {}, true});
+  hear(wire::EventView{"n2", {5 + kEventTimesMax}, 0, false});
+  EXPECT_EQ(events.recent().size(), 1u);
+  hear(wire::EventView{"n2", {6 + kEventTimesMax}, 0, false});
+  EXPECT_TRUE(events.recent().empty());
+}
+
+TEST_F(EventsTest, a_member_that_ends_passes_on_the_fresh_events_of_others) {
+  add(2);
+  table->heard_extension(id("n2"), true, true);
+  hear({{5}, "deploy", {}, true});
+  sent();
+  auto now_context = context();
+  events.on_command(now_context, CommandId{9}, HandOverEvents{});
+  const Lines lines = sent();
+  ASSERT_EQ(lines.size(), 1u);
+  EXPECT_TRUE(lines[0].starts_with("request 10.0.0.2:7946")) << lines[0];
+}
+
 TEST_F(EventsTest, absurd_times_are_dropped) {
   add(2);
   hear({{UINT64_MAX}, "deploy", {}, true});
@@ -419,6 +440,17 @@ TEST_F(DeliveryTest, of_a_burst_the_first_and_the_last_are_told) {
   EXPECT_EQ(delivery.next_deadline(), kNever);
   take(6, "6", true);
   EXPECT_EQ(told_within(Duration{}), "6 ");
+}
+
+TEST_F(DeliveryTest, of_two_last_events_with_one_time_the_same_is_told_in_any_order) {
+  const auto burst = [&](std::uint64_t time, const char* second, const char* third) {
+    take(time - 1, "first", true);
+    take(time, second, true);
+    take(time, third, true);
+    return told_within(5 * kBurstPause);
+  };
+  const std::string told = burst(2, "a", "b");
+  EXPECT_EQ(burst(4, "b", "a"), told);
 }
 
 TEST_F(DeliveryTest, a_straggler_of_a_burst_does_not_replace_its_last_event) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/listed.h"
 #include "membership/broadcast/peer_picker.h"
 #include "services/events/recent.h"
 #include "services/service.h"
@@ -21,18 +22,26 @@ constexpr Duration kHandOverStep = std::chrono::milliseconds(10);
 constexpr unsigned kPacketsAStep = 8;
 constexpr std::size_t kRumorHeirs = 6;
 constexpr std::size_t kListHeirs = 3;
+constexpr std::size_t kEventsNamed = 10;
 
 std::string subject_of_event(LamportTime time) { return std::to_string(time.value); }
 
-Error unconfirmed_events() {
-  return {Errc::timed_out, "no member has confirmed the last events of this node",
+}  // namespace
+
+Error HandOver::unconfirmed_events() const {
+  return {Errc::timed_out, "no member has confirmed the last events of this node: " + base::listed(names_),
           "look whether they have arrived (GET /v1/events), and fire them again at another member"};
 }
 
-}  // namespace
+void HandOver::on_fired(const Context& context, std::string_view name) {
+  if (context.now.steady >= fresh_until_) names_.clear();
+  fresh_until_ = context.after(kEventFreshFor);
+  std::erase(names_, name);
+  if (names_.size() == kEventsNamed) names_.erase(names_.begin());
+  names_.emplace_back(name);
+}
 
 void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
-  fresh_until_ = context.after(kEventFreshFor);
   if (gossiped_.size() >= kEventTimesMax) gossiped_.erase(gossiped_.begin());  // others would take it for old
   gossiped_.push_back(time);
   Bytes message;
@@ -41,12 +50,12 @@ void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
   context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, subject_of_event(time), message);
 }
 
-void HandOver::on_offered(const Context& context) { fresh_until_ = large_until_ = context.after(kEventFreshFor); }
+void HandOver::on_offered(const Context& context) { large_until_ = context.after(kEventFreshFor); }
 
 bool HandOver::is_needed(const Context& context) const {
   const bool has_others =
       context.members.up() + context.members.count(Status::failed) > 1 || is_still_joining(context);
-  return context.now.steady < fresh_until_ && has_others;
+  return context.now.steady < std::max(fresh_until_, heard_until_) && has_others;
 }
 
 void HandOver::begin(const Context& context, CommandId command, Duration timeout, Bytes list) {
@@ -54,6 +63,7 @@ void HandOver::begin(const Context& context, CommandId command, Duration timeout
   list_ = std::move(list);
   asked_.clear();
   streams_.clear();
+  has_own_ = context.now.steady < fresh_until_;
   has_large_ = context.now.steady < large_until_;
   confirmed_ = false;
   due_ = context.now.steady;
@@ -122,7 +132,8 @@ void HandOver::finish(Context& context, const std::optional<Error>& fault) {
   list_ = {};
   streams_.clear();
   for (const CommandId command : std::exchange(commands_, {})) {
-    if (fault) {
+    // The node that has fired an event answers for it. Otherwise the end of a whole cluster would be an error.
+    if (fault && has_own_) {
       refuse(context, command, *fault);
     } else {
       done<HandOverEvents>(context, command, {});

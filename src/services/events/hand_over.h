@@ -6,6 +6,8 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/rng.h"
@@ -21,6 +23,10 @@ class HandOver {
  public:
   // Gossips an event of this node, and notes that.
   void gossip(component::Context& context, LamportTime time, ByteView packet);
+  // Notes an event of this node, for the message if it is lost.
+  void on_fired(const component::Context& context, std::string_view name);
+  // An event of another node has come. That node may have ended since, and rely on this one.
+  void on_heard(const component::Context& context) { heard_until_ = context.after(kEventFreshFor); }
   // This node has fired an event that does not fit into a packet.
   void on_offered(const component::Context& context);
 
@@ -35,16 +41,19 @@ class HandOver {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(fresh_until_, large_until_, due_, deadline_, confirmed_);
+    archive(fresh_until_, heard_until_, large_until_, due_, deadline_, confirmed_);
   }
 
  private:
   // False: none is left to send, or nobody to send it to.
   bool send_rumors(component::Context& context, base::Rng& rng);
   void send_list(component::Context& context, base::Rng& rng);
+  Error unconfirmed_events() const;
   void finish(component::Context& context, const std::optional<Error>& fault);
 
   Time fresh_until_{};                 // of our last event
+  Time heard_until_{};                 // of the last event of others
+  std::vector<std::string> names_;     // of our last events
   Time large_until_{};                 // of our last large one
   std::vector<LamportTime> gossiped_;  // our events whose rumors may still wait
 
@@ -52,6 +61,7 @@ class HandOver {
   Bytes list_;
   std::vector<MemberId> asked_;  // each gets the list once
   std::vector<StreamId> streams_;
+  bool has_own_ = false;
   bool has_large_ = false;
   bool confirmed_ = false;
   Time due_ = kNever;

@@ -49,6 +49,10 @@ void RecentEvents::retain(const std::function<bool(std::string_view, ByteView)>&
   std::erase_if(events_, [](const auto& slot) { return slot.second.empty(); });
 }
 
+void RecentEvents::drop_before(LamportTime time) {
+  while (!events_.empty() && events_.begin()->first < time) drop_first();
+}
+
 // Drops an event with the oldest time. A single event always stays within the limits.
 void RecentEvents::drop_first() {
   const auto oldest = events_.begin();

@@ -34,6 +34,7 @@ class RecentEvents {
   std::vector<wire::SerfEvents> find(LamportTime time, std::uint64_t hash) const;
   // Drops the events for which this is false.
   void retain(const std::function<bool(std::string_view name, ByteView proof)>& stays);
+  void drop_before(LamportTime time);
   // Grows with each event.
   std::uint64_t version() const { return version_; }
   // Equal for the same events, whatever their order of arrival.
