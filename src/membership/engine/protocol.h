@@ -91,6 +91,7 @@ class MembershipProtocol {
   virtual void join(Context& context, const hearsay::Join& join, bool quiet) = 0;
   // With a gateway of another zone. Only the swim protocol has zones.
   virtual void exchange_tables(Context& /*context*/, MemberId /*peer*/) {}
+  virtual void on_zone_changed(Context& /*context*/) {}
   virtual void leave(Context& context, CommandId id) = 0;
   // Publishes other tags. Errors: wrong_state; then nothing has changed.
   virtual Result<void> set_meta(Context& context, Bytes meta) = 0;

@@ -40,7 +40,10 @@ class ZoneLayer final : zones::Repairer {
  private:
   void exchange_tables(Context& context, MemberId peer) override { protocol_->exchange_tables(context, peer); }
   void compare_services(Context& context, MemberId peer) override { services_->compare_with(context, peer); }
-  void on_zone_changed(Context& context) override { services_->on_zone_changed(context); }
+  void on_zone_changed(Context& context) override {
+    protocol_->on_zone_changed(context);
+    services_->on_zone_changed(context);
+  }
 
   MembershipProtocol* protocol_;
   Bytes opened_;  // the last relayed message that was sealed

@@ -4,8 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "base/types/ephemeral.h"
-#include "wire/serf.h"
+#include "membership/component/ephemeral.h"
 
 namespace hearsay::join {
 
@@ -16,12 +15,29 @@ void Reap::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted()) return;
   if (!context.members.contains(outcome.member) || table::is_up(outcome.verdict)) {
     cancel(outcome.member);
+    if (context.members.contains(outcome.member)) watch_if_unreachable(context, outcome.member);
   } else if (!context.members.is_self(outcome.member) && outcome.before != outcome.after) {
     schedule(context, outcome.member, outcome.after);
   }
   make_room(context);
   if (context.members.zones().is_full() && (outcome.appeared || outcome.before != outcome.after))
     make_room_for_zones(context);
+}
+
+void Reap::on_zone_changed(const Context& context) {
+  for (const MemberId id : context.members.order()) watch_if_unreachable(context, id);
+}
+
+// Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
+void Reap::watch_if_unreachable(const Context& context, MemberId member) {
+  const table::MemberTable& members = context.members;
+  if (!members.is_far(member) || !table::is_up(members.row(member).verdict)) return;
+  const auto cut_off_since = members.zones().of(member)->cut_off_since;
+  if (cut_off_since && component::is_ephemeral(members, member)) {
+    early_.set(member, std::max(context.now.steady, later(*cut_off_since, kUnreachableEphemeralKept)));
+  } else {
+    early_.cancel(member);
+  }
 }
 
 void Reap::cancel(MemberId member) {
@@ -33,7 +49,7 @@ void Reap::schedule(const Context& context, MemberId member, Status status) {
   const SerfConfig& serf = context.config.serf;
   // For a member that had failed before this node's restart, this is earlier than now.
   const Time since = context.members.row(member).status_since;
-  if (is_ephemeral(wire::decode_tags(context.members.meta(member)))) {
+  if (component::is_ephemeral(context.members, member)) {
     early_.set(member, context.after(kEphemeralKept));
   } else if (status == Status::left) {
     left_.set(member, context.after(serf.tombstone_timeout));

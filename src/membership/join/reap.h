@@ -16,10 +16,13 @@ inline constexpr std::size_t kLeftKeptMax = 512;
 inline constexpr std::size_t kFailedKeptMin = 1000;
 // So long after it has gone down. Until then its status can be read, and a wrong verdict is mostly refuted.
 inline constexpr Duration kEphemeralKept = std::chrono::seconds(1);
+// So long after its zone has fallen silent. Most interruptions of a line are over by then.
+inline constexpr Duration kUnreachableEphemeralKept = std::chrono::seconds(30);
 
 class Reap {
  public:
   void on_outcome(component::Context& context, const component::Outcome& outcome);
+  void on_zone_changed(const component::Context& context);
   void on_time(component::Context& context);
   Time next_deadline() const {
     return first_of(left_.next_deadline(), failed_.next_deadline(), early_.next_deadline());
@@ -32,13 +35,14 @@ class Reap {
 
  private:
   void cancel(MemberId member);
+  void watch_if_unreachable(const component::Context& context, MemberId member);
   void schedule(const component::Context& context, MemberId member, Status status);
   // Moves the oldest members that are down to early_, while they are too many.
   void make_room(const component::Context& context);
   // Forgets the zones in which nobody is up.
   void make_room_for_zones(const component::Context& context);
 
-  // Every member that is down is in one of these.
+  // Every member that is down is in one of these. So is an ephemeral one that is unreachable.
   base::Timers<MemberId> left_;
   base::Timers<MemberId> failed_;
   base::Timers<MemberId> early_;

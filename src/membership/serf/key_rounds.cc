@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/listed.h"
+#include "membership/component/ephemeral.h"
 #include "services/service.h"
 
 namespace hearsay::serf {
@@ -20,6 +21,12 @@ constexpr unsigned kRotationChangesMax = 2 * wire::Keyring::kKeysMax;
 constexpr const char* kUnsaved = "it does not save its keys, and would restart with the old ones";
 
 Error left_cluster() { return {Errc::wrong_state, "this node has left its cluster", "join again first"}; }
+
+// Such a member needs no keys any more, so nobody is told to give it any.
+bool is_gone_for_good(const Context& context, MemberId member) {
+  return table::status_of(context.members.row(member)) == Status::left &&
+         component::is_ephemeral(context.members, member);
+}
 
 std::size_t count_of(const KeyAnswers& answers, Said result) {
   return static_cast<std::size_t>(
@@ -82,6 +89,8 @@ void KeyRounds::start(Context& context, const ManageKeys& command, bool rotates)
     return;
   }
   run_ = Run{command, rotates, context.after(kKeyPatience)};
+  for (const MemberId id : context.members.order()) note_known(context, id);
+  for (const FormerMember& missed : keys_->missed()) run_->known.insert(missed.name);
   if (rotates || command.action == KeyAction::use || command.action == KeyAction::remove) {
     keys_->set_turn(KeyTurn::checking);
     check(context);
@@ -89,6 +98,15 @@ void KeyRounds::start(Context& context, const ManageKeys& command, bool rotates)
     poll_.begin(context, {command.action, command.key}, KeyPoll::Self::first);
   }
   advance(context);
+}
+
+void KeyRounds::note_known(const Context& context, MemberId member) {
+  std::string name(context.members.name(member));
+  if (is_gone_for_good(context, member)) {
+    run_->known.erase(name);
+  } else {
+    run_->known.insert(std::move(name));
+  }
 }
 
 bool KeyRounds::on_withdraw(Context& context, CommandId id) {
@@ -104,6 +122,7 @@ void KeyRounds::on_message(Context& context, const Origin& origin, const wire::Q
 
 void KeyRounds::on_outcome(Context& context, const component::Outcome& outcome) {
   if (!run_) return;
+  if (outcome.accepted() && context.members.contains(outcome.member)) note_known(context, outcome.member);
   poll_.on_outcome(context, outcome);
   advance(context);
 }
@@ -152,6 +171,9 @@ void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandi
 
   const auto step = run.rotates ? next_rotation_step(command.key, answers) : KeyStep{command.action, command.key};
   add_absent(context, keys_->missed(), standings, answers);
+  for (const auto& [name, answer] : answers) {
+    if (!context.members.find(name).valid() && !tells_keys(answer)) run.known.insert(name);
+  }
   // A member that has done the last step may go down afterwards.
   if (!step) std::erase_if(answers, [&](const auto& entry) { return run.finished.contains(entry.first); });
   std::size_t unknown = 0;
@@ -201,7 +223,12 @@ void KeyRounds::name_left_out(Context& context, const KeyStep& step) {
       add(name, step.action == KeyAction::use ? "it lacks the key" : "it encrypts with the key");
   }
   for (const MemberId id : context.members.order()) {
-    if (table::status_of(context.members.row(id)) == Status::left) add(context.members.name(id), "it has left");
+    if (table::status_of(context.members.row(id)) == Status::left && !is_gone_for_good(context, id))
+      add(context.members.name(id), "it has left");
+  }
+  for (const std::string& name : run_->known) {
+    if (!run_->checked.contains(name) && !run_->finished.contains(name))
+      add(name, "it was forgotten during the change");
   }
   for (const std::string& name : run_->unsaved) add(name, kUnsaved);
   if (notice.members.empty()) return;

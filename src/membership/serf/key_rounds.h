@@ -65,6 +65,7 @@ class KeyRounds {
     unsigned changes = 0;
     KeyAnswers checked{};              // the check that allowed the latest change
     std::set<std::string> unsaved{};   // members that lose changes when they restart
+    std::set<std::string> known{};     // at any time since the command began
     std::set<std::string> named{};     // in a MembersLeftOut
     std::set<std::string> finished{};  // members that have done the latest change, if that was a removal
     template <class Archive>
@@ -75,6 +76,7 @@ class KeyRounds {
 
   std::optional<Error> fault_of(const component::Context& context, const ManageKeys& command, bool rotates) const;
   void start(component::Context& context, const ManageKeys& command, bool rotates);
+  void note_known(const component::Context& context, MemberId member);
   // Handles the end of polls, until one has to be waited for.
   void advance(component::Context& context);
   void check(component::Context& context);

@@ -6,11 +6,10 @@
 #include <utility>
 
 #include "base/listed.h"
-#include "base/types/ephemeral.h"
+#include "membership/component/ephemeral.h"
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
 #include "services/service.h"
-#include "wire/serf.h"
 
 namespace hearsay::services::kv {
 
@@ -66,7 +65,7 @@ void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
   std::erase_if(witnesses_, [&](const std::string& name) {
     return !members.find(name).valid() || is_going(members.row(members.find(name)));
   });
-  if (witnesses_.size() < kNamesMax && !is_ephemeral(wire::decode_tags(members.meta(members.find(theirs.sender)))))
+  if (witnesses_.size() < kNamesMax && !component::is_ephemeral(members, members.find(theirs.sender)))
     witnesses_.emplace(theirs.sender);
 }
 
@@ -111,7 +110,7 @@ MemberId HandOver::pick_peer(const Context& context) {
   // With identities, only a full writer can pass the writes on. A member that is leaving is the last choice.
   const auto merit = [&](MemberId id) {
     return std::tuple(table::status_of(members.row(id)) == Status::alive, is_full_writer(context, id),
-                      !is_ephemeral(wire::decode_tags(members.meta(id))), !members.is_far(id));
+                      !component::is_ephemeral(members, id), !members.is_far(id));
   };
   std::vector<MemberId> best;
   for (const MemberId id : members.order()) {

@@ -70,11 +70,6 @@ class KeyChanges final : public Feature {
         named_.insert(one.name);
       }
     }
-    // A prune takes a member out of the command that runs there.
-    const auto* member = notice.as<MemberChange>();
-    if (member != nullptr && member->what == MemberChange::What::forgotten && commands_.contains(place) &&
-        is_forced_)
-      protected_.erase(member->member.name);
     const auto* changed = notice.as<KeysChanged>();
     if (changed != nullptr && changed->action != KeyAction::install && !given_.contains(place))
       on_change(place, in_memory(place));
@@ -139,7 +134,8 @@ class KeyChanges final : public Feature {
   }
 
   // The operator keeps to the manual's limits: a forced command runs alone, and no agent is asked that belongs to
-  // another cluster than some running one, as after the loss of its data directory.
+  // another cluster than some running one, as after the loss of its data directory. No design can do without these:
+  // force means to go on without answers, also of a rival, and two clusters exchange no message at all.
   void give(Place place, const Order& order) {
     if (!commands_.empty() && (order.force || is_forced_)) return;
     Names reached{name_of(place)};
