@@ -288,8 +288,10 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   // With heartbeats, the suspicion comes seconds after the excuse.
   if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
   // Nobody confirms a crash in a cluster of two, or if the whole zone has gone.
-  return doubt.cause == Doubt::Cause::refused && now - doubt.since < kUnconfirmedMax &&
-         (row.refuses || members.is_far(id));
+  if (doubt.cause != Doubt::Cause::refused) return false;
+  // Heartbeats may take longer than that to suspect it. The refusal is cleared by any sign of life.
+  if (context.config.family == Family::heartbeat) return row.refuses;
+  return now - doubt.since < kUnconfirmedMax && (row.refuses || members.is_far(id));
 }
 
 void Catalogue::on_zone_changed(Context& context) {

@@ -65,7 +65,7 @@ class ServiceHealth final : public Feature {
   // Every second time the service ends with its agent, as in a shutdown of the machine.
   void on_stopping(Place place) override {
     const NodeInfo info = agents_.node(place).info();
-    if (place >= health_.size() || info.watchers == 0 || info.has_left) return;
+    if (place >= health_.size() || !agents_.config(place).crash.watch || info.has_left) return;
     stops_[place] = {agents_.clock(), ++stop_count_ % 2 == 0, {}};
     for (Place other = 0; other < agents_.cluster().size(); ++other) {
       if (other != place && agents_.runs(other) && hands_out(other, place))
@@ -98,6 +98,10 @@ class ServiceHealth final : public Feature {
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* change = notice.as<MemberChange>()) follow_excuse(place, *change);
     if (notice.as<ServiceChanged>() == nullptr) return;
+    // Judges a return when it happens, not at the next full second.
+    for (Place owner = 0; owner < health_.size(); ++owner) {
+      if (silent_.contains({place, owner}) && hands_out(place, owner)) check_silence(place, owner, false);
+    }
     auto entry = handed_out_.lower_bound({place, 0});
     while (entry != handed_out_.end() && entry->first.first == place) {
       note_time_since(entry->second);
@@ -244,7 +248,7 @@ class ServiceHealth final : public Feature {
   std::map<std::pair<Place, Place>, Duration> silent_;     // since when it leaves out a member that does not run
   std::map<Place, Duration> acted_;                        // when each owner last handled an input
   std::optional<Duration> dead_max_;
-  std::map<Place, Stop> stops_;  // members that were watched when they were told to end
+  std::map<Place, Stop> stops_;  // members that were told to end
   unsigned stop_count_ = 0;
 };
 
