@@ -108,6 +108,7 @@ class Core : public std::enable_shared_from_this<Core> {
  private:
   // Decides where changes of the keyring are saved, if anywhere, and loads the saved keys.
   std::optional<Error> open_keyring(HostOptions& options);
+  bool has_left() const;
   // The parts of hand_over().
   class Ending;
   void hand_over_events(const std::shared_ptr<Ending>& ending);

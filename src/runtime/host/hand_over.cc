@@ -40,12 +40,14 @@ class Core::Ending {
   std::optional<Error> first_loss_;
 };
 
+bool Core::has_left() const { return !stopping_ && !defunct_ && pooled_->node().info().has_left; }
+
 void Core::hand_over(Host::Done done) {
   const auto ending = std::make_shared<Ending>(*this, std::move(done));
   ending->begin_part();  // so that it does not end before all parts have begun
-  const bool runs = !stopping_ && !defunct_;
-  if (runs && pooled_->node().info().has_left) ending->repeat(lost_at_leave_);
-  if (runs && !pooled_->node().info().has_left) {
+  if (has_left()) {
+    ending->repeat(lost_at_leave_);
+  } else if (!stopping_ && !defunct_) {
     hand_over_events(ending);
     ending->begin_part();
     command([](CommandId id) { return Ask(id, HandOverWrites{}); },
@@ -61,7 +63,7 @@ void Core::hand_over(Host::Done done) {
   ending->end_part();
 }
 
-// Serf agents confirm nothing, so this only warns.
+// Serf agents confirm nothing, so a loss is only logged.
 void Core::hand_over_events(const std::shared_ptr<Ending>& ending) {
   ending->begin_part();
   command([](CommandId id) { return Ask(id, HandOverEvents{}); },
@@ -94,7 +96,7 @@ void Core::hand_over_identities(const std::shared_ptr<Ending>& ending) {
 void Core::hand_over_only_files(Host::Done done) {
   const auto ending = std::make_shared<Ending>(*this, std::move(done));
   ending->begin_part();
-  if (stopping_ || defunct_ || pooled_->node().info().has_left) return ending->end_part();
+  if (stopping_ || defunct_ || has_left()) return ending->end_part();
   hand_over_files(ending);
 }
 
@@ -113,13 +115,13 @@ void Core::hand_over_files(const std::shared_ptr<Ending>& ending) {
 
 void Core::leave(Host::Done done) {
   hand_over([this, done = std::move(done)](const Result<std::uint32_t>& handed) {
-    const bool has_left = !stopping_ && !defunct_ && pooled_->node().info().has_left;
-    if (!has_left) lost_at_leave_ = handed ? std::nullopt : std::optional(handed.error());
+    const bool had_left = has_left();
+    if (!had_left) lost_at_leave_ = handed ? std::nullopt : std::optional(handed.error());
     command([](CommandId id) { return Leave{id}; },
-            [done, handed, has_left](const Result<std::uint32_t>& left) {
+            [done, handed, had_left](const Result<std::uint32_t>& left) {
               // A lost write matters more than a leave that nobody has heard.
               const bool is_gone = left || left.error().code == Errc::unreachable;
-              if (done) done(is_gone && !handed && !has_left ? handed : left);
+              if (done) done(is_gone && !handed && !had_left ? handed : left);
             });
   });
 }
