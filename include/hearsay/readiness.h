@@ -13,16 +13,24 @@ namespace hearsay {
 // them.
 //
 // It also ends if there is nobody to fetch from: at once without seeds, and after 5 s if no seed answers or every
-// transfer fails. A transfer that makes progress may take longer. Later calls end at once.
+// transfer fails. ReadCopyState tells these cases apart. A transfer that makes progress may take longer. Later
+// calls end at once.
 struct AwaitReady {
   struct Answer {};
 };
 
-// True from the moment when this node meets other members until it has fetched what AwaitReady waits for. If no
-// seed has answered in time, that happens after the command has ended. Always false unless the command was given.
-struct IsCatchingUp {
+enum class CopyState {
+  complete,  // or this is the first member, or AwaitReady was never asked
+  no_peer,   // no seed has answered yet; the copy is made when one does
+  running,
+  failing,  // AwaitReady has given up; the node goes on trying for two minutes, and then relies on gossip
+};
+
+// How far this node is with what AwaitReady waits for. Unless it is complete, something that a read does not find
+// may exist.
+struct ReadCopyState {
   static constexpr bool kIsQuestion = true;
-  using Answer = bool;
+  using Answer = CopyState;
 };
 
 }  // namespace hearsay

@@ -19,6 +19,7 @@
 #include "agent/handlers/handlers.h"
 #include "agent/log/limit_warnings.h"
 #include "agent/log/notices.h"
+#include "agent/member/completeness.h"
 #include "agent/member/local_files.h"
 #include "agent/part.h"
 #include "agent/text.h"
@@ -77,8 +78,8 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   http::CertificateSource certificate() const {
     return [this] { return *config.certificate; };
   }
-  std::function<bool()> has_copy() const {
-    return [this] { return has_first_copy; };
+  FindCompleteness completeness() {
+    return [this] { return first_copy.completeness(*host); };
   }
   std::function<Address()> advertised() const {
     return [this] { return host->advertised(); };
@@ -126,7 +127,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
   // Until then, an answer would lack keys and services, and its client would drop healthy servers.
-  bool has_first_copy = false;
+  FirstCopy first_copy;
   Refusals refusals{[this](const std::string& line) { log.info(printable(line)); }};
   std::vector<Part> parts;
 

@@ -101,7 +101,7 @@ Result<void> Agent::Impl::start_host() {
   }
   host = std::move(*started);
   cluster = std::make_unique<HostCluster>(*host);
-  cluster->ask(AwaitReady{}, weakly([](Impl& agent, const auto& /*end*/) { agent.has_first_copy = true; }));
+  cluster->ask(AwaitReady{}, weakly([](Impl& agent, const auto& /*end*/) { agent.first_copy.on_wait_ended(); }));
   live.set_cluster(cluster.get());
   live.set_on_changed([this] { on_settings_changed(); });
   check_own_admission();
@@ -152,7 +152,9 @@ void Agent::Impl::watch_limits() {
     if (cancelled || agent.ending) return;
     agent.cluster->info(agent.weakly([](Impl& alive, NodeInfo info, const SocketCounters&, Now) {
       if (alive.ending) return;
-      alive.add_figures(info);
+      for (const Part& part : alive.parts) {
+        if (part.limit) info.limits.push_back(part.limit());
+      }
       for (const std::string& line : alive.limit_warnings.look_at(info.limits)) alive.log.warning(line);
     }));
     agent.watch_limits();
@@ -212,6 +214,7 @@ Result<Part> Agent::Impl::start_tokens() {
 Result<Part> Agent::Impl::start_api() {
   about.emplace(AgentSelf{*cluster, live, weakly(&Impl::on_left), weakly(&Impl::reload)});
   about->add_figures = [this](NodeInfo& info) { add_figures(info); };
+  about->completeness = completeness();
   about->started = wall_now();
   about->facts = {.version = std::string(version()),
                   .gossip_addr = to_string(host->bound()),
@@ -227,7 +230,7 @@ Result<Part> Agent::Impl::start_api() {
       }));
     };
   }
-  const auto made = std::make_shared<Router>(has_copy());
+  const auto made = std::make_shared<Router>(completeness());
   router = made.get();
   router->access = access();
   add_token_routes(*router, *tokens, config, log);
@@ -295,7 +298,7 @@ Result<Part> Agent::Impl::start_http() {
 Result<Part> Agent::Impl::start_dns() {
   if (!config.dns) return Part{};
   DnsOptions options = dns_options(config);
-  options.is_ready = has_copy();
+  options.completeness = completeness();
   auto started = DnsApi::start(loop, *cluster, std::move(options));
   if (!started) return Failure(started.error());
   const std::shared_ptr<DnsApi> server = *std::move(started);
@@ -312,7 +315,7 @@ Result<Part> Agent::Impl::start_consul() {
   options.listen_tls = config.consul_https;
   options.certificate = certificate();
   options.member = config.node.name;
-  options.is_ready = has_copy();
+  options.completeness = completeness();
   options.names = config.http_names;
   options.access = access();
   options.on_left = weakly(&Impl::on_left);

@@ -11,6 +11,9 @@
 
 namespace hearsay::api {
 
+// The header field of an answer that may lack some of the cluster's data. It has the reason.
+inline constexpr std::string_view kIncompleteField = "Hearsay-Incomplete";
+
 // One kind of server-sent event.
 struct StreamEvent {
   const char* name;

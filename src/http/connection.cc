@@ -353,8 +353,9 @@ void Connection::interrupt(Response refusal) {
   if (gone) gone();
 }
 
-void Connection::respond_in_slices(std::string key, std::function<BodyWriter()> begin) {
+void Connection::respond_in_slices(std::string key, std::function<BodyWriter()> begin, Fields fields) {
   if (mode_ != Mode::handling) return;
+  own_fields_ = std::move(fields);
   late_ = nullptr;
   clients_->builder->add(weak_from_this(), std::move(key), std::move(begin));
 }
@@ -368,6 +369,7 @@ void Connection::respond(Response response, bool has_room) {
     unread.last_shortage = Turns::Clock::now();
     response = no_room_response(server_->options.unread_bytes_max);
   }
+  for (auto& field : std::exchange(own_fields_, {})) response.fields.push_back(std::move(field));
   // They may own the handler's state, which must live until we are done.
   const auto gone = std::exchange(gone_, nullptr);
   const auto late = std::exchange(late_, nullptr);

@@ -108,7 +108,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // `has_room`: the answer was admitted before it was built.
   void respond(Response response, bool has_room = false);
-  void respond_in_slices(std::string key, std::function<BodyWriter()> begin);
+  void respond_in_slices(std::string key, std::function<BodyWriter()> begin, Fields fields);
   // Runs `work` in its turn, unless the connection is closed by then.
   void in_turn(Turns::Lane lane, std::function<void()> work, bool first = false);
   // False: the client is gone.
@@ -176,6 +176,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::function<void()> gone_;            // called when the client leaves before its answer
   std::function<void()> late_;            // called when the answer takes too long
   std::function<void()> taken_;           // called when the client has read the whole stream so far
+  Fields own_fields_;                     // for an answer that is built for several requests
   Guard guard_;                           // of the present request
   // How to answer the present request.
   struct AnswerOptions {

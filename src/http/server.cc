@@ -102,13 +102,15 @@ Exchange::~Exchange() {
 void Exchange::respond(Response response) {
   if (answered_) return;
   answered_ = true;
+  if (response.status == 404 && not_found_) response = *std::move(not_found_);
   response.fields.insert(response.fields.end(), fields_.begin(), fields_.end());
   if (const auto connection = connection_.lock()) connection->respond(std::move(response));
 }
 
 void Exchange::respond_in_slices(std::string key, std::function<BodyWriter()> begin) {
   if (std::exchange(answered_, true)) return;
-  if (const auto connection = connection_.lock()) connection->respond_in_slices(std::move(key), std::move(begin));
+  if (const auto connection = connection_.lock())
+    connection->respond_in_slices(std::move(key), std::move(begin), std::move(fields_));
 }
 
 void Exchange::in_turn(std::function<void()> work) {

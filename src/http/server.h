@@ -119,7 +119,9 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   void respond(Response response);
-  // Adds a header field to what respond() sends later.
+  // Sends this instead if the answer turns out to have status 404.
+  void replace_not_found(Response response) { not_found_ = std::move(response); }
+  // Adds a header field to the answer, unless that is a stream.
   void add_field(std::string name, std::string value) { fields_.emplace_back(std::move(name), std::move(value)); }
   // Calls `gone` once if the client leaves before its answer; at once if it has already left.
   void on_gone(std::function<void()> gone);
@@ -146,6 +148,7 @@ class Exchange {
   std::weak_ptr<Connection> connection_;
   bool answered_ = false;
   Fields fields_;
+  std::optional<Response> not_found_;
 };
 
 using Handler = std::function<void(const Request&, std::shared_ptr<Exchange>)>;

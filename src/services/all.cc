@@ -79,7 +79,7 @@ constexpr Entry kAll[] = {
           ReadIdentityFile, IdentitySaved, identity::UnknownDigest, identity::StartIdentities>(
         "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
-    entry<Readiness, AwaitReady, IsCatchingUp>("readiness", {}),
+    entry<Readiness, AwaitReady, ReadCopyState>("readiness", {}),
 };
 
 }  // namespace

@@ -11,7 +11,8 @@ namespace hearsay::services {
 
 enum class Copy : std::uint8_t {
   running,
-  failed,   // the peer has not answered, or some of its data could not be accepted yet
+  failed,   // the peer has not answered, or was not trusted yet
+  refused,  // some of its data could not be accepted, which may change within moments
   partial,  // all that the peer has, but it may lack something itself
   complete,
 };
@@ -24,7 +25,7 @@ class LastCopy {
   // again.
   std::optional<Copy> take(const Address& peer) {
     if (!same_place(from_, peer)) return std::nullopt;
-    return result_ == Copy::failed ? std::exchange(result_, std::nullopt) : result_;
+    return result_ == Copy::failed || result_ == Copy::refused ? std::exchange(result_, std::nullopt) : result_;
   }
 
  private:

@@ -102,7 +102,7 @@ Copy Services::copy_from(Context& context, MemberId peer) {
   // Backwards, so that the keys come first: their transfer waits for the certificates that the others need, too.
   for (std::size_t i = slots_.size(); i-- > 0;) {
     const Copy copy = let(context, i, [&](Service& service) { return service.copy_from(context, peer); });
-    if (copy == Copy::running || copy == Copy::failed) return copy;
+    if (copy != Copy::complete && copy != Copy::partial) return copy;
     if (copy == Copy::partial) result = copy;
   }
   return result;

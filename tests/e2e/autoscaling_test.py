@@ -118,3 +118,69 @@ def test_a_limit_that_is_near_has_a_warning_and_a_metric(cluster):
     wait_until("it warns", lambda: "the limit kv_bytes is near: 55069 of 65536 are used" in agent.log_text(), 60)
     with urllib.request.urlopen(f"http://{agent.http}/metrics", timeout=30) as metrics:
         assert b'hearsay_limit_used{name="kv_bytes"} 55069' in metrics.read()
+
+
+def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "app/limit", "250")
+    server.process.send_signal(signal.SIGSTOP)
+    pod = cluster.hearsay("pod", "--join", server.address).start()
+    pod.ask("kv", "put", "own", "1")
+    listed = pod.ask("kv", "list")
+    assert "own" in listed.stdout.split()
+    assert "the answer may be incomplete: this agent has not reached any of the peers to join" in listed.stderr
+    assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
+    server.process.send_signal(signal.SIGCONT)
+    pod.ask("wait", "--timeout", "90s")
+    answer = pod.ask("kv", "get", "app/limit")
+    assert (answer.stdout, answer.stderr) == ("250", "")
+
+
+def test_a_lost_event_is_named(cluster):
+    server = cluster.hearsay("server", profile="lan").start()
+    agent = job(cluster, "job", server)
+    server.process.send_signal(signal.SIGSTOP)
+    agent.ask("event", "job-done")
+    agent.end(signal.SIGTERM)
+    assert "no member has confirmed the last events of this node: job-done" in agent.log_text()
+
+
+def test_the_leave_command_fails_and_so_does_the_agent_if_writes_are_lost(cluster):
+    server = cluster.hearsay("server", profile="lan").start()
+    agent = job(cluster, "job", server)
+    server.kill()
+    agent.ask("kv", "put", "result/7", "done")
+    assert "such as result/7" in agent.ask("leave", check=False).stderr
+    assert agent.process.wait(60) == 1
+
+
+def test_only_the_setting_makes_a_member_ephemeral(cluster):
+    server = cluster.hearsay("server").start()
+    pod = cluster.hearsay("pod", "--set", "ephemeral=true").start()
+    assert "follows the setting" in server.ask("tags", "--set", "_ephemeral=yes", check=False).stderr
+    assert "follows the setting" in pod.ask("tags", "--delete", "_ephemeral", check=False).stderr
+
+
+def test_an_ephemeral_member_names_its_file_although_no_member_misses_it_yet(cluster):
+    server = cluster.hearsay("server", "--data-dir", cluster.directory / "server", profile="lan").start()
+    pod = job(cluster, "pod", server, "--data-dir", cluster.directory / "pod", "--set", "ephemeral=true")
+    server.ask("leave")
+    (cluster.directory / "result").write_text("done")
+    pod.ask("file", "put", cluster.directory / "result")
+    assert pod.end(signal.SIGTERM) == 1
+    assert "has the contents of result" in pod.log_text()
+
+
+def test_the_last_ephemeral_member_of_a_zone_is_forgotten_when_it_is_killed(cluster):
+    server = cluster.hearsay("server", "--set", "zone=home").start()
+    pod = cluster.hearsay("pod", "--join", server.address, "--set", "zone=spot", "--set", "ephemeral=true").start()
+    cluster.agree({"server": "alive", "pod": "alive"})
+    pod.kill()
+    wait_until("it is forgotten", lambda: statuses(server) == {"server": "alive"}, 120)
+
+
+def test_a_voter_cannot_be_ephemeral(cluster):
+    config = cluster.directory / "voter.toml"
+    config.write_text(f'name = "a"\nephemeral = true\ndata_dir = "{cluster.directory}/a"\n[[leader]]\nname = "jobs"\nvoters = ["a"]\n')
+    checked = cluster.hearsay("a").ask("agent", "--config", config, "--check", check=False)
+    assert checked.returncode != 0 and "is a voter of jobs, and is ephemeral" in checked.stderr

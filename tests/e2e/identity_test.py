@@ -84,6 +84,13 @@ def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_d
         wait_until(f"{one.name} has the key", lambda: one.ask("kv", "get", "app/limit", check=False).stdout == "250")
 
 
+def test_a_member_with_a_limited_role_cannot_take_over_the_writes_of_one_that_leaves(cluster):
+    n1, n2, n3 = closed_cluster(cluster, "full", "web")
+    n1.kill()
+    run(n2, "kv put web/result done")
+    assert "no other member has confirmed the last writes of this member, such as web/result" in refusal(n2, "leave")
+
+
 def test_a_wrong_invitation_gets_its_error_and_changes_nothing(cluster):
     n1, = closed_cluster(cluster)
     n2, twin = agent(cluster, "n2", encrypt=KEY), agent(cluster, "n2")

@@ -22,6 +22,12 @@ void add_subjects(const api::Shape& shape, const void* place, const api::Field* 
   });
 }
 
+http::Response try_again_later(std::string cause, std::string cure) {
+  auto response = http::error_response(503, "busy", std::move(cause), std::move(cure));
+  response.fields.emplace_back("Retry-After", "1");
+  return response;
+}
+
 }  // namespace
 
 void Router::serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target)) {
@@ -79,15 +85,23 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
     return false;
   }
   reply->set_guard(std::move(guard));
-  if (!route.options.needs_copy || !has_copy_ || has_copy_()) return true;
+  return !route.options.needs_copy || !completeness_ || admit_read_of_cluster(request, reply);
+}
+
+bool Router::admit_read_of_cluster(const http::Request& request, const Reply& reply) {
+  const auto [level, why] = completeness_();
+  if (level == Completeness::Level::whole) return true;
+  if (level == Completeness::Level::partial) {
+    reply->add_field(std::string(api::kIncompleteField), std::string(why));
+    reply->replace_not_found(
+        try_again_later("it was not found here, but may exist: " + std::string(why),
+                        "ask another member, or start a peer; the first member of a cluster needs no `join`"));
+    return true;
+  }
   // Before clients give up, and blame the agent.
   constexpr std::chrono::seconds kWaitForCopyMax{8};
   if (std::chrono::steady_clock::now() - started_ > kWaitForCopyMax) {
-    auto response =
-        http::error_response(503, "busy", "this agent is still fetching the cluster's keys, services and leaders",
-                             "`hearsay wait` returns when it has them");
-    response.fields.emplace_back("Retry-After", "1");
-    reply->respond(std::move(response));
+    reply->respond(try_again_later(std::string(why), "`hearsay wait` returns when it has them"));
     return false;
   }
   reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });

@@ -9,15 +9,15 @@
 
 #include "agent/access/access.h"
 #include "agent/api/reply.h"
+#include "agent/member/completeness.h"
 #include "api/routes.h"
 
 namespace hearsay::agent {
 
 class Router {
  public:
-  // Until `has_copy` is true, reads of the cluster's data wait, or are refused if it takes long. Null: they never
-  // do.
-  explicit Router(std::function<bool()> has_copy = nullptr) : has_copy_(std::move(has_copy)) {}
+  // `completeness` decides whether reads of the cluster's data wait, or are marked as incomplete. Null: neither.
+  explicit Router(FindCompleteness completeness = nullptr) : completeness_(std::move(completeness)) {}
 
   // The handler is `void handler(Context&, const Request&, const ReplyWith<Answer>&)`, or such a member function
   // of Context. The context must outlive the server.
@@ -69,10 +69,12 @@ class Router {
                              const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply);
   bool admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,
              const std::function<Needs()>& in_detail);
+  // False: the caller has its answer, or waits.
+  bool admit_read_of_cluster(const http::Request& request, const Reply& reply);
   const Served* find(const http::Request& request, std::string_view path) const;
   http::Response no_route(const http::Request& request) const;
 
-  std::function<bool()> has_copy_;
+  FindCompleteness completeness_;
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   std::vector<std::shared_ptr<void>> contexts_;
   std::vector<Served> served_;

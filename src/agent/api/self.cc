@@ -9,6 +9,7 @@
 #include "agent/config/settings.h"
 #include "agent/version.h"
 #include "api/openapi.h"
+#include "base/types/ephemeral.h"
 #include "hearsay/kv.h"
 #include "hearsay/readiness.h"
 
@@ -45,8 +46,10 @@ void get_health(const AgentSelf& self, api::Nothing, const ReplyWith<api::AgentH
 }
 
 void get_readiness(const AgentSelf& self, api::Nothing, const ReplyWith<api::Readiness>& reply) {
-  find_readiness(self, [reply](std::string_view why_not) {
-    reply.send({why_not.empty(), std::string(why_not)}, why_not.empty() ? 200 : 503);
+  find_readiness(self, [&self, reply](std::string_view why_not) {
+    api::Readiness answer{why_not.empty(), std::string(why_not)};
+    if (answer.ready && self.completeness) answer.incomplete = self.completeness().why;
+    reply.send(answer, answer.ready ? 200 : 503);
   });
 }
 
@@ -79,6 +82,11 @@ void get_tags(const AgentSelf& self, api::Nothing, const ReplyWith<api::TagSet>&
 }
 
 void apply_tags(const AgentSelf& self, const TagChange& change, const ReplyWith<api::TagsChanged>& reply) {
+  const bool contradicts_setting = self.live.config().node.ephemeral
+                                       ? std::ranges::count(change.remove, kEphemeralTag) > 0
+                                       : is_ephemeral(change.set);
+  if (contradicts_setting)
+    return reply.reject("the tag _ephemeral follows the setting ephemeral", "change that, and restart the agent");
   self.live.change_tags(change, [&self, reply](const Result<void>& done) {
     if (!done) return reply.fail(done.error());
     api::TagsChanged answer{.updated = true, .tags = self.live.published_tags()};
@@ -141,7 +149,8 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
     if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
     if (info.is_seeking) return done("none of the peers to join has answered yet");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
-    if (self.cluster.read(IsCatchingUp{})) return done("it is fetching the cluster's keys, services and leaders");
+    if (self.cluster.read(ReadCopyState{}) == CopyState::running)
+      return done("it is fetching the cluster's keys, services and leaders");
     done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");
   });
 }

@@ -6,6 +6,7 @@
 #include "agent/api/router.h"
 #include "agent/config/live_settings.h"
 #include "agent/member/cluster.h"
+#include "agent/member/completeness.h"
 
 namespace hearsay::agent {
 
@@ -18,6 +19,7 @@ struct AgentSelf {
   // Calls `done` when all earlier changes are on the disk. Null: nothing is saved.
   std::function<void(std::function<void(const Result<void>&)> done)> when_saved{};
   std::function<void(NodeInfo&)> add_figures{};  // those of the agent's parts
+  FindCompleteness completeness{};               // null: it is whole
   bool has_left_before = false;  // it left its cluster before this start, and does not look for its members
   WallTime started{};
   api::AgentFacts facts{};

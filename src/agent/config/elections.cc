@@ -187,6 +187,10 @@ void check_elections(Loaded& loaded) {
                                "this agent is a voter of " + election.name + ", and has no disk for its votes",
                                "give it --data-dir; without one it may lead, but not vote"});
     }
+    if (config.node.ephemeral && std::ranges::find(names, config.node.name) != names.end()) {
+      loaded.faults.push_back({place, "leader", "this agent is a voter of " + election.name + ", and is ephemeral",
+                               "a voter must return with its votes: remove `ephemeral`, or choose other voters"});
+    }
     if (names.size() % 2 == 0) {
       loaded.warnings.push_back(place + ": " + election.name + " has " + std::to_string(names.size()) +
                                 " voters, which survive no more failures than " + std::to_string(names.size() - 1) +

@@ -254,9 +254,10 @@ void Server::Impl::read(const Endpoint& endpoint, const http::Request& request, 
   const auto patience = read_patience(request);
   if (!patience) return reply->respond(error_answer(patience.error()));
   const bool needs_others = endpoint.topic != Topic::none && !endpoint.path.starts_with("/v1/agent/");
-  if (needs_others && options.is_ready && !options.is_ready())
-    return reply->respond(
-        text_answer(503, "this agent has just started and is asking the others; try again in a second"));
+  // Consul's clients cannot be told that a list is partial. Consul itself answers nothing without its servers.
+  if (const Completeness copy = needs_others && options.completeness ? options.completeness() : Completeness{};
+      copy.level != Completeness::Level::whole)
+    return reply->respond(text_answer(503, std::string(copy.why) + "; try again in a second"));
   const http::Request essence = essence_of(request);
   const auto subject = [&] {
     const auto open = [this, &endpoint, call = Call{essence, name}] {

@@ -16,6 +16,7 @@
 
 #include "agent/access/access.h"
 #include "agent/member/cluster.h"
+#include "agent/member/completeness.h"
 #include "hearsay/address.h"
 #include "hearsay/result.h"
 #include "hearsay/service.h"
@@ -39,7 +40,7 @@ struct Options {
   std::size_t answer_bytes_max = std::size_t{256} << 20;  // of all answers that are being written or kept
   std::function<void()> on_left;                          // after the answer to agent/leave: the agent should end
   // Until this is true, reads get 503, so that clients keep what they know. Null: always.
-  std::function<bool()> is_ready{};
+  FindCompleteness completeness{};
 };
 
 struct ConsulFigures {

@@ -101,7 +101,7 @@ struct DnsApi::Impl {
   base::Rng rng;
   OutsideNames outside;
   ClusterDirectory directory;
-  std::function<bool()> is_ready;
+  FindCompleteness completeness;
   std::unique_ptr<dns::Server> server;
 };
 
@@ -114,10 +114,15 @@ Result<std::unique_ptr<DnsApi>> DnsApi::start(boost::asio::io_context& loop, Clu
   auto zone = make_zone(options);
   if (!zone) return Failure(zone.error());
   const auto impl = std::make_shared<Impl>(loop, cluster, std::move(*zone), options.only_passing);
-  impl->is_ready = std::move(options.is_ready);
+  impl->completeness = std::move(options.completeness);
   const auto handler = [raw = impl.get()](const dns::Question& question, dns::Answer& answer) {
-    if (raw->is_ready && !raw->is_ready()) return answer.set_code(dns::Code::server_failure);
+    using Level = Completeness::Level;
+    const Level level = raw->completeness ? raw->completeness().level : Level::whole;
+    if (level == Level::awaited) return answer.set_code(dns::Code::server_failure);
     answer_dns(question, raw->zone, raw->directory, raw->rng, unix_seconds(), answer);
+    // Resolvers would remember that the name has no address, and ask no other agent.
+    const bool denies = answer.count(dns::Section::answer) == 0 && answer.count(dns::Section::authority) > 0;
+    if (level == Level::partial && denies) answer.set_code(dns::Code::server_failure);
   };
   auto server = dns::Server::start(loop, options.listen, handler);
   if (!server) return Failure(listen_error(server.error(), options.listen));

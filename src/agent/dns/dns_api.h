@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "agent/member/completeness.h"
 #include "dns/server.h"
 #include "hearsay/address.h"
 #include "hearsay/notice.h"
@@ -31,7 +32,7 @@ struct DnsOptions {
   Duration negative_ttl{};         // ... that there is no such name or record
   bool only_passing = false;       // also leaves out instances with warnings
   // Until this is true, all answers are SERVFAIL, so that clients ask somebody else. Null: always.
-  std::function<bool()> is_ready{};
+  FindCompleteness completeness{};
 };
 
 // What is wrong with the domain or the datacenter; none: start() accepts both.

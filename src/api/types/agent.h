@@ -13,7 +13,8 @@ HEARSAY_STRUCT(AgentHealth, "Whether the agent works.",
 
 HEARSAY_STRUCT(Readiness, "Whether the agent has joined its cluster.",
   (bool, ready, "Whether it has."),
-  (Text, why, "Why it has not.", kOmitEmpty));
+  (Text, why, "Why it has not.", kOmitEmpty),
+  (Text, incomplete, "Why it may lack keys, services or leaders, although it is ready.", kOmitEmpty));
 
 HEARSAY_STRUCT(Version, "The versions of the agent.",
   (Text, version, "The version of hearsay."),

@@ -1,6 +1,7 @@
 #include "cli/client/api_client.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include <boost/json/value.hpp>
 #include <filesystem>
@@ -9,6 +10,7 @@
 
 #include "agent/config/config.h"
 #include "api/bytes.h"
+#include "base/ascii.h"
 #include "cli/client/trace.h"
 #include "http/json.h"
 #include "http/message.h"
@@ -23,6 +25,15 @@ Result<std::string> read_token_file(const std::string& path) {
   if (text->find('\0') != std::string::npos)
     return fail(Errc::invalid_argument, path + " holds no token", "if it is in UTF-16, save it as UTF-8");
   return text->substr(0, text->find_first_of("\r\n"));
+}
+
+// Once, because many commands read page by page.
+void warn_if_incomplete(const http::Response& response) {
+  static std::atomic_flag has_warned;
+  for (const auto& [name, why] : response.fields) {
+    if (base::lower_case(name) == base::lower_case(api::kIncompleteField) && !has_warned.test_and_set())
+      std::cerr << "warning: the answer may be incomplete: " << printable(why) << "\n";
+  }
 }
 
 }  // namespace
@@ -55,7 +66,10 @@ Result<http::Response> ApiClient::fetch(http::Call call, Duration timeout) const
   auto response = client().call(call);
   if (!response) return Failure(with_cure(response.error()));
   trace_answer(call, response->status, "", response->type == "application/json" ? response->body : "");
-  if (response->status < 400) return response;
+  if (response->status < 400) {
+    warn_if_incomplete(*response);
+    return response;
+  }
   Error error = http::error_of(*response);
   if (error.cause.starts_with("there is nothing at ") && !error.cause.ends_with("/\""))
     error.cure = "the agent is older than this command: `hearsay info` shows its version";

@@ -104,6 +104,7 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   if (!answer) return {{}, "the agent", describe(answer.error()), 0, answer.error().code == Errc::refused};
   // An agent that has just started may know only some of the names.
   if (!ready) return {{}, "the agent", "it has not joined its cluster yet"};
+  if (!ready->incomplete.empty()) return {{}, "the agent", ready->incomplete};
   Wanted wanted;
   for (const auto& file : answer->files) {
     const std::string name = file.name, state = file.state;

@@ -131,7 +131,8 @@ bool wait_until_complete(const SyncOptions& options, const console::Interrupts& 
     if (!status) return true;  // the stream will report the error
     const auto holders = status->holders.counts.value_or(api::WaitCounts{});
     const auto members = holders.members;
-    seeks = members < 2 && !client->call(api::kGetReadiness);
+    const auto ready = client->call(api::kGetReadiness);
+    seeks = ready ? !ready->incomplete.empty() : members < 2;
     if (!seeks && holders.held >= std::min<std::uint64_t>(2, members)) return true;
     if (!std::exchange(told, true))
       terminal.err("hearsay kv sync: waiting until the agent has the whole configuration\n");

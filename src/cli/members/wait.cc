@@ -32,21 +32,27 @@ void declare_wait(CLI::App& app, WaitOptions& options) {
 constexpr std::chrono::milliseconds kPause{200};
 constexpr Duration kAnswerWithin = std::chrono::seconds(5);
 
-// The condition that is not yet met; empty: none. Sets `alive` to the number of living members.
-std::string unmet_condition(const ApiClient& client, std::uint64_t wanted, Duration patience,
-                            std::uint64_t& alive) {
+struct Found {
+  std::uint64_t alive = 0;
+  std::string incomplete{};
+};
+
+// The condition that is not yet met; empty: none.
+std::string unmet_condition(const ApiClient& client, std::uint64_t wanted, Duration patience, Found& found) {
   http::Call call = api::call_of(api::kGetReadiness);
   call.timeout = std::chrono::ceil<std::chrono::milliseconds>(patience);
   const auto ready = client.client().call(call);
   if (!ready) return ready.error().cause;
-  if (auto why = api::parse<api::Readiness>(ready->body).why; !why.empty()) return why;
+  const auto readiness = api::parse<api::Readiness>(ready->body);
+  if (!readiness.why.empty()) return readiness.why;
+  found.incomplete = readiness.incomplete;
   if (ready->status != 200) return http::error_of(*ready).cause;
   const auto members = client.call(api::kListMembers, {.status = {"alive"}});
   if (!members) return members.error().cause;
-  alive = static_cast<std::uint64_t>(
+  found.alive = static_cast<std::uint64_t>(
       std::ranges::count_if(members->members, [](const api::Member& member) { return !member.unreachable_since; }));
-  if (alive >= wanted) return {};
-  return std::to_string(alive) + " of " + std::to_string(wanted) + " members are alive";
+  if (found.alive >= wanted) return {};
+  return std::to_string(found.alive) + " of " + std::to_string(wanted) + " members are alive";
 }
 
 int run_wait(const ApiClient& client, const WaitOptions& options, Terminal& terminal) {
@@ -56,20 +62,23 @@ int run_wait(const ApiClient& client, const WaitOptions& options, Terminal& term
     return wrong_usage(terminal, "wait", "\"" + patience + "\" is not a valid timeout",
                        "write for example --timeout 30s");
   const auto end = steady_clock::now() + *timeout;
-  std::uint64_t alive = 0;
+  Found found;
   std::string printed;
   for (;;) {
     // Limits each request, so that an agent that hangs does not make us wait longer than requested.
     const Duration left =
         std::clamp<Duration>(end - steady_clock::now(), std::chrono::milliseconds(100), kAnswerWithin);
-    const std::string missing = unmet_condition(client, options.members, left, alive);
+    const std::string missing = unmet_condition(client, options.members, left, found);
+    const std::uint64_t alive = found.alive;
     const bool over = missing.empty() || steady_clock::now() >= end;
     if (over && options.json) {
       json::object out{{"ready", missing.empty()}, {"alive", alive}};
       if (!missing.empty()) out["missing"] = http::clean_text(missing);
+      if (!found.incomplete.empty()) out["incomplete"] = http::clean_text(found.incomplete);
       print_json(terminal, out);
     }
     if (missing.empty()) {
+      if (!found.incomplete.empty()) terminal.err("warning: " + printable(found.incomplete) + "\n");
       if (!options.json)
         terminal.out("ready: " + std::to_string(alive) + (alive == 1 ? " member is" : " members are") + " alive\n");
       return kDone;

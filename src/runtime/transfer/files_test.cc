@@ -12,6 +12,7 @@
 #include <iterator>
 
 #include "hearsay/host.h"
+#include "hearsay/readiness.h"
 
 namespace hearsay {
 namespace {
@@ -70,6 +71,18 @@ TEST_F(FilesOfHosts, what_one_puts_another_gets) {
   EXPECT_GE(arrived_, 4);
   EXPECT_TRUE(b.files->remove("web/0"));
   EXPECT_EQ(b.files->status("web/0").error().code, Errc::not_found);
+}
+
+TEST_F(FilesOfHosts, what_one_puts_just_before_its_end_is_handed_over) {
+  const Machine a = start("a");
+  Machine b = start("b", &a);
+  ASSERT_TRUE(b.host->ask(AwaitReady{}, kLong));
+  const std::string bytes = write(100'000);
+  ASSERT_TRUE(b.files->put("x", dir_ / "in"));
+  b.files.reset();
+  b.host.reset();
+  ASSERT_TRUE(a.files->get("x", dir_ / "out", kLong));
+  EXPECT_TRUE(read() == bytes);
 }
 
 TEST_F(FilesOfHosts, a_rollback_brings_back_the_version_before) {

@@ -159,8 +159,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     const auto news = wire::decode_kv_news(body);
     if (readable(context, news) == nullptr) return false;
     // Each rumor comes several times, and is verified once.
-    const wire::KvRecord& first = news->records.front();
-    if (context.keys != nullptr && replica_.store.knows(first.writer, first.life, first.time)) return false;
+    if (context.keys != nullptr && replica_.store.has_applied(news->records)) return false;
     if (!is_permitted(context, body, *news) || !spreading_.on_news(context, origin, *news, keys)) return false;
     ++writes_;
     on_changed(context, keys);
@@ -172,7 +171,8 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     // The asker may have found this node before this node has found anybody.
     const bool is_catching_up =
         is_still_joining(context) || replica_.newcomer.is_behind() ||
-        (registry_ != nullptr && answer_in<IsCatchingUp>(registry_->read(IsCatchingUp{}, context.now.steady)));
+        (registry_ != nullptr &&
+         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete);
     const Standing standing{is_catching_up, hand_over_.is_ending(context.now.steady)};
     if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, standing, keys))
       return false;

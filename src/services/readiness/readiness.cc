@@ -7,9 +7,12 @@ namespace hearsay::services {
 
 namespace {
 
-// How long to wait for a seed's answer, and then for a probe that finds a member which runs hearsay.
+// How long to wait for a seed's answer, and then for a transfer from a member that runs hearsay.
 constexpr Duration kFindPeerWithin = std::chrono::seconds(5);
 constexpr Duration kRetryCopyFor = std::chrono::seconds(5);
+// Not for ever, because members of the first release never answer a request for keys.
+constexpr Duration kRetryInBackgroundFor = std::chrono::minutes(2);
+constexpr Duration kBackgroundPause = std::chrono::seconds(2);
 constexpr Duration kCopyStep = std::chrono::milliseconds(20);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 // After a power cut no member is ready. Then the copies of this many are enough.
@@ -18,18 +21,36 @@ constexpr std::size_t kPartialCopiesMax = 8;
 }  // namespace
 
 void Readiness::on_command(Context& context, CommandId id, const AwaitReady& /*command*/) {
-  if (stage_ == Stage::alone || stage_ == Stage::ready) return done<AwaitReady>(context, id, {});
+  if (stage_ != Stage::unasked && !is_awaited()) return done<AwaitReady>(context, id, {});
   commands_.push_back(id);
   if (stage_ != Stage::unasked) return;
   if (context.members.up() > 1) return enter(context, Stage::copying);
   enter(context, is_still_joining(context) ? Stage::seeking : Stage::ready);
 }
 
+CopyState Readiness::read(const ReadCopyState& /*question*/, Time /*now*/) const {
+  switch (stage_) {
+    case Stage::seeking:
+    case Stage::alone:
+      return CopyState::no_peer;
+    case Stage::copying:
+      return CopyState::running;
+    case Stage::failing:
+      return CopyState::failing;
+    case Stage::unasked:
+    case Stage::ready:
+      break;
+  }
+  return CopyState::complete;
+}
+
 void Readiness::enter(Context& context, Stage stage) {
   stage_ = stage;
   since_ = context.now.steady;
-  due_ = stage == Stage::seeking ? context.after(kFindPeerWithin) : stage == Stage::copying ? since_ : kNever;
-  if (due_ != kNever) return;
+  due_ = kNever;
+  if (stage == Stage::seeking) due_ = context.after(kFindPeerWithin);
+  if (stage == Stage::copying || stage == Stage::failing) due_ = since_;
+  if (is_awaited()) return;
   for (const CommandId command : std::exchange(commands_, {})) done<AwaitReady>(context, command, {});
 }
 
@@ -46,12 +67,12 @@ void Readiness::on_time(Context& context) {
 }
 
 void Readiness::continue_copy(Context& context) {
-  const Duration spent = context.now.steady - since_;
   if (!context.members.contains(peer_)) peer_ = pick_peer(context);
   if (!peer_.valid()) {
-    if (!has_unprobed_member(context)) return enter(context, Stage::ready);
-    if (spent >= kFindPeerWithin) give_up(context);
-    return;
+    // Peers that went down before they sent anything have not made this node complete.
+    const bool has_lost_peer = partial_.empty() && (has_failed_ || context.members.up() == 1);
+    if (!has_unprobed_member(context) && !has_lost_peer) return enter(context, Stage::ready);
+    return on_no_copy(context);
   }
   switch (registry_->copy_from(context, peer_)) {
     case Copy::running:
@@ -62,19 +83,32 @@ void Readiness::continue_copy(Context& context) {
       partial_.push_back(std::exchange(peer_, {}));
       if (partial_.size() >= kPartialCopiesMax) enter(context, Stage::ready);
       return;
+    case Copy::refused:
+      // What this node still refuses after some tries, it would not list later either.
+      if (stage_ == Stage::failing || context.now.steady - since_ >= kRetryCopyFor)
+        return enter(context, Stage::ready);
+      due_ = context.after(kPauseAfterFailure);
+      return;
     case Copy::failed:
       peer_ = {};
+      has_failed_ = true;
       due_ = context.after(kPauseAfterFailure);
-      if (spent >= kRetryCopyFor) give_up(context);
-      return;
+      return on_no_copy(context);
   }
 }
 
-void Readiness::give_up(Context& context) {
+void Readiness::on_no_copy(Context& context) {
+  const Duration spent = context.now.steady - since_;
+  if (stage_ == Stage::failing) {
+    due_ = context.after(kBackgroundPause);
+    if (spent >= kRetryInBackgroundFor) enter(context, Stage::ready);
+    return;
+  }
+  if (spent < kRetryCopyFor) return;
   context.out.notify(
       {context.now, Warning{"no member has sent all keys, services and leaders since this one has started; "
-                            "it answers with what it has, and gets the rest by gossip"}});
-  enter(context, Stage::ready);
+                            "it answers with what it has, and goes on trying"}});
+  enter(context, Stage::failing);
 }
 
 MemberId Readiness::pick_peer(const Context& context) {
@@ -91,7 +125,7 @@ MemberId Readiness::pick_peer(const Context& context) {
 }
 
 void Readiness::hash(component::HashArchive& archive) {
-  if (stage_ != Stage::unasked) archive(rng_, stage_, since_, due_, commands_, peer_, partial_);
+  if (stage_ != Stage::unasked) archive(rng_, stage_, since_, due_, commands_, peer_, partial_, has_failed_);
 }
 
 }  // namespace hearsay::services

@@ -16,7 +16,7 @@ class Readiness final : public Service {
   Readiness(const Config& /*config*/, base::Rng rng) : rng_(rng) {}
 
   void on_command(Context& context, CommandId id, const AwaitReady& command);
-  bool read(const IsCatchingUp& /*question*/, Time /*now*/) const { return stage_ == Stage::copying; }
+  CopyState read(const ReadCopyState& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -30,11 +30,14 @@ class Readiness final : public Service {
     seeking,  // it has seeds, and has met nobody yet
     alone,    // the same, but the application no longer waits
     copying,
+    failing,  // the same, but the application no longer waits
     ready,
   };
+  bool is_awaited() const { return stage_ == Stage::seeking || stage_ == Stage::copying; }
   void enter(Context& context, Stage stage);
   void continue_copy(Context& context);
-  void give_up(Context& context);
+  // No transfer is possible now, or one has failed.
+  void on_no_copy(Context& context);
   // Invalid: there is none now.
   MemberId pick_peer(const Context& context);
 
@@ -45,6 +48,7 @@ class Readiness final : public Service {
   Time due_ = kNever;
   std::vector<CommandId> commands_;
   MemberId peer_;
+  bool has_failed_ = false;
   std::vector<MemberId> partial_;  // all that these peers have was copied
 };
 

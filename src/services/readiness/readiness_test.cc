@@ -33,7 +33,8 @@ class FirstCopy : public testing::TestWithParam<Family> {
       return notice.as<CommandDone>() != nullptr && notice.as<CommandDone>()->id == CommandId{9};
     });
   }
-  bool is_ready(std::size_t number) { return has_ended(number) && !link.node(number).read(IsCatchingUp{}); }
+  CopyState state_of(std::size_t number) { return link.node(number).read(ReadCopyState{}); }
+  bool is_ready(std::size_t number) { return has_ended(number) && state_of(number) == CopyState::complete; }
   bool has_all(std::size_t number) {
     const Node& node = link.node(number);
     const auto state = node.read(ReadState{"n1"});
@@ -76,7 +77,21 @@ TEST_P(FirstCopy, a_member_whose_seed_is_down_stops_waiting_and_catches_up_when_
   start("10.0.0.1");
   EXPECT_FALSE(has_ended(1));
   link.pass(std::chrono::seconds(5));
-  EXPECT_TRUE(is_ready(1));
+  EXPECT_TRUE(has_ended(1));
+  EXPECT_EQ(state_of(1), CopyState::no_peer);
+  link.mend(0);
+  link.join(1, 1);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST_P(FirstCopy, a_member_whose_peer_falls_silent_before_the_copy_says_so_and_goes_on_trying) {
+  start("10.0.0.1");
+  while (state_of(1) == CopyState::no_peer) link.pass(std::chrono::milliseconds(1));
+  ASSERT_FALSE(has_all(1));
+  link.cut(0);
+  link.pass(std::chrono::seconds(20));
+  EXPECT_TRUE(has_ended(1));
+  EXPECT_EQ(state_of(1), CopyState::failing);
   link.mend(0);
   link.join(1, 1);
   EXPECT_TRUE(become_ready_with_all(1));

@@ -488,7 +488,7 @@ void StateSync::end_copy(Copy result) {
 
 void StateSync::end_catch_up(Context& context, CatchUp::Stage stage) {
   // Values are skipped while their owner or its certificate is unknown, so another try may get them.
-  end_copy(stage == CatchUp::Stage::ended && !has_skipped_ ? Copy::complete : Copy::failed);
+  end_copy(stage != CatchUp::Stage::ended ? Copy::failed : has_skipped_ ? Copy::refused : Copy::complete);
   fetch_first_ = 0;
   fetch_failures_ = 0;
   piece_ = kNever;

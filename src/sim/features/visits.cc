@@ -6,6 +6,7 @@
 #include <set>
 
 #include "hearsay/kv.h"
+#include "hearsay/readiness.h"
 #include "hearsay/state.h"
 #include "sim/agents.h"
 
@@ -32,19 +33,14 @@ class Visits final : public Feature {
     runs_[place] = {.may_lack_key = !do_all_ready_have_key()};
   }
 
-  void on_notice(Place place, const Notice& notice) override {
-    const auto* warning = notice.as<Warning>();
-    if (is_used_ && warning != nullptr && warning->text.starts_with("no member has sent all keys"))
-      runs_[place].has_warned = true;
-  }
-
   void on_ready(Place place) override {
     if (!is_used_) return;
     Run& run = runs_[place];
     run.is_ready = true;
     if (!has(place, kSettledKey)) {
       // A member that is alone, or has said that it lacks something, promises nothing.
-      if (!run.may_lack_key && !run.has_warned && knows_founder(place))
+      const bool is_complete = agents_.node(place).read(ReadCopyState{}) == CopyState::complete;
+      if (is_complete && !run.may_lack_key && knows_founder(place))
         agents_.found(place, "a member that is ready has the cluster's keys",
                       std::string("it lacks ") + kSettledKey);
       for (auto& [other, its] : runs_) its.may_lack_key = true;  // they may copy from this one
@@ -77,7 +73,6 @@ class Visits final : public Feature {
  private:
   struct Run {
     bool may_lack_key = false;  // since its start, some member was ready without kSettledKey
-    bool has_warned = false;
     bool is_ready = false;
     bool is_ending = false;
     std::string written{};
@@ -140,7 +135,8 @@ class Visits final : public Feature {
       if (!agents_.is_visitor(visitor) || !(forgets_soon || agents_.config(visitor).ephemeral)) continue;
       const std::string name = name_of(visitor);
       const auto member = node.member(name);
-      if (member && member->unreachable_since) continue;  // only its own zone could say that it is gone
+      // Only its own zone could say that it is gone, and that zone may merely be cut off.
+      if (member && member->unreachable_since && !agents_.config(visitor).ephemeral) continue;
       // With this setting, a minority must not declare a failure.
       if (member && member->status == Status::suspect && !forgets_soon &&
           config.heartbeat.verdict == VerdictRule::majority)

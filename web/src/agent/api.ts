@@ -916,6 +916,7 @@ export interface Reach {
 export interface Readiness {
   ready: boolean;
   why?: string;
+  incomplete?: string;
 }
 export interface RefusedNode {
   name: string;

@@ -1,0 +1,29 @@
+#include "agent/member/completeness.h"
+
+#include "hearsay/readiness.h"
+
+namespace hearsay::agent {
+
+Completeness FirstCopy::completeness(const Host& host) {
+  using Level = Completeness::Level;
+  constexpr std::string_view kFetching = "this agent is still fetching the cluster's keys, services and leaders";
+  if (is_awaited_) return {Level::awaited, kFetching};
+  if (is_complete_) return {};
+  switch (host.read(ReadCopyState{})) {
+    case CopyState::complete:
+      is_complete_ = true;
+      return {};
+    case CopyState::running:
+      return {Level::partial, kFetching};
+    case CopyState::failing:
+      return {Level::partial, "no member has sent this agent the cluster's keys, services and leaders yet"};
+    case CopyState::no_peer:
+      break;
+  }
+  // If it was a member before and its peers are down, its disk has all that there is.
+  knows_its_cluster_ = knows_its_cluster_ || !host.info().is_seeking;
+  if (knows_its_cluster_) return {};
+  return {Level::partial, "this agent has not reached any of the peers to join"};
+}
+
+}  // namespace hearsay::agent

@@ -1,0 +1,35 @@
+// Whether this agent may present its keys, services and leaders as those of the cluster.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "hearsay/host.h"
+
+namespace hearsay::agent {
+
+struct Completeness {
+  enum class Level {
+    awaited,  // the first copy should come within moments
+    partial,  // what it has is right, but what it lacks may exist
+    whole,
+  };
+  Level level = Level::whole;
+  std::string_view why{};  // it is not whole
+};
+using FindCompleteness = std::function<Completeness()>;
+
+class FirstCopy {
+ public:
+  // AwaitReady has ended.
+  void on_wait_ended() { is_awaited_ = false; }
+  // Call it on the host's loop.
+  Completeness completeness(const Host& host);
+
+ private:
+  bool is_awaited_ = true;
+  bool is_complete_ = false;
+  bool knows_its_cluster_ = false;
+};
+
+}  // namespace hearsay::agent
