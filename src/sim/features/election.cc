@@ -116,7 +116,8 @@ class VotedLeader final : public Feature {
   Place last_leader_ = 0;
   std::uint64_t epoch_ = 0;                     // of the last leader
   std::map<Place, std::uint64_t> seen_epochs_;  // in the present run of each node
-  bool lost_majority_ = false;                  // of the votes; then the manual promises less
+  // Of the votes. Then nobody can know the last epoch, or what was promised, so the voters must not elect.
+  bool lost_majority_ = false;
   std::uint64_t elections_ = 0;
   Duration leaderless_since_{};
   Duration gap_max_{};

@@ -7,11 +7,13 @@
 #include <set>
 
 #include "sim/agents.h"
+#include "sim/features/calm.h"
 
 namespace hearsay::sim {
 namespace {
 
 constexpr const char* kCoalescedName = "burst";
+constexpr int kSecondsToNoteJoin = 15;
 
 class HandledEvents final : public Feature {
  public:
@@ -33,7 +35,8 @@ class HandledEvents final : public Feature {
     if (in_order) return owe_known(place);
     machine.disturbed_at = fired_;
     std::erase_if(machine.owed, [](const auto& one) { return !one.second.outlives_crash; });
-    // A crash between the sync and the start of a handler loses that run.
+    // A crash between the sync and the start of a handler loses that run. No design does both in one step, and the
+    // other order would run it twice.
     const auto& record = agents_.disk(place).directory.state->events->handled;
     std::vector<UserEvent> known = agents_.node(place).read(ReadEvents{});
     known.insert(known.end(), machine.resumed.begin(), machine.resumed.end());
@@ -77,6 +80,7 @@ class HandledEvents final : public Feature {
   void each_second() override {
     for (auto& [place, machine] : machines_) {
       if (!agents_.runs(place)) continue;
+      check_promise_begins(place);
       machine.old_record = std::exchange(machine.last_record, agents_.disk(place).directory.state->events->handled);
     }
   }
@@ -87,7 +91,7 @@ class HandledEvents final : public Feature {
     if (machine.since) return;
     const saving::SavedState& saved = *agents_.disk(place).directory.state;
     if (saved.left || saved.events->is_new) return;
-    machine.since = std::max(saved.events->since, agents_.node(place).info().of<EventFigures>().time);
+    machine.since = agents_.node(place).info().of<EventFigures>().time;
   }
 
   // The nodes already agree on their recent events, so each knows all that it can get.
@@ -122,6 +126,7 @@ class HandledEvents final : public Feature {
     // What its disk named as handled at the last two full seconds. No handler starts that long after the sync.
     std::vector<EventId> last_record;
     std::vector<EventId> old_record;
+    int seconds_without_promise = 0;
     LamportTime last_fired{};
     std::uint64_t disturbed_at = 0;  // the latest event before its last crash or leave
   };
@@ -134,6 +139,18 @@ class HandledEvents final : public Feature {
   static void settle(Machine& machine, const UserEvent& event) {
     machine.settled.insert(number_of(event));
     if (event.name == kCoalescedName) machine.last_of_burst = std::max(machine.last_of_burst, event.time);
+  }
+
+  // Otherwise a node could avoid all other checks by never noting its join.
+  void check_promise_begins(Place place) {
+    Machine& machine = machines_[place];
+    const NodeInfo info = agents_.node(place).info();
+    const bool is_member = info.members[static_cast<std::size_t>(Status::alive)] > 1 && !info.has_left;
+    const bool should_begin =
+        !machine.since && is_member && is_calm(agents_.plan(), agents_.clock(), agents_.clock());
+    machine.seconds_without_promise = should_begin ? machine.seconds_without_promise + 1 : 0;
+    if (machine.seconds_without_promise == kSecondsToNoteJoin)
+      agents_.found(place, "a member that has joined handles the events from then on", "its disk knows of no join");
   }
 
   void owe_known(Place place) {
