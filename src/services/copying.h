@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "hearsay/address.h"
@@ -31,6 +32,25 @@ class LastCopy {
  private:
   Address from_;
   std::optional<Copy> result_;
+};
+
+// Members whose values a first copy could not accept yet. Where members come all the time, every transfer has some
+// that are too new to be known. So only those of the first transfer are waited for.
+class SkippedOwners {
+ public:
+  void add(std::uint64_t owner) {
+    if (!awaited_ || awaited_->contains(owner)) present_.insert(owner);
+  }
+  Copy end_transfer() {
+    awaited_ = std::exchange(present_, {});
+    if (!awaited_->empty()) return Copy::refused;
+    awaited_.reset();
+    return Copy::complete;
+  }
+
+ private:
+  std::optional<std::set<std::uint64_t>> awaited_;  // none: this is the first transfer
+  std::set<std::uint64_t> present_;
 };
 
 }  // namespace hearsay::services

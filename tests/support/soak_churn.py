@@ -2,6 +2,7 @@
 import random
 import re
 import signal
+import statistics
 import threading
 import time
 import urllib.request
@@ -37,6 +38,7 @@ class Churn:
         self.servers = []
         self.kept = []  # keys whose writers have ended in order, and with status 0
         self.findings = []
+        self.seconds_until_ready = []
         self.starting = threading.Semaphore(STARTING_AT_ONCE)
         self.free_ips = [f"{cluster.network}.{last}" for last in range(100, 100 + 3 * VISITORS_AT_ONCE)]
 
@@ -49,6 +51,8 @@ class Churn:
             for done, _ in enumerate(pool.map(self.visit, range(self.visitors)), 1):
                 if done % 250 == 0:
                     print(f"{done} agents have come and gone; the servers have {[memory_kib(one) for one in self.servers]} KiB", flush=True)
+        median, slow = statistics.median(self.seconds_until_ready), statistics.quantiles(self.seconds_until_ready, n=100)[-1]
+        print(f"half of them were ready within {median:.2f} s, and 99 % within {slow:.2f} s", flush=True)
         old = self.rest()
         for server in self.servers:
             held = set(server.ask("kv", "list").stdout.split())
@@ -86,8 +90,10 @@ class Churn:
         agent = HearsayAgent(self.cluster, f"job{number}", ip, *flags, profile="lan")
         try:
             with self.starting:
+                launched = time.monotonic()
                 agent.launch()
                 wait_until(f"{agent.name} is ready", lambda: request(agent, "GET", "/v1/ready"))
+                self.seconds_until_ready.append(time.monotonic() - launched)
                 key = self.work(agent, number)
             self.end(agent, number, key)
         except (AssertionError, OSError) as error:
@@ -103,6 +109,7 @@ class Churn:
         key = f"results/{number}" if number % KEPT_EACH == 0 else "last_job"
         request(agent, "PUT", f"/v1/kv/{key}", b"done")
         agent.api("PATCH", "/v1/state", {"set": {"job": str(number)}})
+        assert "no member has sent all keys" not in agent.log_text(), "it has given up its first copy"
         return key
 
     def end(self, agent, number, key):

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/component/ephemeral.h"
+
 namespace hearsay::services {
 
 namespace {
@@ -71,7 +73,8 @@ void Readiness::continue_copy(Context& context) {
   if (!peer_.valid()) {
     // Peers that went down before they sent anything have not made this node complete.
     const bool has_lost_peer = partial_.empty() && (has_failed_ || context.members.up() == 1);
-    if (!has_unprobed_member(context) && !has_lost_peer) return enter(context, Stage::ready);
+    if (!has_unprobed_member(context) && !has_lost_peer && !has_only_ephemeral_sources(context))
+      return enter(context, Stage::ready);
     return on_no_copy(context);
   }
   switch (registry_->copy_from(context, peer_)) {
@@ -81,8 +84,9 @@ void Readiness::continue_copy(Context& context) {
       return enter(context, Stage::ready);
     case Copy::partial:
       partial_.push_back(std::exchange(peer_, {}));
-      if (partial_.size() >= kPartialCopiesMax) enter(context, Stage::ready);
-      return;
+      if (partial_.size() < kPartialCopiesMax) return;
+      if (!has_only_ephemeral_sources(context)) return enter(context, Stage::ready);
+      return on_no_copy(context);
     case Copy::refused:
       // What this node still refuses after some tries, it would not list later either.
       if (stage_ == Stage::failing || context.now.steady - since_ >= kRetryCopyFor)
@@ -97,7 +101,21 @@ void Readiness::continue_copy(Context& context) {
   }
 }
 
+// Ephemeral members found no cluster. So if all of them are new, the data is with members that they have not
+// reached.
+bool Readiness::has_only_ephemeral_sources(const Context& context) const {
+  return context.config.ephemeral && !partial_.empty() && std::ranges::all_of(partial_, [&](MemberId id) {
+           return !context.members.contains(id) || component::is_ephemeral(context.members, id);
+         });
+}
+
 void Readiness::on_no_copy(Context& context) {
+  // These peers may be complete by the next try.
+  if (has_only_ephemeral_sources(context)) {
+    partial_.clear();
+    has_failed_ = true;
+    due_ = context.after(kPauseAfterFailure);
+  }
   const Duration spent = context.now.steady - since_;
   if (stage_ == Stage::failing) {
     due_ = context.after(kBackgroundPause);
@@ -117,8 +135,16 @@ MemberId Readiness::pick_peer(const Context& context) {
     return table::is_up(row.verdict) && component::speaks_hearsay(context, id) && !members.is_unreachable(id) &&
            std::ranges::find(partial_, id) == partial_.end();
   };
+  // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay.
+  const auto is_seed = [&](MemberId id, const table::Row& row) {
+    return may_give(id, row) && std::ranges::any_of(context.config.contact.seeds, [&](const std::string& seed) {
+             const auto address = parse_address(seed);
+             return address && same_ip(*address, members.address(id));
+           });
+  };
   std::vector<MemberId> picked;
-  broadcast::pick_peers(members, rng_, 1, may_give, picked);
+  if (!has_failed_) broadcast::pick_peers(members, rng_, 1, is_seed, picked);
+  if (picked.empty()) broadcast::pick_peers(members, rng_, 1, may_give, picked);
   // The first member of a zone has only far ones.
   if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, may_give, picked);
   return picked.empty() ? MemberId{} : picked.front();

@@ -38,6 +38,7 @@ class Readiness final : public Service {
   void continue_copy(Context& context);
   // No transfer is possible now, or one has failed.
   void on_no_copy(Context& context);
+  bool has_only_ephemeral_sources(const Context& context) const;
   // Invalid: there is none now.
   MemberId pick_peer(const Context& context);
 

@@ -4,6 +4,7 @@
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
+#include "services/copying.h"
 #include "support/link.h"
 
 namespace hearsay::services {
@@ -19,8 +20,9 @@ class FirstCopy : public testing::TestWithParam<Family> {
     link.command(0, Ask(CommandId{}, TakeLead{"jobs", 1, "10.0.0.1:80"}));
     link.pass(std::chrono::seconds(30));
   }
-  std::size_t start(const std::string& seed) {
+  std::size_t start(const std::string& seed, bool is_ephemeral = false) {
     Config config;
+    config.ephemeral = is_ephemeral;
     config.family = GetParam();
     if (!seed.empty()) config.contact.seeds = {seed};
     const std::size_t number = link.add(config, ++nodes_);
@@ -95,6 +97,29 @@ TEST_P(FirstCopy, a_member_whose_peer_falls_silent_before_the_copy_says_so_and_g
   link.mend(0);
   link.join(1, 1);
   EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST_P(FirstCopy, new_ephemeral_members_that_reach_only_each_other_are_not_complete) {
+  link.cut(0);
+  start("10.0.0.1", true);
+  start("10.0.0.2", true);
+  link.pass(std::chrono::seconds(20));
+  EXPECT_EQ(state_of(1), CopyState::failing);
+  EXPECT_EQ(state_of(2), CopyState::failing);
+  link.mend(0);
+  link.join(1, 1);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST(SkippedOwners, only_those_of_the_first_transfer_are_waited_for) {
+  SkippedOwners skipped;
+  skipped.add(1);
+  EXPECT_EQ(skipped.end_transfer(), Copy::refused);
+  skipped.add(1);
+  skipped.add(2);
+  EXPECT_EQ(skipped.end_transfer(), Copy::refused);
+  skipped.add(2);
+  EXPECT_EQ(skipped.end_transfer(), Copy::complete);
 }
 
 INSTANTIATE_TEST_SUITE_P(Protocols, FirstCopy, testing::Values(Family::swim, Family::heartbeat));

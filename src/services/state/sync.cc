@@ -410,7 +410,7 @@ void StateSync::on_message(Context& context, const Origin& origin, const wire::S
   std::uint64_t bytes = 0;
   for (const auto& delta : deltas.deltas) {
     const bool taken = take(context, delta);
-    if (fetched && !holds(context, delta)) has_skipped_ = true;
+    if (fetched && copies_from_ && !holds(context, delta)) skipped_.add(state::owner_hash(delta.owner));
     if (fetched && taken) {
       ++members;
       for (const auto& entry : delta.entries) bytes += state::bytes_of(entry);
@@ -470,7 +470,6 @@ Copy StateSync::copy_from(Context& context, MemberId peer) {
   if (const auto result = last_copy_.take(address)) return *result;
   if (fetching() || piece_ != kNever) return Copy::running;
   copies_from_ = address;
-  has_skipped_ = false;
   fetch_after_ = {};
   fetch(context, address);
   return Copy::running;
@@ -488,7 +487,7 @@ void StateSync::end_copy(Copy result) {
 
 void StateSync::end_catch_up(Context& context, CatchUp::Stage stage) {
   // Values are skipped while their owner or its certificate is unknown, so another try may get them.
-  end_copy(stage != CatchUp::Stage::ended ? Copy::failed : has_skipped_ ? Copy::refused : Copy::complete);
+  if (copies_from_) end_copy(stage == CatchUp::Stage::ended ? skipped_.end_transfer() : Copy::failed);
   fetch_first_ = 0;
   fetch_failures_ = 0;
   piece_ = kNever;
@@ -534,6 +533,9 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
   each_pair(theirs, [&](const state::Store::Owner* owner, const wire::StateDigest& mine,
                         const wire::StateDigest& known) {
     if (owner == nullptr || !owner->counted || owner->state.empty() || !is_newer(mine, known)) return;
+    // A new member does not learn of suspects, so it would refuse their values, and ask again.
+    const MemberId id = context.members.find(owner->name);
+    if (known.version == 0 && id.valid() && context.members.row(id).verdict == table::Verdict::suspect) return;
     wire::StateDelta delta;
     const bool fit = used < kPieceBytesAim && answer.deltas.size() < owners_max &&
                      owner->state.make_delta(owner->name, known, context.now.steady, bytes_max - used, delta);

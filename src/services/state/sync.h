@@ -168,7 +168,7 @@ class StateSync {
   unsigned fetch_failures_ = 0;  // successive ones
   std::optional<CatchUp> catch_up_;
   std::optional<Address> copies_from_;  // set while the transfer is this node's first copy
-  bool has_skipped_ = false;            // that transfer has brought values that were not accepted
+  SkippedOwners skipped_;
   LastCopy last_copy_;
   base::PerSecond answers_{kStateAnswersPerSecond};
   Time refused_{};                 // when an owner was last told of a refusal
