@@ -101,6 +101,7 @@ Result<void> Agent::Impl::start_host() {
   }
   host = std::move(*started);
   cluster = std::make_unique<HostCluster>(*host);
+  if (persistence && persistence->was_complete()) first_copy.restore();
   cluster->ask(AwaitReady{}, weakly([](Impl& agent, const auto& /*end*/) { agent.first_copy.on_wait_ended(); }));
   live.set_cluster(cluster.get());
   live.set_on_changed([this] { on_settings_changed(); });

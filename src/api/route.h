@@ -24,7 +24,8 @@ struct RouteOptions {
   const char* summary;
   // It skips unknown parameters, as released versions did. New routes refuse them.
   bool lenient = false;
-  // After a start, the answer waits until the agent has fetched the cluster's data (hearsay/readiness.h).
+  // After a start, a read waits until the agent has fetched the cluster's data (hearsay/readiness.h). A write
+  // waits only if it does not find its subject.
   bool needs_copy = false;
   // For callers with write permission; others may send 64 KiB. The default fits the largest value of the
   // key-value store in base64, with the JSON around it.

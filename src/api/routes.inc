@@ -123,11 +123,12 @@ ROUTE(GetKv, "GET", "/v1/kv/{key}", read, kv, KvRead, Binary,
 ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, kv, KvPut, KvWritten,
       "Write a key.")
 ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, kv, KvTarget, KvWritten,
-      "Delete a key.")
+      "Delete a key.", .needs_copy = true)
 ROUTE(ListKv, "GET", "/v1/kv", read, kv, KvQuery, KvEntries,
       "List keys with their values.", .needs_copy = true, .events = kKvEvents)
 ROUTE(WriteKv, "POST", "/v1/kv", write, kv, KvWrite, KvWritten,
-      "Write several keys atomically, with one version.", .lenient = true, .body_bytes_max = kKvWriteBodyMax)
+      "Write several keys atomically, with one version.", .lenient = true, .needs_copy = true,
+      .body_bytes_max = kKvWriteBodyMax)
 ROUTE(GetKvHistory, "GET", "/v1/kv-history/{key}", read, kv, KvKey, KvHistory,
       "List the values that a key had.", .lenient = true, .needs_copy = true)
 ROUTE(ListKvHistory, "GET", "/v1/kv-history", read, kv, KvHistoryQuery, KvHistories,
@@ -147,11 +148,11 @@ ROUTE(GetFile, "GET", "/v1/files/{name}", read, file, FileName, FileStatus,
 ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
       "Store a small file.", .body_bytes_max = kFilePartBytes)
 ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
-      "Delete a file on all members.", .lenient = true)
+      "Delete a file on all members.", .lenient = true, .needs_copy = true)
 ROUTE(GetFileHistory, "GET", "/v1/file-history/{name}", read, file, FileName, FileHistory,
       "List the versions of a file.", .needs_copy = true)
 ROUTE(RollBackFile, "POST", "/v1/file-rollback", write, file, FileRollback, FileStored,
-      "Announce the previous version of a file again.")
+      "Announce the previous version of a file again.", .needs_copy = true)
 ROUTE(GetFileContents, "GET", "/v1/file-contents/{id}", read, file, FileRange, Binary,
       "Read up to 4 MiB of a file that this agent holds.", .lenient = true)
 ROUTE(BeginUpload, "POST", "/v1/file-uploads", write, file, UploadRequest, UploadBegun,

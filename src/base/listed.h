@@ -17,11 +17,10 @@ std::string in_words(const Texts& texts) {
 
 // The first few of many items: "n3, n4, n5, n6, n7 and 7 more". `texts` is a vector of strings or views.
 template <class Texts>
-std::string listed(const Texts& texts) {
-  constexpr std::size_t kShown = 5;
+std::string listed(const Texts& texts, std::size_t shown = 5) {
   std::string out;
-  for (std::size_t i = 0; i < texts.size() && i < kShown; ++i) out += (i == 0 ? "" : ", ") + std::string(texts[i]);
-  if (texts.size() > kShown) out += " and " + std::to_string(texts.size() - kShown) + " more";
+  for (std::size_t i = 0; i < texts.size() && i < shown; ++i) out += (i == 0 ? "" : ", ") + std::string(texts[i]);
+  if (texts.size() > shown) out += " and " + std::to_string(texts.size() - shown) + " more";
   return out;
 }
 

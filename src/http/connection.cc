@@ -459,7 +459,7 @@ void Connection::linger() {
   });
 }
 
-bool Connection::begin_stream() {
+bool Connection::begin_stream(Fields fields) {
   if (mode_ != Mode::handling) return false;
   if (server_->stopping || clients_->streams >= server_->options.streams_max) {
     respond(error_response(
@@ -470,6 +470,7 @@ bool Connection::begin_stream() {
   }
   Response response;
   response.type = "text/event-stream";
+  response.fields = std::move(fields);
   if (answer_options_.chunked) response.fields.emplace_back("Transfer-Encoding", "chunked");
   answer_options_.keep_alive = false;
   if (answer_options_.head_only) {

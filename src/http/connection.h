@@ -118,7 +118,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<unsigned> user();
   void set_guard(Guard guard) { guard_ = std::move(guard); }
   void check_again();
-  bool begin_stream();
+  bool begin_stream(Fields fields);
   void end_stream();
   void send_event(std::string_view event, std::string_view data, std::string_view id = {});
   void deliver_event(std::string_view event, std::string_view data);

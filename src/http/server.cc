@@ -101,8 +101,8 @@ Exchange::~Exchange() {
 
 void Exchange::respond(Response response) {
   if (answered_) return;
+  if (response.status == 404 && on_not_found_) return std::exchange(on_not_found_, nullptr)();
   answered_ = true;
-  if (response.status == 404 && not_found_) response = *std::move(not_found_);
   response.fields.insert(response.fields.end(), fields_.begin(), fields_.end());
   if (const auto connection = connection_.lock()) connection->respond(std::move(response));
 }
@@ -142,7 +142,7 @@ std::shared_ptr<EventStream> Exchange::stream() {
   if (answered_) return nullptr;
   answered_ = true;
   const auto connection = connection_.lock();
-  if (!connection || !connection->begin_stream()) return nullptr;
+  if (!connection || !connection->begin_stream(std::move(fields_))) return nullptr;
   return std::make_shared<EventStream>(connection);
 }
 

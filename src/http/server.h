@@ -119,9 +119,9 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   void respond(Response response);
-  // Sends this instead if the answer turns out to have status 404.
-  void replace_not_found(Response response) { not_found_ = std::move(response); }
-  // Adds a header field to the answer, unless that is a stream.
+  // Calls `instead` once, in place of sending an answer with status 404. It must answer, now or later.
+  void on_not_found(std::function<void()> instead) { on_not_found_ = std::move(instead); }
+  // Adds a header field to the answer.
   void add_field(std::string name, std::string value) { fields_.emplace_back(std::move(name), std::move(value)); }
   // Calls `gone` once if the client leaves before its answer; at once if it has already left.
   void on_gone(std::function<void()> gone);
@@ -148,7 +148,7 @@ class Exchange {
   std::weak_ptr<Connection> connection_;
   bool answered_ = false;
   Fields fields_;
-  std::optional<Response> not_found_;
+  std::function<void()> on_not_found_;
 };
 
 using Handler = std::function<void(const Request&, std::shared_ptr<Exchange>)>;

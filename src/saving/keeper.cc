@@ -7,6 +7,7 @@
 #include "base/types/ephemeral.h"
 #include "hearsay/events.h"
 #include "hearsay/queries.h"
+#include "hearsay/readiness.h"
 #include "hearsay/state.h"
 
 namespace hearsay::saving {
@@ -54,6 +55,7 @@ SavedEvents events_at_start(const SavedState& last, LamportTime configured) {
 
 Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base::Rng rng) {
   const bool is_ours = last && last->name == config.name;
+  was_complete_ = last && !last->is_incomplete;
   if (last) {
     saved_ = *std::move(last);
     if (!is_ours) {
@@ -73,6 +75,7 @@ Keeper::Keeper(std::optional<SavedState> last, Config& config, bool rejoin, base
   has_left_ = saved_.left;
   if (!has_left_ && rejoin) remember_peers(config.zone, is_ours, rng);
   saved_.name = config.name;
+  saved_.is_incomplete = !was_complete_;
   saved_.incarnation.value = config.first_incarnation.value + kReserve - 1;
   saved_.lamport = config.first_lamport;
   saved_.event_time = config.first_event_time;
@@ -220,6 +223,7 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.generation = std::min(std::max(state.generation, info.of<StateFigures>().generation), kFirstGenerationMax);
   if (members.size() > 1) has_left_ = false;
   state.left = info.has_left || has_left_;
+  state.is_incomplete = !was_complete_ && node.read(ReadCopyState{}) != CopyState::complete;
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
   gone_.clear();

@@ -37,6 +37,8 @@ class Keeper {
   const std::vector<FormerMember>& former() const { return former_; }
   // True if it left its cluster on purpose, and has not been in one since.
   bool has_left() const { return has_left_; }
+  // Whether an earlier run has had all of the cluster's data.
+  bool was_complete() const { return was_complete_; }
 
   // The node has started. Returns the commands to give it before it joins.
   std::vector<Command> begin(Time now);
@@ -70,6 +72,7 @@ class Keeper {
   std::vector<std::string> contacts_;
   std::vector<FormerMember> former_;
   bool has_left_ = false;
+  bool was_complete_ = false;
   std::optional<LamportTime> last_event_time_;  // set when the application ends
   std::set<std::string> gone_;                  // saved peers that have left or were forgotten since take()
   Handled handled_;

@@ -58,6 +58,7 @@ struct SavedState {
   LamportTime event_time{1};
   LamportTime query_time{1};
   std::optional<SavedEvents> events{};  // none: written by an earlier version
+  bool is_incomplete = false;  // no run has finished its first copy of the cluster's data (hearsay/readiness.h)
   bool operator==(const SavedState&) const = default;
 };
 

@@ -1,4 +1,5 @@
 """Members that live for a moment: they are ready only with the cluster's data, and what they have written stays."""
+import json
 import signal
 import sqlite3
 import time
@@ -48,6 +49,13 @@ def test_the_first_answers_of_a_new_agent_are_complete(cluster, waits):
     assert agent.ask("kv", "get", "app/limit").stdout == "250"
     assert len(agent.api("GET", "/v1/services/web")["instances"]) == 1
     assert agent.api("GET", "/v1/leader/jobs")["epoch"] == 7
+
+
+def test_a_deletion_at_the_very_start_finds_its_key(cluster):
+    server = cluster.hearsay("server", profile="lan").start()
+    server.ask("kv", "put", "lock", "1")
+    cluster.hearsay("pod", "--join", server.address, profile="lan").start().ask("kv", "delete", "lock")
+    wait_until("it is gone", lambda: server.ask("kv", "get", "lock", check=False).returncode != 0)
 
 
 def statuses(agent):
@@ -128,12 +136,37 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     pod.ask("kv", "put", "own", "1")
     listed = pod.ask("kv", "list")
     assert "own" in listed.stdout.split()
-    assert "the answer may be incomplete: this agent has not reached any of the peers to join" in listed.stderr
+    assert "the answer may be incomplete: this agent has not reached any of its peers" in listed.stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
+    assert "it was not found here, but may exist" in pod.ask("kv", "delete", "app/limit", check=False).stderr
+    assert "the answer may be incomplete" in pod.ask("kv", "export").stderr
     server.process.send_signal(signal.SIGCONT)
     pod.ask("wait", "--timeout", "90s")
     answer = pod.ask("kv", "get", "app/limit")
     assert (answer.stdout, answer.stderr) == ("250", "")
+
+
+def test_an_agent_that_never_had_a_copy_is_not_complete_after_its_restart(cluster):
+    server = cluster.hearsay("server").start()
+    pod = cluster.hearsay("pod", "--join", server.address, "--data-dir", cluster.directory / "pod")
+    server.process.send_signal(signal.SIGSTOP)
+    pod.start().end(signal.SIGTERM)
+    # As if the server had fallen silent between the join and the copy.
+    state = cluster.directory / "pod/state.json"
+    state.write_text(json.dumps({**json.loads(state.read_text()), "peers": [{"name": "server", "addr": server.address}]}))
+    assert "warning: this agent has not reached any of its peers" in pod.start().ask("wait").stderr
+    assert "may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
+
+
+def test_an_event_that_a_job_has_taken_over_is_named_if_it_is_lost(cluster):
+    server = cluster.hearsay("server", profile="lan").start()
+    first, second = job(cluster, "first", server), job(cluster, "second", server)
+    first.ask("wait", "--members", "3")
+    server.kill()
+    first.ask("event", "job-done", "--wait", "2")
+    first.end(signal.SIGINT)
+    second.end(signal.SIGINT)
+    assert "no member has confirmed the last events of this node: job-done" in second.log_text()
 
 
 def test_a_lost_event_is_named(cluster):

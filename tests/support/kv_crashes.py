@@ -41,7 +41,8 @@ class Writer:
             try:
                 version = self.write(keys, value)
             except urllib.error.HTTPError as error:
-                if error.code != 404:  # the key to delete did not exist
+                # The key to delete did not exist, or the agent has lost its peer before it could find out.
+                if error.code not in ((404, 503) if value is None else (404,)):
                     raise AssertionError(f"{self.agent.name} refuses {keys}: {error.read()}") from error
                 continue
             except urllib.error.URLError:  # the agent is down

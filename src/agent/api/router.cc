@@ -85,27 +85,40 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
     return false;
   }
   reply->set_guard(std::move(guard));
-  return !route.options.needs_copy || !completeness_ || admit_read_of_cluster(request, reply);
+  return !route.options.needs_copy || !completeness_ || admit_by_completeness(route, request, reply);
 }
 
-bool Router::admit_read_of_cluster(const http::Request& request, const Reply& reply) {
+bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply) {
   const auto [level, why] = completeness_();
   if (level == Completeness::Level::whole) return true;
+  const bool is_read = route.permission.mode == Mode::read;
+  // The reply owns these functions, so they must not own it.
   if (level == Completeness::Level::partial) {
-    reply->add_field(std::string(api::kIncompleteField), std::string(why));
-    reply->replace_not_found(
-        try_again_later("it was not found here, but may exist: " + std::string(why),
-                        "ask another member, or start a peer; the first member of a cluster needs no `join`"));
+    if (is_read) reply->add_field(std::string(api::kIncompleteField), std::string(why));
+    reply->on_not_found(
+        [weak = std::weak_ptr(reply), cause = "it was not found here, but may exist: " + std::string(why)] {
+          weak.lock()->respond(try_again_later(
+              cause, "ask another member, or start a peer; the first member of a cluster needs no `join`"));
+        });
     return true;
   }
+  if (is_read) {
+    wait_for_copy(request, reply);
+    return false;
+  }
+  // A write that has not found its subject has changed nothing, so it can be tried again.
+  reply->on_not_found([this, request, weak = std::weak_ptr(reply)] { wait_for_copy(request, weak.lock()); });
+  return true;
+}
+
+void Router::wait_for_copy(const http::Request& request, const Reply& reply) {
   // Before clients give up, and blame the agent.
   constexpr std::chrono::seconds kWaitForCopyMax{8};
   if (std::chrono::steady_clock::now() - started_ > kWaitForCopyMax) {
-    reply->respond(try_again_later(std::string(why), "`hearsay wait` returns when it has them"));
-    return false;
+    return reply->respond(try_again_later("this agent is still fetching the cluster's keys, services and leaders",
+                                          "`hearsay wait` returns when it has them"));
   }
   reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
-  return false;
 }
 
 http::Response Router::no_route(const http::Request& request) const {

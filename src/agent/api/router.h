@@ -70,7 +70,9 @@ class Router {
   bool admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,
              const std::function<Needs()>& in_detail);
   // False: the caller has its answer, or waits.
-  bool admit_read_of_cluster(const http::Request& request, const Reply& reply);
+  bool admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply);
+  // Handles the request again in a moment, or refuses it if the first copy takes long.
+  void wait_for_copy(const http::Request& request, const Reply& reply);
   const Served* find(const http::Request& request, std::string_view path) const;
   http::Response no_route(const http::Request& request) const;
 

@@ -83,7 +83,8 @@ void get_tags(const AgentSelf& self, api::Nothing, const ReplyWith<api::TagSet>&
 
 void apply_tags(const AgentSelf& self, const TagChange& change, const ReplyWith<api::TagsChanged>& reply) {
   const bool contradicts_setting = self.live.config().node.ephemeral
-                                       ? std::ranges::count(change.remove, kEphemeralTag) > 0
+                                       ? std::ranges::count(change.remove, kEphemeralTag) > 0 ||
+                                             (change.set.contains(kEphemeralTag) && !is_ephemeral(change.set))
                                        : is_ephemeral(change.set);
   if (contradicts_setting)
     return reply.reject("the tag _ephemeral follows the setting ephemeral", "change that, and restart the agent");
@@ -149,7 +150,8 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
     if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
     if (info.is_seeking) return done("none of the peers to join has answered yet");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
-    if (self.cluster.read(ReadCopyState{}) == CopyState::running)
+    const bool is_awaited = self.completeness && self.completeness().level == Completeness::Level::awaited;
+    if (is_awaited || self.cluster.read(ReadCopyState{}) == CopyState::running)
       return done("it is fetching the cluster's keys, services and leaders");
     done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");
   });

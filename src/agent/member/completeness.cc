@@ -21,9 +21,9 @@ Completeness FirstCopy::completeness(const Host& host) {
       break;
   }
   // If it was a member before and its peers are down, its disk has all that there is.
-  knows_its_cluster_ = knows_its_cluster_ || !host.info().is_seeking;
+  knows_its_cluster_ = knows_its_cluster_ || (was_complete_ && !host.info().is_seeking);
   if (knows_its_cluster_) return {};
-  return {Level::partial, "this agent has not reached any of the peers to join"};
+  return {Level::partial, "this agent has not reached any of its peers"};
 }
 
 }  // namespace hearsay::agent

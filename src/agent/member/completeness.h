@@ -21,6 +21,8 @@ using FindCompleteness = std::function<Completeness()>;
 
 class FirstCopy {
  public:
+  // An earlier run with this data directory has had all of the cluster's data.
+  void restore() { was_complete_ = true; }
   // AwaitReady has ended.
   void on_wait_ended() { is_awaited_ = false; }
   // Call it on the host's loop.
@@ -29,6 +31,7 @@ class FirstCopy {
  private:
   bool is_awaited_ = true;
   bool is_complete_ = false;
+  bool was_complete_ = false;
   bool knows_its_cluster_ = false;
 };
 

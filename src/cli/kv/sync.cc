@@ -121,14 +121,19 @@ class News {
 
 // After a restart without data, an agent may have only some entries, and programs must not lose their configuration
 // because of that. So another member must have the same entries, if there is one. An agent that has not yet found
-// its cluster knows no members, so we wait for it without limit. False: interrupted.
+// its cluster knows no members, so we wait for it without limit. False: interrupted, or given up.
 bool wait_until_complete(const SyncOptions& options, const console::Interrupts& interrupts, Terminal& terminal) {
   const auto client = ApiClient::create(options);
   const auto end = std::chrono::steady_clock::now() + kCompleteMax;
   bool seeks = true;
   for (bool told = false; client && (seeks || std::chrono::steady_clock::now() < end);) {
     const auto status = client->call(api::kGetKvStatus, {.timeout = std::chrono::seconds(1)});
-    if (!status) return true;  // the stream will report the error
+    if (!status && (!told || status.error().code != Errc::unreachable)) return true;  // the stream reports it
+    if (!status) {  // the agent has ended, and what it has sent is incomplete
+      if (options.once || interrupts.wait(kLookAgainMs)) return false;
+      seeks = true;
+      continue;
+    }
     const auto holders = status->holders.counts.value_or(api::WaitCounts{});
     const auto members = holders.members;
     const auto ready = client->call(api::kGetReadiness);

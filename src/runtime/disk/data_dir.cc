@@ -245,6 +245,7 @@ std::string encode_state(const SavedState& state) {
   object["query_time"] = state.query_time.value;
   object["generation"] = state.generation;
   object["left"] = state.left;
+  if (state.is_incomplete) object["incomplete"] = true;
   object["peers"] = std::move(peers);
   if (state.tags) {
     object["tags"] = encode_tags(state.tags->tags);
@@ -278,6 +279,7 @@ Result<SavedState> decode_state(std::string_view text) {
   state.incarnation.value = static_cast<std::uint32_t>(*incarnation);
   state.lamport.value = *lamport;
   state.left = left->get_bool();
+  state.is_incomplete = object.contains("incomplete");
   // Files of earlier versions lack these.
   for (const auto& [key, time] :
        {std::pair{"event_time", &state.event_time}, std::pair{"query_time", &state.query_time}}) {

@@ -35,6 +35,7 @@ class Persistence : public std::enable_shared_from_this<Persistence> {
   const std::vector<FormerMember>& former() const { return keeper_->former(); }
   // True if it left a cluster with other members on purpose, and has not been in one since.
   bool has_left() const { return keeper_->has_left() && !keeper_->state().peers.empty(); }
+  bool was_complete() const { return keeper_->was_complete(); }
   // Saved only for callers of keep_tags: other programs set their tags anew at each start.
   const std::optional<disk::SavedTags>& tags() const { return keeper_->state().tags; }
   // The file of the shared configuration; null: it is not saved. For one thread at a time.

@@ -100,7 +100,7 @@ void Events::fire(Context& context, const Fire& fire) {
       context.keys != nullptr ? context.keys->prove(trust::Purpose::event, signed_part(event)) : Bytes();
   event.proof = proof;
   take(context, event);
-  hand_over_.on_fired(context, event.name);
+  hand_over_.on_event(context, event.name);
   if (const Bytes packet = packet_of(context, event); !packet.empty()) {
     hand_over_.gossip(context, event.time, packet);
   } else {
@@ -295,7 +295,7 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
       context.counters.add(Count::dropped_malformed);
     } else if (take(context, *event)) {
       context.counters.add(Count::user_events);
-      hand_over_.on_heard(context);
+      hand_over_.on_event(context, event->name);
       // An event from a stream was meant only for this node.
       if (!origin.verbatim.empty() && tells_on(context))
         context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, {}, origin.verbatim);
@@ -361,7 +361,7 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
 
 void Events::hear(Context& context, const wire::UserEvent& event, bool from_afar) {
   context.counters.add(Count::user_events);
-  if (event.time >= since_) hand_over_.on_heard(context);
+  if (event.time >= since_) hand_over_.on_event(context, event.name);
   const Bytes packet = packet_of(context, event);
   if (packet.empty()) {
     if (tells_on(context)) offer(context, event);

@@ -29,16 +29,17 @@ std::string subject_of_event(LamportTime time) { return std::to_string(time.valu
 }  // namespace
 
 Error HandOver::unconfirmed_events() const {
-  return {Errc::timed_out, "no member has confirmed the last events of this node: " + base::listed(names_),
+  return {Errc::timed_out,
+          "no member has confirmed the last events of this node: " + base::listed(names_, kEventsNamed),
           "look whether they have arrived (GET /v1/events), and fire them again at another member"};
 }
 
-void HandOver::on_fired(const Context& context, std::string_view name) {
+void HandOver::on_event(const Context& context, std::string_view name) {
   if (context.now.steady >= fresh_until_) names_.clear();
   fresh_until_ = context.after(kEventFreshFor);
   std::erase(names_, name);
-  if (names_.size() == kEventsNamed) names_.erase(names_.begin());
-  names_.emplace_back(name);
+  if (names_.size() == kEventTimesMax) names_.pop_back();
+  names_.emplace(names_.begin(), name);
 }
 
 void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
@@ -55,7 +56,7 @@ void HandOver::on_offered(const Context& context) { large_until_ = context.after
 bool HandOver::is_needed(const Context& context) const {
   const bool has_others =
       context.members.up() + context.members.count(Status::failed) > 1 || is_still_joining(context);
-  return context.now.steady < std::max(fresh_until_, heard_until_) && has_others;
+  return context.now.steady < fresh_until_ && has_others;
 }
 
 void HandOver::begin(const Context& context, CommandId command, Duration timeout, Bytes list) {
@@ -63,7 +64,6 @@ void HandOver::begin(const Context& context, CommandId command, Duration timeout
   list_ = std::move(list);
   asked_.clear();
   streams_.clear();
-  has_own_ = context.now.steady < fresh_until_;
   has_large_ = context.now.steady < large_until_;
   confirmed_ = false;
   due_ = context.now.steady;
@@ -132,8 +132,7 @@ void HandOver::finish(Context& context, const std::optional<Error>& fault) {
   list_ = {};
   streams_.clear();
   for (const CommandId command : std::exchange(commands_, {})) {
-    // The node that has fired an event answers for it. Otherwise the end of a whole cluster would be an error.
-    if (fault && has_own_) {
+    if (fault) {
       refuse(context, command, *fault);
     } else {
       done<HandOverEvents>(context, command, {});

@@ -23,10 +23,8 @@ class HandOver {
  public:
   // Gossips an event of this node, and notes that.
   void gossip(component::Context& context, LamportTime time, ByteView packet);
-  // Notes an event of this node, for the message if it is lost.
-  void on_fired(const component::Context& context, std::string_view name);
-  // An event of another node has come. That node may have ended since, and rely on this one.
-  void on_heard(const component::Context& context) { heard_until_ = context.after(kEventFreshFor); }
+  // This node has fired or heard an event. The node that has sent it may have ended since, and rely on this one.
+  void on_event(const component::Context& context, std::string_view name);
   // This node has fired an event that does not fit into a packet.
   void on_offered(const component::Context& context);
 
@@ -41,7 +39,7 @@ class HandOver {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(fresh_until_, heard_until_, large_until_, due_, deadline_, confirmed_);
+    archive(fresh_until_, large_until_, due_, deadline_, confirmed_);
   }
 
  private:
@@ -51,9 +49,8 @@ class HandOver {
   Error unconfirmed_events() const;
   void finish(component::Context& context, const std::optional<Error>& fault);
 
-  Time fresh_until_{};                 // of our last event
-  Time heard_until_{};                 // of the last event of others
-  std::vector<std::string> names_;     // of our last events
+  Time fresh_until_{};                 // of the last event
+  std::vector<std::string> names_;     // of the last events, the latest first
   Time large_until_{};                 // of our last large one
   std::vector<LamportTime> gossiped_;  // our events whose rumors may still wait
 
@@ -61,7 +58,6 @@ class HandOver {
   Bytes list_;
   std::vector<MemberId> asked_;  // each gets the list once
   std::vector<StreamId> streams_;
-  bool has_own_ = false;
   bool has_large_ = false;
   bool confirmed_ = false;
   Time due_ = kNever;

@@ -176,13 +176,14 @@ Error HandOver::unconfirmed() const {
     if (writer == replica_->self || givers_.contains(writer)) written.emplace_back(entry.time, key_of_people(key));
   }
   std::ranges::sort(written, std::greater());
-  std::vector<std::string> latest;
-  for (std::size_t i = 0; i < std::min(written.size(), kKeysNamed); ++i) latest.emplace_back(written[i].second);
-  if (written.size() > latest.size())
-    latest.push_back(std::to_string(written.size() - latest.size()) + " earlier ones");
+  std::vector<std::string_view> latest;
+  for (const auto& [time, key] : written) latest.push_back(key);
   return {Errc::unreachable,
           "no other member has confirmed the last writes of this member" +
-              (latest.empty() ? "" : ", such as " + base::listed(latest)),
+              (givers_.empty() ? ""
+                               : " or of those that have handed over to it (" +
+                                     base::listed(std::vector(givers_.begin(), givers_.end())) + ")") +
+              (latest.empty() ? "" : ", such as " + base::listed(latest, kKeysNamed)),
           "look for them on another member (`hearsay kv history KEY`); if they are missing, write them there, or "
           "start this member again if it has a data directory"};
 }

@@ -78,6 +78,13 @@ TEST_P(KvHandOver, a_member_that_reaches_nobody_names_its_writes) {
   EXPECT_THAT(hand_over(1), testing::EndsWith("the last writes of this member, such as jobs/7"));
 }
 
+TEST_P(KvHandOver, the_writes_that_are_not_named_are_counted) {
+  start(2);
+  kill(0);
+  for (int i = 0; i < 30; ++i) put(1, "k" + std::to_string(i), "1");
+  EXPECT_TRUE(hand_over(1).ends_with("k21, k20 and 20 more"));
+}
+
 TEST_P(KvHandOver, a_write_that_the_others_refuse_is_not_confirmed) {
   config_.kv.bytes_max = 64 << 10;
   start(1);

@@ -59,16 +59,13 @@ void Replica::restore(const Context& context, const KvToKeep& kept) {
 
 void Replica::forget_past_writers(Context& context) {
   store.known.trim(context.config.kv.past_writers_max);
-  std::vector<std::string> keys = store.take_ancient();
+  const std::vector<std::string> keys = store.take_ancient();
   if (keys.empty()) return;
-  const std::size_t count = keys.size();
-  keys.resize(std::min(count, kAncientKeysNamed));
-  if (count > keys.size()) keys.push_back(std::to_string(count - keys.size()) + " more");
   context.out.notify(
       {context.now,
        Warning{"a member has brought keys that are older than all deletions that the cluster "
                "remembers (kv.past_writers_max); they are kept, so delete them again if they had been deleted: " +
-               base::listed(keys)}});
+               base::listed(keys, kAncientKeysNamed)}});
 }
 
 void Replica::tell_view(Context& context, MemberId to, bool hurry, bool asks) const {
