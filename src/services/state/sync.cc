@@ -352,6 +352,7 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
   }
   keys_.clear();
   const bool up = table::is_up(context.members.row(member).verdict);
+  if (!up && store_.find(delta.owner) == nullptr && has_made_room_) return false;  // late news of dropped values
   switch (store_.apply(context.now.steady, delta, up, keys_)) {
     case state::Store::Taken::news:
       break;
@@ -603,8 +604,15 @@ void StateSync::make_room(Context& context) {
     for (const StateItem& item : state.items) keys.push_back(item.key);
     store_.forget(state.member);
     note(context, state.member, keys);
+    // Now, because later there is no owner to report on.
+    if (auto changed = changed_.extract(state.member)) {
+      context.out.notify({context.now, StateChanged{state.member, state.generation, state.version,
+                                                    changed.mapped().keys.take(), changed.mapped().more}});
+    }
   }
-  if (!down.empty()) wake(context);
+  if (down.empty()) return;
+  has_made_room_ = true;
+  wake(context);
 }
 
 void StateSync::note(Context& context, std::string_view owner, const std::vector<std::string>& keys) {

@@ -170,6 +170,7 @@ class StateSync {
   std::optional<Address> copies_from_;  // set while the transfer is this node's first copy
   SkippedOwners skipped_;
   LastCopy last_copy_;
+  bool has_made_room_ = false;  // values of members that were down have been dropped
   base::PerSecond answers_{kStateAnswersPerSecond};
   Time refused_{};                 // when an owner was last told of a refusal
   Time warned_{};                  // when we last warned that our values are refused
