@@ -132,6 +132,7 @@ void Events::on_command(Context& context, CommandId id, const SkipMissedEvents& 
 void Events::on_command(Context& context, CommandId id, const ResumeEvents& last) {
   since_ = last.since;
   is_new_ = last.is_new;
+  clock_.learn(context.now.steady, since_, true);  // the saved time may be from before the join
   for (const UserEvent& waited : last.waiting) {
     const wire::UserEvent event{waited.time, waited.name, as_bytes(waited.payload), waited.coalesce};
     clock_.follow(event.time);
