@@ -332,11 +332,11 @@ class Run {
       findings_.add(moment() + cluster_.config(observer).name + ": defunct: " + defunct->why);
     }
     if (const auto* changed = notice.as<StateChanged>()) {
-      const auto state = cluster_.node(observer).read(ReadState{changed->member});
-      if (!state) return;
+      // Values of a member that is down may have been dropped for room.
+      const NodeState state =
+          cluster_.node(observer).read(ReadState{changed->member}).value_or(NodeState{.member = changed->member});
       for (const auto& checker : checkers_) {
-        if (const auto wrong = checker->on_state(observer, *state); !wrong.empty())
-          found(*checker, observer, wrong);
+        if (const auto wrong = checker->on_state(observer, state); !wrong.empty()) found(*checker, observer, wrong);
       }
     }
     if (const auto* event = notice.as<UserEvent>()) {

@@ -247,7 +247,9 @@ std::vector<Place> FaultInjector::contacts(Place place) const {
   std::vector<Place> all;
   if (place > 0) all.push_back(0);  // add_node
   if (agents_) {
-    for (const FormerMember& former : agents_->keeper(place).former()) all.push_back(*place_of(former.name));
+    for (const FormerMember& former : agents_->keeper(place).former()) {
+      if (const auto known = place_of(former.name)) all.push_back(*known);
+    }
   }
   const bool joins = join_again_.contains(place) ||
                      std::ranges::any_of(joins_, [place](const auto& join) { return join.second == place; });

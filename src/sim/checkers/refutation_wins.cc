@@ -21,20 +21,25 @@ class RefutationWins final : public Checker {
       return {};
     }
     if (change.what == What::refuted) {
-      refuted[name] = change.member.incarnation;
+      refuted[name] = {change.member.incarnation, change.member.address};
       return {};
     }
     const auto found = refuted.find(name);
-    if (found == refuted.end()) return {};
+    // A new machine that takes over the name counts its incarnations from the start.
+    if (found == refuted.end() || found->second.address != change.member.address) return {};
     const bool accused =
         change.what == What::suspected || change.what == What::confirmed || change.what == What::failed;
-    if (!accused || change.member.incarnation >= found->second) return {};
-    return "it was refuted at " + std::to_string(found->second.value) + ", and is accused at " +
+    if (!accused || change.member.incarnation >= found->second.incarnation) return {};
+    return "it was refuted at " + std::to_string(found->second.incarnation.value) + ", and is accused at " +
            std::to_string(change.member.incarnation.value);
   }
 
  private:
-  std::map<Place, std::map<std::string, Incarnation>> refuted_;
+  struct Refuted {
+    Incarnation incarnation;
+    Address address;
+  };
+  std::map<Place, std::map<std::string, Refuted>> refuted_;
 };
 
 }  // namespace

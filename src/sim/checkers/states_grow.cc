@@ -22,7 +22,8 @@ class StatesGrow final : public Checker {
     auto& before = known_[observer][state.member];
     const auto [generation, life, version] = before;
     const Known now{state.generation, state.life, state.version};
-    if (now < before) {
+    const bool is_dropped = state.generation == 0;  // the same as for a member that is forgotten
+    if (now < before && !is_dropped) {
       return state.member + " was known at version " + std::to_string(version) + " of generation " +
              std::to_string(generation) + ", life " + std::to_string(life) + ", and now at " +
              std::to_string(state.version) + " of " + std::to_string(state.generation) + ", " +

@@ -37,7 +37,7 @@ class VotedLeader final : public Feature {
       disk.write(
           "vote", [&disk, vote = keep->vote] { disk.directory.vote = vote; }, done);
     }
-    if (const auto* changed = notice.as<LeaderChanged>()) {
+    if (const auto* changed = notice.as<LeaderChanged>(); changed != nullptr && changed->leader.name == kLed) {
       if (std::exchange(seen_epochs_[place], changed->leader.epoch) > changed->leader.epoch)
         agents_.found(place, "an older epoch never replaces a newer one", changed->line());
     }

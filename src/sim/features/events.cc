@@ -21,6 +21,7 @@ class HandledEvents final : public Feature {
 
   void on_started(Place place) override {
     machines_[place].resumed = agents_.disk(place).directory.state->events->waiting;
+    machines_[place].runs = true;
     if (!agents_.keeper(place).has_left()) return;
     Machine& machine = machines_[place];
     machine.since.reset();
@@ -32,6 +33,7 @@ class HandledEvents final : public Feature {
 
   void on_ended(Place place, bool in_order) override {
     Machine& machine = machines_[place];
+    machine.runs = false;
     if (in_order) return owe_known(place);
     machine.disturbed_at = fired_;
     std::erase_if(machine.owed, [](const auto& one) { return !one.second.outlives_crash; });
@@ -88,7 +90,7 @@ class HandledEvents final : public Feature {
   // The promise begins when the disk knows of the join.
   void on_input(Place place) override {
     Machine& machine = machines_[place];
-    if (machine.since) return;
+    if (machine.since || !machine.runs) return;
     const saving::SavedState& saved = *agents_.disk(place).directory.state;
     if (saved.left || saved.events->is_new) return;
     machine.since = agents_.node(place).info().of<EventFigures>().time;
@@ -126,6 +128,7 @@ class HandledEvents final : public Feature {
     // What its disk named as handled at the last two full seconds. No handler starts that long after the sync.
     std::vector<EventId> last_record;
     std::vector<EventId> old_record;
+    bool runs = false;  // and its node has got what the last run has saved
     int seconds_without_promise = 0;
     LamportTime last_fired{};
     std::uint64_t disturbed_at = 0;  // the latest event before its last crash or leave

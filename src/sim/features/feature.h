@@ -81,6 +81,8 @@ std::unique_ptr<Feature> rollout_feature(Agents& agents);
 std::unique_ptr<Feature> event_feature(Agents& agents);
 // Short-lived members.
 std::unique_ptr<Feature> visit_feature(Agents& agents);
+// Tables that are full of the past.
+std::unique_ptr<Feature> old_age_feature(Agents& agents);
 // Writes of the shared configuration.
 std::unique_ptr<Feature> kv_feature(Agents& agents);
 
