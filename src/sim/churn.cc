@@ -11,7 +11,9 @@ void FaultInjector::plan_churn(const Fault& fault, base::Rng rng) {
   // Visitors come in the first two quarters, and are gone after the third. The last one is for those that return.
   const Duration quarter = fault.lasts / 4;
   const bool is_scale_in = rng.chance(0.3);
-  const auto any_departure = [&rng] {
+  const bool is_orderly = is_scale_in && rng.fork("orderly").chance(0.5);  // all are stopped at the same time
+  const auto any_departure = [&rng, is_orderly] {
+    if (is_orderly) return Departure::stop;
     return rng.chance(0.3) ? Departure::stop : static_cast<Departure>(rng.bounded(4));
   };
   for (std::size_t i = 0; i < fault.count; ++i) {
@@ -20,9 +22,9 @@ void FaultInjector::plan_churn(const Fault& fault, base::Rng rng) {
     const Duration stays =
         rng.within(rng.chance(0.5) ? quarter : std::min<Duration>(quarter, std::chrono::seconds(2)));
     plan_at(comes, [this, place, recycles = rng.chance(0.5)] { *place = add_visitor(recycles); });
-    const Duration goes = is_scale_in && rng.chance(0.7) ? fault.at + 3 * quarter : comes + stays;
+    const Duration goes = is_orderly || (is_scale_in && rng.chance(0.7)) ? fault.at + 3 * quarter : comes + stays;
     plan_at(goes, [this, place, how = any_departure()] { end_visit(*place, how); });
-    if (!rng.chance(0.2)) continue;
+    if (is_orderly || !rng.chance(0.2)) continue;
     const Duration returns = fault.at + 3 * quarter + rng.within(quarter / 2);
     plan_at(returns, [this, place] { restart(*place, Disk::wiped); });
     plan_at(returns + rng.within(quarter / 2), [this, place, how = any_departure()] { end_visit(*place, how); });

@@ -62,7 +62,7 @@ class OldAge final : public Feature {
 
   void on_ended(Place place, bool in_order) override {
     // A farewell that a fault has kept from the others is as good as none.
-    const auto faults = faults_between(agents_.plan(), agents_.clock(), agents_.clock() + std::chrono::minutes(1));
+    const auto faults = faults_between(agents_.plan(), agents_.clock(), agents_.clock() + kAftermath);
     const auto is_churn = [](const Fault& fault) { return fault.what == Fault::What::churn; };
     if (!in_order || is_lossy(agents_.plan()) || !std::ranges::all_of(faults, is_churn))
       ended_silently_.insert(place);
