@@ -55,8 +55,8 @@ struct WatchEvent {
   Duration timeout = std::chrono::seconds(10);  // 1 ms .. kQueryTimeoutMax
 };
 
-// Passes on this node's events of the last 30 s, so that they outlive it. Ask for it before the node stops or
-// leaves, and fire no more. Ends when they were gossiped and, if there are hearsay nodes, one of them has them all.
+// Passes on what this node has fired or heard in the last 30 s, so that it outlives the node. Ask before it stops
+// or leaves, and fire no more. Ends when all was gossiped and, if there are hearsay nodes, one of them has it.
 // Events that still wait for the cluster's clock are refused. Errors: timed_out (no member has confirmed them),
 // too_large (an event needs a hearsay node, and none is up).
 struct HandOverEvents {

@@ -126,7 +126,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
   std::shared_ptr<host::Persistence> persistence;  // null: nothing is saved
   std::unique_ptr<Host> host;
   std::unique_ptr<HostCluster> cluster;
-  // Until then, an answer would lack keys and services, and its client would drop healthy servers.
+  // Until it is complete, an answer may lack keys and services, and its client would drop healthy servers.
   FirstCopy first_copy;
   Refusals refusals{[this](const std::string& line) { log.info(printable(line)); }};
   std::vector<Part> parts;

@@ -39,7 +39,7 @@ struct Options {
   std::size_t waiting_max = 10'000;                       // reads that wait for a change; each has a connection
   std::size_t answer_bytes_max = std::size_t{256} << 20;  // of all answers that are being written or kept
   std::function<void()> on_left;                          // after the answer to agent/leave: the agent should end
-  // Until this is true, reads get 503, so that clients keep what they know. Null: always.
+  // Unless it is whole, reads get 503, so that clients keep what they know. Null: it is whole.
   FindCompleteness completeness{};
 };
 

@@ -31,7 +31,7 @@ struct DnsOptions {
   Duration ttl{};                  // how long resolvers may remember answers; whole seconds
   Duration negative_ttl{};         // ... that there is no such name or record
   bool only_passing = false;       // also leaves out instances with warnings
-  // Until this is true, all answers are SERVFAIL, so that clients ask somebody else. Null: always.
+  // Unless it is whole, clients get SERVFAIL instead of a denial, so that they ask somebody else. Null: it is whole.
   FindCompleteness completeness{};
 };
 

@@ -15,7 +15,7 @@ struct Completeness {
     whole,
   };
   Level level = Level::whole;
-  std::string_view why{};  // it is not whole
+  std::string_view why{};  // empty if it is whole
 };
 using FindCompleteness = std::function<Completeness()>;
 

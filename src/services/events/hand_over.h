@@ -1,4 +1,4 @@
-// Passes on the events of a node that is about to end (HandOverEvents).
+// Passes on the events that a node has fired or heard lately, when it is about to end (HandOverEvents).
 //
 // Their rumors are sent now, without waiting for gossip rounds; Serf agents get them only in this way. Hearsay
 // nodes also get the list of recent events on a stream. It has the large events, too, and its answer is a
