@@ -333,8 +333,8 @@ class Run {
     }
     if (const auto* changed = notice.as<StateChanged>()) {
       // Values of a member that is down may have been dropped for room.
-      const NodeState state =
-          cluster_.node(observer).read(ReadState{changed->member}).value_or(NodeState{.member = changed->member});
+      NodeState state = cluster_.node(observer).read(ReadState{changed->member}).value_or(NodeState{});
+      state.member = changed->member;
       for (const auto& checker : checkers_) {
         if (const auto wrong = checker->on_state(observer, state); !wrong.empty()) found(*checker, observer, wrong);
       }
