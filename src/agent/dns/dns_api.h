@@ -31,7 +31,8 @@ struct DnsOptions {
   Duration ttl{};                  // how long resolvers may remember answers; whole seconds
   Duration negative_ttl{};         // ... that there is no such name or record
   bool only_passing = false;       // also leaves out instances with warnings
-  // Unless it is whole, clients get SERVFAIL instead of a denial, so that they ask somebody else. Null: it is whole.
+  // Unless it is whole, clients get SERVFAIL instead of a denial, so that they ask somebody else. Null: it is
+  // whole.
   FindCompleteness completeness{};
 };
 
