@@ -23,7 +23,7 @@ enum class CopyState {
   complete,  // or this is the first member, or AwaitReady was never asked
   no_peer,   // no seed has answered yet; the copy is made when one does
   running,
-  failing,  // AwaitReady has given up; the node goes on trying for two minutes, and then relies on gossip
+  failing,  // AwaitReady has given up; the node tries again for two minutes, and then relies on gossip
 };
 
 // How far this node is with what AwaitReady waits for. Unless it is complete, something that a read does not find

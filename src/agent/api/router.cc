@@ -22,8 +22,8 @@ void add_subjects(const api::Shape& shape, const void* place, const api::Field* 
   });
 }
 
-http::Response try_again_later(std::string cause, std::string cure) {
-  auto response = http::error_response(503, "busy", std::move(cause), std::move(cure));
+http::Response try_again_later(std::string cause, std::string fix) {
+  auto response = http::error_response(503, "busy", std::move(cause), std::move(fix));
   response.fields.emplace_back("Retry-After", "1");
   return response;
 }

@@ -287,10 +287,10 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   if (members.is_far(id) ? members.is_excused(now, id) : row.verdict == table::Verdict::suspect) return true;
   // With heartbeats, the suspicion comes seconds after the excuse.
   if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
-  // Nobody confirms a crash in a cluster of two, or if the whole zone has gone.
   if (doubt.cause != Doubt::Cause::refused) return false;
-  // Heartbeats may take longer than that to suspect it. The refusal is cleared by any sign of life.
+  // Heartbeats may take longer than kUnconfirmedMax to suspect it. Any sign of life clears the refusal.
   if (context.config.family == Family::heartbeat) return row.refuses;
+  // Nobody confirms a crash in a cluster of two, or if the whole zone has gone.
   return now - doubt.since < kUnconfirmedMax && (row.refuses || members.is_far(id));
 }
 

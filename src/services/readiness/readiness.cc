@@ -101,8 +101,7 @@ void Readiness::continue_copy(Context& context) {
   }
 }
 
-// Ephemeral members found no cluster. So if all of them are new, the data is with members that they have not
-// reached.
+// A cluster never consists only of new ephemeral members. So the data is with members that they have not reached.
 bool Readiness::has_only_ephemeral_sources(const Context& context) const {
   return context.config.ephemeral && !partial_.empty() && std::ranges::all_of(partial_, [&](MemberId id) {
            return !context.members.contains(id) || component::is_ephemeral(context.members, id);
@@ -125,7 +124,7 @@ void Readiness::on_no_copy(Context& context) {
   if (spent < kRetryCopyFor) return;
   context.out.notify(
       {context.now, Warning{"no member has sent all keys, services and leaders since this one has started; "
-                            "it answers with what it has, and goes on trying"}});
+                            "it answers with what it has, and continues to try"}});
   enter(context, Stage::failing);
 }
 
