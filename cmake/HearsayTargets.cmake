@@ -6,9 +6,13 @@ add_library(hearsay_flags INTERFACE)
 target_compile_options(hearsay_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast -Wnon-virtual-dtor
   -Woverloaded-virtual -Wimplicit-fallthrough)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # When it optimises, g++ takes the unused alternatives of a moved std::variant or std::optional for uninitialised.
+  target_compile_options(hearsay_flags INTERFACE -Wno-maybe-uninitialized)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # g++ 12 at -O3 wrongly warns of overlapping copies in std::string (GCC bug 105651).
-  target_compile_options(hearsay_flags INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
+  target_compile_options(hearsay_flags INTERFACE -Wno-restrict)
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 14 at -O3 wrongly warns of a negative length when it compares two std::vector of bytes.
   target_compile_options(hearsay_flags INTERFACE -Wno-stringop-overread)
