@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view kRestarts = "it restarts";
 constexpr std::string_view kNotBack = "it is not back since this node restarted";
 constexpr std::string_view kJustJoined = "it has just joined";
-constexpr std::string_view kUpElsewhere = "it is up, but known only to ";
 constexpr std::string_view kKnowsMore = "it knows more members than this node";
+constexpr std::string_view kUpElsewhere = "it is up, but known only to ";
 // More names do not fit into an answer.
 constexpr std::size_t kKnownListedMax = wire::kKeysListedMax;
 
@@ -85,12 +85,15 @@ void add_absent(const Context& context, std::span<const FormerMember> missed, co
       if (!has_left(members, members.find(name))) add(name, "it is down, and known only to " + witness);
     }
   }
-  // In a large cluster not all names fit into an answer.
+}
+
+KeyAnswers with_doubts(const MemberTable& members, const KeyStandings& standings, KeyAnswers answers) {
   const std::size_t known = answers.size() + members.count(Status::left);
   for (const auto& [witness, standing] : standings) {
     if (standing.known > known)
       answers[witness] = {{}, witness, KeyAnswer::Result::silent, std::string(kKnowsMore), {}};
   }
+  return answers;
 }
 
 bool is_expected_soon(const KeyAnswer& answer) {

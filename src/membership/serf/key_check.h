@@ -53,6 +53,9 @@ std::string reason_for_silence(const component::Context& context, std::string_vi
 // Adds a silent answer, with the reason, for each member that is known here or to another member and was not asked.
 void add_absent(const component::Context& context, std::span<const FormerMember> missed,
                 const KeyStandings& standings, KeyAnswers& answers);
+// In a large cluster not all names fit into an answer. A member that knows further ones stands for them in the
+// result, as a silent one. Use it to judge a step, but not to choose who is asked: that member has answered.
+KeyAnswers with_doubts(const table::MemberTable& members, const KeyStandings& standings, KeyAnswers answers);
 // Whether a silent member will probably answer soon, because it restarts or has just joined.
 bool is_expected_soon(const KeyAnswer& answer);
 

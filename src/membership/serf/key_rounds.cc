@@ -174,27 +174,28 @@ void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandi
   for (const auto& [name, answer] : answers) {
     if (!context.members.find(name).valid() && !tells_keys(answer)) run.known.insert(name);
   }
+  KeyAnswers judged = with_doubts(context.members, standings, answers);
   // A member that has done the last step may go down afterwards.
-  if (!step) std::erase_if(answers, [&](const auto& entry) { return run.finished.contains(entry.first); });
+  if (!step) std::erase_if(judged, [&](const auto& entry) { return run.finished.contains(entry.first); });
   std::size_t unknown = 0;
   std::size_t expected = 0;
-  for (const auto& [name, answer] : answers) {
+  for (const auto& [name, answer] : judged) {
     unknown += tells_keys(answer) ? 0u : 1u;
     expected += is_expected_soon(answer) ? 1u : 0u;
   }
   const bool waiting_helps = command.force ? run.rotates : expected == unknown;
   if (expected > 0 && waiting_helps && wait(context)) return;
-  if (auto error = unsafe_key_change(step.value_or(KeyStep{}), answers); error && !command.force)
+  if (auto error = unsafe_key_change(step.value_or(KeyStep{}), judged); error && !command.force)
     return end(context, 0, std::move(error));
 
   run.checked = std::move(answers);
   for (const auto& [name, standing] : standings) {
     if (!standing.saves) run.unsaved.insert(name);
   }
-  name_left_out(context, step.value_or(KeyStep{KeyAction::use, command.key}));
+  name_left_out(context, step.value_or(KeyStep{KeyAction::use, command.key}), judged);
   if (!step) {
     RotateKeys::Answer answer;
-    for (const auto& [name, one] : run.checked) {
+    for (const auto& [name, one] : judged) {
       if (!tells_keys(one)) answer.left_out.push_back({name, one.message});
     }
     return end(context, 0, std::nullopt, std::move(answer));
@@ -212,12 +213,12 @@ void KeyRounds::on_checked(Context& context, KeyAnswers answers, const KeyStandi
   poll_.begin(context, *step, cuts_off ? KeyPoll::Self::last : KeyPoll::Self::first, &run.checked);
 }
 
-void KeyRounds::name_left_out(Context& context, const KeyStep& step) {
+void KeyRounds::name_left_out(Context& context, const KeyStep& step, const KeyAnswers& judged) {
   MembersLeftOut notice;
   const auto add = [&](std::string_view name, std::string reason) {
     if (run_->named.emplace(name).second) notice.members.push_back({std::string(name), std::move(reason)});
   };
-  for (const auto& [name, answer] : run_->checked) {
+  for (const auto& [name, answer] : judged) {
     if (!tells_keys(answer)) add(name, answer.message);
     if (is_cut_off_by(step, answer))
       add(name, step.action == KeyAction::use ? "it lacks the key" : "it encrypts with the key");

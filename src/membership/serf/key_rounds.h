@@ -83,7 +83,7 @@ class KeyRounds {
   // Plans another check. Returns false if the command has waited long enough.
   bool wait(const component::Context& context);
   void on_checked(component::Context& context, KeyAnswers answers, const KeyStandings& standings);
-  void name_left_out(component::Context& context, const KeyStep& step);
+  void name_left_out(component::Context& context, const KeyStep& step, const KeyAnswers& judged);
   void on_asked(component::Context& context, const KeyStep& step, KeyAnswers answers);
   void end(component::Context& context, std::uint32_t value, std::optional<Error> error, std::any answer = {});
 

@@ -251,6 +251,20 @@ TEST_F(KeyRoundsTest, members_that_only_others_know_count_too) {
   EXPECT_EQ(envelope.keyring.keys().size(), 2u);
 }
 
+TEST_F(KeyRoundsTest, a_forced_change_still_asks_a_member_that_knows_too_many_to_name) {
+  hold({kKeyB, kKeyA});
+  add(2);
+  command(KeyAction::remove, kKeyA, true);
+  const auto look = query();
+  rumors->clear();
+  answer("n2", look, list({kTextB, kTextA}, {.known = 500}));
+  EXPECT_THAT(left_out(), testing::Contains("n2"));
+  const auto removal = query();
+  EXPECT_EQ(removal.name, key_query_name(KeyAction::remove));
+  answer("n2", removal, done());
+  EXPECT_THAT(notices(), testing::Contains(HasSubstr("key answer of n2: done")));
+}
+
 TEST_F(KeyRoundsTest, a_restarting_member_is_waited_for_and_then_named) {
   hold({kKeyA, kKeyB});
   add(2);
