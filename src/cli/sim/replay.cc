@@ -137,7 +137,9 @@ int run_sim_replay(const ReplayOptions& options, Terminal& terminal) {
     plan = std::move(loaded.plan);
   }
   const auto from = agent::parse_duration(options.from);
-  const auto to = options.to.empty() ? std::optional<Duration>(plan.duration) : agent::parse_duration(options.to);
+  // The members may need further time to agree, and what goes wrong then belongs to the trace.
+  const Duration end = plan.duration + plan.patience;
+  const auto to = options.to.empty() ? std::optional(end) : agent::parse_duration(options.to);
   if (!from) return complain("--from \"" + options.from + "\": a time has a unit, such as 20s");
   if (!to || *to < *from)
     return complain("--to \"" + options.to + "\": it is not a time after --from, such as 20s");

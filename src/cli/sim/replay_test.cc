@@ -41,6 +41,11 @@ TEST(SimReplay, moments_nodes_and_texts_choose_lines) {
   EXPECT_THAT(all, Not(HasSubstr("joined n4")));
 }
 
+TEST(SimReplay, shows_what_happens_while_the_members_are_given_time_to_agree) {
+  EXPECT_THAT(replay("--nodes 5 --for 3s --crash 3@2900ms --set cluster.patience=1m").out,
+              HasSubstr(" n0 failed n3 "));
+}
+
 TEST(SimReplay, datagrams_are_shown_in_words) {
   const auto out = replay("--nodes 3 --for 3s --datagrams --lossy 0.5@1s+2s").out;
   EXPECT_THAT(out, AllOf(HasSubstr(" -> n"), HasSubstr("ping"), HasSubstr("LOST")));
