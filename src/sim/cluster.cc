@@ -320,6 +320,20 @@ class Run {
     });
   }
 
+  void check_state(Place observer, const std::string& owner) {
+    const Node& node = cluster_.node(observer);
+    NodeState state = node.read(ReadState{owner}).value_or(NodeState{});
+    state.member = owner;
+    // Checkers begin again after an empty state. That is right only if the owner is down: its values may then be
+    // dropped for room.
+    const auto member = node.member(owner);
+    const bool is_down = !member || member->status == Status::failed || member->status == Status::left;
+    if (state.generation == 0 && !is_down) return;
+    for (const auto& checker : checkers_) {
+      if (const auto wrong = checker->on_state(observer, state); !wrong.empty()) found(*checker, observer, wrong);
+    }
+  }
+
   void heard(Place observer, const Notice& notice) {
     trace_.add(nanoseconds(cluster_.elapsed()));
     trace_.add(observer);
@@ -331,14 +345,7 @@ class Run {
     if (const auto* defunct = std::get_if<Defunct>(&notice.body)) {
       findings_.add(moment() + cluster_.config(observer).name + ": defunct: " + defunct->why);
     }
-    if (const auto* changed = notice.as<StateChanged>()) {
-      // Values of a member that is down may have been dropped for room.
-      NodeState state = cluster_.node(observer).read(ReadState{changed->member}).value_or(NodeState{});
-      state.member = changed->member;
-      for (const auto& checker : checkers_) {
-        if (const auto wrong = checker->on_state(observer, state); !wrong.empty()) found(*checker, observer, wrong);
-      }
-    }
+    if (const auto* changed = notice.as<StateChanged>()) check_state(observer, changed->member);
     if (const auto* event = notice.as<UserEvent>()) {
       for (const auto& checker : checkers_) {
         if (const auto wrong = checker->on_event(observer, *event); !wrong.empty())
