@@ -29,17 +29,20 @@ std::string subject_of_event(LamportTime time) { return std::to_string(time.valu
 }  // namespace
 
 Error HandOver::unconfirmed_events() const {
+  std::vector<std::string_view> distinct;
+  for (const std::string& name : names_) {
+    if (std::ranges::find(distinct, name) == distinct.end()) distinct.push_back(name);
+  }
   return {Errc::timed_out,
-          "no member has confirmed the last events of this node: " + base::listed(names_, kEventsNamed),
+          "no member has confirmed the last events of this node: " + base::listed(distinct, kEventsNamed),
           "look whether they have arrived (GET /v1/events), and fire them again at another member"};
 }
 
 void HandOver::on_event(const Context& context, std::string_view name) {
   if (context.now.steady >= fresh_until_) names_.clear();
   fresh_until_ = context.after(kEventFreshFor);
-  std::erase(names_, name);
   if (names_.size() == kEventTimesMax) names_.pop_back();
-  names_.emplace(names_.begin(), name);
+  names_.emplace_front(name);
 }
 
 void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {

@@ -5,6 +5,7 @@
 // confirmation.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -50,7 +51,7 @@ class HandOver {
   void finish(component::Context& context, const std::optional<Error>& fault);
 
   Time fresh_until_{};                 // of the last event
-  std::vector<std::string> names_;     // of the last events, the latest first
+  std::deque<std::string> names_;      // of the last events, the latest first
   Time large_until_{};                 // of our last large one
   std::vector<LamportTime> gossiped_;  // our events whose rumors may still wait
 
