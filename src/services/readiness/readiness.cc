@@ -135,11 +135,13 @@ MemberId Readiness::pick_peer(const Context& context) {
            std::ranges::find(partial_, id) == partial_.end();
   };
   // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay.
+  std::vector<Address> seeds;
+  for (const std::string& seed : context.config.contact.seeds) {
+    if (const auto address = parse_address(seed)) seeds.push_back(*address);
+  }
   const auto is_seed = [&](MemberId id, const table::Row& row) {
-    return may_give(id, row) && std::ranges::any_of(context.config.contact.seeds, [&](const std::string& seed) {
-             const auto address = parse_address(seed);
-             return address && same_ip(*address, members.address(id));
-           });
+    return may_give(id, row) &&
+           std::ranges::any_of(seeds, [&](const Address& seed) { return same_ip(seed, members.address(id)); });
   };
   std::vector<MemberId> picked;
   if (!has_failed_) broadcast::pick_peers(members, rng_, 1, is_seed, picked);
