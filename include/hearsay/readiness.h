@@ -33,4 +33,16 @@ struct ReadCopyState {
   using Answer = CopyState;
 };
 
+// Whether this node lacks keys of others, because it has refused them at KvConfig::bytes_max.
+struct ReadKvOverflow {
+  static constexpr bool kIsQuestion = true;
+  using Answer = bool;
+};
+
+// Whether it lacks services or values of a member that is up, because of StateConfig::total_bytes_max.
+struct ReadStateOverflow {
+  static constexpr bool kIsQuestion = true;
+  using Answer = bool;
+};
+
 }  // namespace hearsay

@@ -79,7 +79,7 @@ struct Agent::Impl : std::enable_shared_from_this<Agent::Impl> {
     return [this] { return *config.certificate; };
   }
   FindCompleteness completeness() {
-    return [this] { return first_copy.completeness(*host); };
+    return [this](SharedData data) { return first_copy.completeness(*host, data); };
   }
   std::function<Address()> advertised() const {
     return [this] { return host->advertised(); };

@@ -54,7 +54,7 @@ constexpr Entry entry(std::string_view name, Messages messages, bool (*is_on)(co
 }
 
 constexpr Entry kAll[] = {
-    entry<StateService, WriteState, WatchState, ReadState, ReadStates>(
+    entry<StateService, WriteState, WatchState, ReadState, ReadStates, ReadStateOverflow>(
         "state", {HearsayType::state_hash, HearsayType::state_refused}),
     entry<Events, FireEvent, WatchEvent, HandOverEvents, SkipMissedEvents, ResumeEvents, ReadEvents,
           ReadEventProgress>("events",
@@ -70,8 +70,8 @@ constexpr Entry kAll[] = {
     entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, HandOverWrites, KvKept, RestoreKv, ReadKv,
-          ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, kv::IsComplete,
-          kv::IsPermitted>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+          ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, ReadKvOverflow,
+          kv::IsComplete, kv::IsPermitted>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,

@@ -22,6 +22,21 @@ void add_subjects(const api::Shape& shape, const void* place, const api::Field* 
   });
 }
 
+SharedData data_behind(api::Resource resource) {
+  switch (resource) {
+    case api::Resource::kv:
+      return SharedData::keys;
+    case api::Resource::service:
+    case api::Resource::state:
+      return SharedData::published;
+    case api::Resource::file:
+    case api::Resource::rollout:
+      return SharedData::both;
+    default:
+      return SharedData::neither;
+  }
+}
+
 http::Response try_again_later(std::string cause, std::string fix) {
   auto response = http::error_response(503, "busy", std::move(cause), std::move(fix));
   response.fields.emplace_back("Retry-After", "1");
@@ -89,17 +104,18 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
 }
 
 bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply) {
-  const auto [level, why] = completeness_();
+  const auto [level, why] = completeness_(data_behind(route.permission.resource));
   if (level == Completeness::Level::whole) return true;
   const bool is_read = route.permission.mode == Mode::read;
   // The reply owns these functions, so they must not own it.
-  if (level == Completeness::Level::partial) {
+  if (level != Completeness::Level::awaited) {
     if (is_read) reply->add_field(std::string(api::kIncompleteField), std::string(why));
+    const std::string cause = "it was not found here, but may exist: " + std::string(why);
+    const char* fix = level == Completeness::Level::overflowing
+                          ? "ask another member, or raise that limit and reload this agent"
+                          : "ask another member, or start a peer; the first member of a cluster needs no `join`";
     reply->on_not_found(
-        [weak = std::weak_ptr(reply), cause = "it was not found here, but may exist: " + std::string(why)] {
-          weak.lock()->respond(try_again_later(
-              cause, "ask another member, or start a peer; the first member of a cluster needs no `join`"));
-        });
+        [weak = std::weak_ptr(reply), cause, fix] { weak.lock()->respond(try_again_later(cause, fix)); });
     return true;
   }
   if (is_read) {

@@ -48,7 +48,7 @@ void get_health(const AgentSelf& self, api::Nothing, const ReplyWith<api::AgentH
 void get_readiness(const AgentSelf& self, api::Nothing, const ReplyWith<api::Readiness>& reply) {
   find_readiness(self, [&self, reply](std::string_view why_not) {
     api::Readiness answer{why_not.empty(), std::string(why_not)};
-    if (answer.ready && self.completeness) answer.incomplete = self.completeness().why;
+    if (answer.ready && self.completeness) answer.incomplete = self.completeness(SharedData::both).why;
     reply.send(answer, answer.ready ? 200 : 503);
   });
 }
@@ -150,7 +150,8 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
     if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
     if (info.is_seeking) return done("none of the peers to join has answered yet");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
-    const bool is_awaited = self.completeness && self.completeness().level == Completeness::Level::awaited;
+    const bool is_awaited =
+        self.completeness && self.completeness(SharedData::neither).level == Completeness::Level::awaited;
     if (is_awaited || self.cluster.read(ReadCopyState{}) == CopyState::running)
       return done("it is fetching the cluster's keys, services and leaders");
     done(info.of<KvFigures>().behind ? "its configuration is being compared with another member's" : "");

@@ -6,6 +6,7 @@
 
 #include "agent/access/access.h"
 #include "agent/consul/endpoint.h"
+#include "api/route.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
 #include "hearsay/zones.h"
@@ -66,6 +67,12 @@ std::string name_of_holder(Address there) {
   const bool is_consul =
       std::ranges::any_of(answer->fields, [](const auto& field) { return field.first.starts_with("x-consul-"); });
   return is_consul ? "a Consul agent" : "";
+}
+
+SharedData data_behind(Topic topic) {
+  return topic == Topic::kv       ? SharedData::keys
+         : topic == Topic::events ? SharedData::neither
+                                  : SharedData::published;
 }
 
 }  // namespace
@@ -254,10 +261,18 @@ void Server::Impl::read(const Endpoint& endpoint, const http::Request& request, 
   const auto patience = read_patience(request);
   if (!patience) return reply->respond(error_answer(patience.error()));
   const bool needs_others = endpoint.topic != Topic::none && !endpoint.path.starts_with("/v1/agent/");
-  // Consul's clients cannot be told that a list is partial. Consul itself answers nothing without its servers.
-  if (const Completeness copy = needs_others && options.completeness ? options.completeness() : Completeness{};
-      copy.level != Completeness::Level::whole)
+  const Completeness copy =
+      needs_others && options.completeness ? options.completeness(data_behind(endpoint.topic)) : Completeness{};
+  if (copy.level == Completeness::Level::overflowing) {
+    // It may last for days, so clients get what there is. The reply owns the function, which must not own it.
+    reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
+    reply->on_not_found([weak = std::weak_ptr(reply), why = std::string(copy.why)] {
+      weak.lock()->respond(text_answer(503, why));
+    });
+  } else if (copy.level != Completeness::Level::whole) {
+    // Consul's clients cannot be told that a list is partial. Consul itself answers nothing without its servers.
     return reply->respond(text_answer(503, std::string(copy.why) + "; try again in a second"));
+  }
   const http::Request essence = essence_of(request);
   const auto subject = [&] {
     const auto open = [this, &endpoint, call = Call{essence, name}] {

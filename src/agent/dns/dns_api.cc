@@ -117,12 +117,12 @@ Result<std::unique_ptr<DnsApi>> DnsApi::start(boost::asio::io_context& loop, Clu
   impl->completeness = std::move(options.completeness);
   const auto handler = [raw = impl.get()](const dns::Question& question, dns::Answer& answer) {
     using Level = Completeness::Level;
-    const Level level = raw->completeness ? raw->completeness().level : Level::whole;
+    const Level level = raw->completeness ? raw->completeness(SharedData::published).level : Level::whole;
     if (level == Level::awaited) return answer.set_code(dns::Code::server_failure);
     answer_dns(question, raw->zone, raw->directory, raw->rng, unix_seconds(), answer);
     // Resolvers would remember that the name has no address, and ask no other agent.
     const bool denies = answer.count(dns::Section::answer) == 0 && answer.count(dns::Section::authority) > 0;
-    if (level == Level::partial && denies) answer.set_code(dns::Code::server_failure);
+    if (level != Level::whole && denies) answer.set_code(dns::Code::server_failure);
   };
   auto server = dns::Server::start(loop, options.listen, handler);
   if (!server) return Failure(listen_error(server.error(), options.listen));

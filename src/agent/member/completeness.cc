@@ -4,8 +4,19 @@
 
 namespace hearsay::agent {
 
-Completeness FirstCopy::completeness(const Host& host) {
-  using Level = Completeness::Level;
+using Level = Completeness::Level;
+
+Completeness FirstCopy::completeness(const Host& host, SharedData data) {
+  if (const Completeness copy = of_first_copy(host); copy.level != Level::whole) return copy;
+  if ((data == SharedData::keys || data == SharedData::both) && host.read(ReadKvOverflow{}))
+    return {Level::overflowing, "this agent has no room for all keys of the cluster (kv.bytes_max)"};
+  if ((data == SharedData::published || data == SharedData::both) && host.read(ReadStateOverflow{}))
+    return {Level::overflowing,
+            "this agent has no room for the services and values of all members (state.total_bytes_max)"};
+  return {};
+}
+
+Completeness FirstCopy::of_first_copy(const Host& host) {
   constexpr std::string_view kFetching = "this agent is still fetching the cluster's keys, services and leaders";
   if (is_awaited_) return {Level::awaited, kFetching};
   if (is_complete_) return {};

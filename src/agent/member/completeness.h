@@ -10,14 +10,18 @@ namespace hearsay::agent {
 
 struct Completeness {
   enum class Level {
-    awaited,  // the first copy should come within moments
-    partial,  // what it has is right, but what it lacks may exist
+    awaited,      // the first copy should come within moments
+    partial,      // what it has is right, but what it lacks may exist
+    overflowing,  // the same, but it has all that fits, and waiting does not help
     whole,
   };
   Level level = Level::whole;
   std::string_view why{};  // empty if it is whole
 };
-using FindCompleteness = std::function<Completeness()>;
+
+// What an answer is made from. Keys and published values have a limit each.
+enum class SharedData { keys, published, both, neither };
+using FindCompleteness = std::function<Completeness(SharedData)>;
 
 class FirstCopy {
  public:
@@ -26,9 +30,11 @@ class FirstCopy {
   // AwaitReady has ended.
   void on_wait_ended() { is_awaited_ = false; }
   // Call it on the host's loop.
-  Completeness completeness(const Host& host);
+  Completeness completeness(const Host& host, SharedData data);
 
  private:
+  Completeness of_first_copy(const Host& host);
+
   bool is_awaited_ = true;
   bool is_complete_ = false;
   bool was_complete_ = false;

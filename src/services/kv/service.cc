@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "hearsay/readiness.h"
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
 
@@ -137,6 +136,13 @@ bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, By
   return takes_on;
 }
 
+bool Kv::may_lack_entries(const Context& context) const {
+  // An asker may find this node before this node has found anybody.
+  if (is_still_joining(context) || replica_.newcomer.is_behind() || replica_.store.overflow.lasts()) return true;
+  return registry_ != nullptr &&
+         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
+}
+
 bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView body) {
   if (type == HearsayType::kv_view) {
     const auto view = wire::decode_kv_view(body);
@@ -168,12 +174,7 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (type == HearsayType::kv_ask) {
     auto ask = wire::decode_kv_ask(body);
     if (ask) keep_permitted(context, origin, ask->records);
-    // The asker may have found this node before this node has found anybody.
-    const bool is_catching_up =
-        is_still_joining(context) || replica_.newcomer.is_behind() ||
-        (registry_ != nullptr &&
-         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete);
-    const Standing standing{is_catching_up, hand_over_.is_ending(context.now.steady)};
+    const Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady)};
     if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, standing, keys))
       return false;
     if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);

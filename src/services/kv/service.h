@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "hearsay/readiness.h"
 #include "services/comparing.h"
 #include "services/kv/hand_over.h"
 #include "services/kv/holder_queries.h"
@@ -71,6 +72,7 @@ class Kv final : public Service {
     return saving_.rest(replica_.store, writing_.life());
   }
 
+  bool read(const ReadKvOverflow& /*question*/, Time /*now*/) const { return replica_.store.overflow.lasts(); }
   bool read(const IsComplete& /*question*/, Time /*now*/) const {
     return !replica_.newcomer.is_behind() && spreading_.repair().progress() == 100;
   }
@@ -110,6 +112,8 @@ class Kv final : public Service {
   // These entries were changed together.
   void on_changed(Context& context, std::vector<std::string> keys);
 
+  // Whether a new member must not take a copy of this store for the whole.
+  bool may_lack_entries(const Context& context) const;
   bool hear(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);
   void on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes);
   void end_repair(Context& context, std::optional<Error> fault);

@@ -159,6 +159,7 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
   const std::uint64_t ours = replica_->store.tree().all().hash;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
     passed_over_ = 0;
+    replica_->store.overflow.on_equal(replica_->store.known, replica_->now_ms(context));
     return replica_->newcomer.on_equal(context, sender, theirs.behind);
   }
   if (repair_.runs() || theirs.asks) return;  // the peer begins the comparison itself
@@ -245,6 +246,8 @@ void Spreading::end_repair(const Context& context, bool answered) {
   const std::string& peer = repair_.found().peer;
   silent_ = answered ? "" : peer;
   if (repair_.differed()) ++repairs_;
+  if (answered && !repair_.found().differs)
+    replica_->store.overflow.on_equal(replica_->store.known, replica_->now_ms(context));
   if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.trusts_peer())
     replica_->newcomer.on_equal(context, member, repairs_with_newcomer_);
 }

@@ -227,7 +227,10 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
   if (from == From::others && (is_older || !news.empty())) {
     if (!std::ranges::all_of(write, [this](const auto& record) { return is_permitted(record); }))
       return Taken::refused;
-    if (!news.empty() && !has_room(write)) return Taken::no_room;
+    if (!news.empty() && !has_room(write)) {
+      overflow.on_refused({first.time, std::string(first.writer), first.life}, now_ms);
+      return Taken::no_room;
+    }
   }
   for (const wire::KvRecord* record : outranked) history.add(update_of(record->key, entry_of(*record, writer)));
   const std::uint64_t number = news.empty() ? 0 : next_number(first.time);

@@ -15,6 +15,7 @@
 #include "services/kv/hash_tree.h"
 #include "services/kv/history.h"
 #include "services/kv/known.h"
+#include "services/kv/overflow.h"
 #include "services/kv/sketch.h"
 #include "wire/kv.h"
 
@@ -158,6 +159,7 @@ class Store {
 
   Known known;
   History history;
+  Overflow overflow;
 
  private:
   // When it was written, deleted, or expired.

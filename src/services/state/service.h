@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "hearsay/readiness.h"
 #include "services/service.h"
 #include "services/state/sync.h"
 
@@ -18,6 +19,7 @@ class StateService final : public Service {
   void on_command(Context& context, CommandId id, const WatchState& watch) { sync_.on_command(context, id, watch); }
   std::optional<NodeState> read(const ReadState& question, Time now) const;
   std::vector<NodeState> read(const ReadStates& question, Time now) const;
+  bool read(const ReadStateOverflow& /*question*/, Time /*now*/) const { return sync_.overflows(); }
 
   void meet(ServiceRegistry& registry) override { sync_.meet(registry); }
   bool on_withdraw(Context& /*context*/, CommandId command) override { return sync_.on_withdraw(command); }

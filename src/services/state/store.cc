@@ -175,8 +175,8 @@ Store::Taken Store::apply(Time now, const wire::StateDelta& delta, bool counted,
   for (const auto& entry : delta.entries) more += bytes_of(entry);
   const bool anew = delta.epoch != known.epoch() || delta.floor > known.version();
   const std::size_t kept = anew ? 0 : known.bytes();
-  if (kept + more > kOwnerBytesMax || bytes_ - (known.bytes() - kept) + more > limits_.total_bytes_max)
-    return Taken::too_large;
+  if (kept + more > kOwnerBytesMax) return Taken::too_large;
+  if (bytes_ - (known.bytes() - kept) + more > limits_.total_bytes_max) return Taken::no_room;
   if (found == owners_.end()) found = owners_.emplace(id, Owner{std::string(delta.owner), counted, {}}).first;
   update(found, [&](Owner& owner) { owner.state.apply(now, delta, changed); });
   return Taken::news;

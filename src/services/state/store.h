@@ -69,7 +69,7 @@ class Store {
   Former outbid(Time now, const wire::StateDigest& known);
 
   // ---- the values of others ----
-  enum class Taken : std::uint8_t { news, stale, gap, absurd, too_large };
+  enum class Taken : std::uint8_t { news, stale, gap, absurd, too_large, no_room };
   // Applies a delta of another owner. `counted`: the owner is up.
   Taken apply(Time now, const wire::StateDelta& delta, bool counted, std::vector<std::string>& changed);
   void count(std::string_view owner, bool counted);

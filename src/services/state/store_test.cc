@@ -149,7 +149,7 @@ TEST(Store, counts_only_who_is_up_and_forgets_whom_it_is_told_to) {
   EXPECT_EQ(a.hash(), b.hash());
   ASSERT_TRUE(a.write(kStart, std::vector{set("dc", "eu")}));
   EXPECT_EQ(send(a, b, "a", kStart, 1000), Store::Taken::news);
-  EXPECT_EQ(send(a, small, "a", kStart, 1000), Store::Taken::too_large);
+  EXPECT_EQ(send(a, small, "a", kStart, 1000), Store::Taken::no_room);
   EXPECT_EQ(a.hash(), b.hash());
   EXPECT_EQ(a.buckets(), b.buckets());
   EXPECT_EQ(b.bytes(), a.bytes());

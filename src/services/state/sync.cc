@@ -368,9 +368,14 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
       return false;
     case state::Store::Taken::too_large:
       context.counters.add(Count::dropped_state_limit);
+      return false;
+    case state::Store::Taken::no_room:
+      context.counters.add(Count::dropped_state_limit);
+      if (up) refused_for_room_.emplace(delta.owner);
       make_room(context);
       return false;
   }
+  if (!refused_for_room_.empty()) refused_for_room_.erase(std::string(delta.owner));
   context.counters.add(Count::state_news);
   wake(context);
   std::erase(keys_, state::kProofKey);
@@ -580,6 +585,10 @@ void StateSync::on_outcome(Context& context, const component::Outcome& outcome) 
   const bool may_know_nothing =
       outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::restarted;
   if (may_know_nothing && !store_.empty()) greetings_.welcome(context, greeting_rng_, outcome.member);
+  std::erase_if(refused_for_room_, [&](const std::string& name) {
+    const MemberId owner = context.members.find(name);
+    return !owner.valid() || !table::is_up(context.members.row(owner).verdict);
+  });
   if (store_.owners().size() == 1) return;
   const std::uint64_t before = store_.hash();
   if (context.members.contains(outcome.member)) {

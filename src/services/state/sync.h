@@ -14,6 +14,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,7 @@ class StateSync {
 
   const state::Store& store() const { return store_; }
   std::uint32_t watches() const { return watch_.watches(); }
+  bool overflows() const { return !refused_for_room_.empty(); }
   bool fetching() const { return fetch_.value != 0; }
   // The progress while more than one piece is fetched; otherwise none.
   const std::optional<CatchUp>& catch_up() const { return catch_up_; }
@@ -170,7 +172,8 @@ class StateSync {
   std::optional<Address> copies_from_;  // set while the transfer is this node's first copy
   SkippedOwners skipped_;
   LastCopy last_copy_;
-  bool has_made_room_ = false;  // values of members that were down have been dropped
+  std::set<std::string> refused_for_room_;  // members that are up, and whose latest values did not fit
+  bool has_made_room_ = false;              // values of members that were down have been dropped
   base::PerSecond answers_{kStateAnswersPerSecond};
   Time refused_{};                 // when an owner was last told of a refusal
   Time warned_{};                  // when we last warned that our values are refused
