@@ -140,6 +140,8 @@ std::vector<ConfigFault> validate(const Config& config) {
   } else if (config.advertise.port == 0) {
     faults.add("advertise", "the advertised port is 0", "advertise the port that this node is reached at");
   }
+  if (is_ephemeral(config.tags) && !config.ephemeral)
+    faults.add("tags", "the tag _ephemeral follows the setting ephemeral", "use ephemeral = true in its place");
   const Tags published = with_zone_tags(with_ephemeral_tag(config.tags, config), config.zone, config.zones,
                                         std::string(kRunBytes, '-'));
   if (auto complaint = tags_complaint(published); !complaint.empty()) {

@@ -2,12 +2,13 @@
 import json
 import signal
 import sqlite3
+import subprocess
 import time
 import urllib.request
 
 import pytest
 
-from support.cluster import wait_until
+from support.cluster import HEARSAY, wait_until
 
 
 def job(cluster, name, server, *flags):
@@ -217,3 +218,58 @@ def test_a_voter_cannot_be_ephemeral(cluster):
     config.write_text(f'name = "a"\nephemeral = true\ndata_dir = "{cluster.directory}/a"\n[[leader]]\nname = "jobs"\nvoters = ["a"]\n')
     checked = cluster.hearsay("a").ask("agent", "--config", config, "--check", check=False)
     assert checked.returncode != 0 and "is a voter of jobs, and is ephemeral" in checked.stderr
+
+
+def test_the_tag_of_ephemeral_members_is_refused_at_the_start(cluster):
+    checked = cluster.hearsay("a").ask("agent", "--tag", "_ephemeral=yes", "--check", check=False)
+    assert checked.returncode != 0 and "follows the setting ephemeral" in checked.stderr
+
+
+def test_an_agent_without_room_for_all_keys_does_not_deny_them(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "small", "1")
+    server.ask("kv", "put", "large", "x" * 100_000)
+    pod = cluster.hearsay("pod", "--join", server.address, "--set", "kv.bytes_max=64KiB").start()
+    assert "no room for all keys of the cluster (kv.bytes_max)" in pod.ask("wait").stderr
+    assert pod.ask("kv", "get", "small").stdout == "1"
+    assert "may exist" in pod.ask("kv", "get", "large", check=False).stderr
+    assert "incomplete" not in pod.ask("services").stderr
+    server.ask("kv", "delete", "large")
+    wait_until("it is complete", lambda: pod.ask("wait").stderr == "", 60)
+    assert "may exist" not in pod.ask("kv", "get", "large", check=False).stderr
+
+
+def test_an_agent_without_room_for_all_services_does_not_deny_them(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("state", "set", "notes", "x" * 100_000)
+    server.ask("service", "register", "web", "--port", "80")
+    limits = ["--set", "state.total_bytes_max=64KiB", "--set", "state.node_bytes_max=32KiB"]
+    pod = cluster.hearsay("pod", "--join", server.address, *limits).start()
+    assert "(state.total_bytes_max)" in pod.ask("wait").stderr
+    assert "the answer may be incomplete" in pod.ask("services").stderr
+    assert "may exist" not in pod.ask("kv", "get", "missing", check=False).stderr
+    server.ask("leave")
+    wait_until("it is complete", lambda: pod.ask("wait").stderr == "", 60)
+
+
+def test_a_sync_keeps_its_files_if_its_incomplete_agent_ends(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "app/limit", "250")
+    server.process.send_signal(signal.SIGSTOP)
+    folder = cluster.directory / "app"
+    pod = cluster.hearsay("pod", "--join", server.address).start()
+    pod.ask("kv", "put", "app/own", "1")
+    log = cluster.directory / "sync.log"
+    with log.open("w") as errors:
+        sync = subprocess.Popen([HEARSAY, "kv", "sync", folder, "--prefix", "app/", "--http", pod.http], stderr=errors)
+    try:
+        wait_until("it waits", lambda: "waiting until the agent has the whole" in log.read_text(), 60)
+        pod.kill()
+        time.sleep(2)  # in which it would have written the partial copy
+        assert not (folder / "own").exists()
+        server.process.send_signal(signal.SIGCONT)
+        pod.start()
+        wait_until("it is written", (folder / "limit").exists, 90)
+    finally:
+        sync.terminate()
+        sync.wait()
