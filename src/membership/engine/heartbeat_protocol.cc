@@ -257,7 +257,9 @@ void HeartbeatProtocol::on_time(Context& context, const Drain& drain) {
     if (!context.outcomes.idle()) drain();
   });
   // Probe members before they are suspected, because a verdict follows soon after.
-  for (const MemberId member : verdicts_.take_doubted()) shared_.crash->doubt(context, member);
+  for (const MemberId member : verdicts_.take_doubted()) {
+    if (context.members.contains(member)) shared_.crash->doubt(context, member);  // it may just have been forgotten
+  }
 }
 
 Time HeartbeatProtocol::next_deadline() const {
