@@ -155,6 +155,23 @@ TEST(PrunedZones, zones_that_have_pruned_each_other_meet_again) {
   }
 }
 
+TEST(PrunedZones, a_member_without_a_zone_can_force_the_last_one_of_a_zone_to_leave) {
+  tests::Link link;
+  Config config = Config::of(Profile::local);
+  std::uint8_t last = 0;
+  for (const char* zone : {"", "a", "b"}) {
+    config.zone = zone;
+    link.join(link.add(config, ++last), 1);
+  }
+  link.pass(seconds(20));
+  link.kill(2);
+  link.pass(seconds(60));
+  ASSERT_EQ(link.status(0, "n3"), "failed");
+  link.command(0, ForceLeave{CommandId{2}, "n3", false});
+  link.pass(seconds(30));
+  EXPECT_EQ(link.status(1, "n3"), "left");
+}
+
 INSTANTIATE_TEST_SUITE_P(Layouts, PrunesTest,
                          testing::Combine(testing::Values(Layout::flat, Layout::heartbeat, Layout::same_zone,
                                                           Layout::other_zone),

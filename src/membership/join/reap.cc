@@ -24,14 +24,22 @@ void Reap::on_outcome(Context& context, const Outcome& outcome) {
     make_room_for_zones(context);
 }
 
-void Reap::on_zone_changed(const Context& context) {
+void Reap::on_zone_changed(Context& context) {
   for (const MemberId id : context.members.order()) watch_if_unreachable(context, id);
 }
 
 // Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
-void Reap::watch_if_unreachable(const Context& context, MemberId member) {
+void Reap::watch_if_unreachable(Context& context, MemberId member) {
   const table::MemberTable& members = context.members;
   if (!members.is_far(member) || !table::is_up(members.row(member).verdict)) return;
+  if (members.is_unreachable(member) && table::status_of(members.row(member)) == Status::leaving) {
+    // It has begun to leave, or was forced to by a member without a zone. If it runs after all, it refutes.
+    const std::string_view name = members.name(member);
+    table::Claim left{table::DeadClaim{name, Incarnation{members.row(member).incarnation}, name}, {}};
+    left.evidence.source = Evidence::Source::own_timer;
+    context.submit(std::move(left));
+    return;
+  }
   const auto cut_off_since = members.zones().of(member)->cut_off_since;
   if (cut_off_since && component::is_ephemeral(members, member)) {
     early_.set(member, std::max(context.now.steady, later(*cut_off_since, kUnreachableEphemeralKept)));

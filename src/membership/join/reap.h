@@ -22,7 +22,7 @@ inline constexpr Duration kUnreachableEphemeralKept = std::chrono::seconds(30);
 class Reap {
  public:
   void on_outcome(component::Context& context, const component::Outcome& outcome);
-  void on_zone_changed(const component::Context& context);
+  void on_zone_changed(component::Context& context);
   void on_time(component::Context& context);
   Time next_deadline() const {
     return first_of(left_.next_deadline(), failed_.next_deadline(), early_.next_deadline());
@@ -35,7 +35,7 @@ class Reap {
 
  private:
   void cancel(MemberId member);
-  void watch_if_unreachable(const component::Context& context, MemberId member);
+  void watch_if_unreachable(component::Context& context, MemberId member);
   void schedule(const component::Context& context, MemberId member, Status status);
   // Moves the oldest members that are down to early_, while they are too many.
   void make_room(const component::Context& context);
