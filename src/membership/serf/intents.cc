@@ -57,6 +57,19 @@ void prune_if_down(Context& context, MemberId member, const Evidence& evidence) 
   context.submit({IntentClaim{context.members.name(member), again, Intent::leaving, true}, evidence});
 }
 
+void end_prune(Context& context, std::string_view name, LamportTime joined) {
+  const auto pruned = context.members.prunes().time_of(name);
+  if (pruned && joined > *pruned) context.members.prunes().erase(std::string(name));
+}
+
+// A member with a short life may be forgotten before its join intent arrives, which then looks like that of a new
+// run. So its prune ends only when it has answered. Members of other zones cannot be asked.
+bool must_answer_first(const Context& context, std::string_view name) {
+  const auto& prunes = context.members.prunes();
+  return context.config.zone.empty() && prunes.time_of(name) && !context.members.find(name).valid() &&
+         prunes.until(std::string(name)) <= context.after(kEarlyPruneKept);
+}
+
 Evidence evidence_from(const Origin& origin) {
   Evidence evidence;
   evidence.source = origin.is_stream() ? Evidence::Source::push_pull : Evidence::Source::gossip;
@@ -141,9 +154,8 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     context.counters.add(Count::dropped_malformed);
     return false;
   }
-  const auto pruned = context.members.prunes().time_of(intent.name);
-  if (pruned && intent.intent == Intent::joining && intent.time > *pruned)
-    context.members.prunes().erase(std::string(intent.name));
+  if (intent.intent == Intent::joining && !must_answer_first(context, intent.name))
+    end_prune(context, intent.name, intent.time);
   const Outcome outcome = context.submit({intent, evidence_from(origin)});
   switch (outcome.kind) {
     case Outcome::Kind::accepted:
@@ -232,12 +244,14 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   }
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
+  const auto found = outcome.appeared ? kept_.find(name) : kept_.end();
+  if (found != kept_.end() && found->second.intent == Intent::joining) end_prune(context, name, found->second.time);
   const auto pruned = context.members.prunes().time_of(name);
   if (pruned && outcome.what == MemberChange::What::joined) tell_pruned(context, outcome.member, *pruned);
   if (pruned) prune_if_down(context, outcome.member, outcome.claim->evidence);
-  const auto found = outcome.appeared ? kept_.find(name) : kept_.end();
-  if (found == kept_.end()) return;
-  const auto kept = kept_.extract(found);
+  const auto waiting = outcome.appeared ? kept_.find(name) : kept_.end();
+  if (waiting == kept_.end()) return;
+  const auto kept = kept_.extract(waiting);
   expire_.cancel(kept.key());
   if (kept.mapped().intent == Intent::none) return;  // see prune()
   // It was pruned during a cut, and is back. It would never hear of this leave, and so could not refute it.

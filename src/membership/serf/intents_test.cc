@@ -150,6 +150,21 @@ TEST_F(IntentsTest, a_prune_is_sent_to_every_member_that_is_up) {
                                               "10.0.0.5:7946 user leave n2 time=1 prune crc"}));
 }
 
+TEST_F(IntentsTest, a_late_join_intent_does_not_bring_back_a_member_that_was_forgotten_early) {
+  appear(2);
+  auto now_context = context();
+  now_context.submit({table::ForgetClaim{"n2", true}, {}});
+  offer();
+  hear(wire::JoinIntent{{50}, "n2"});
+  table::Claim claim{alive("n2", 1, 2), {}};
+  EXPECT_EQ(now_context.submit(claim).kind, component::Outcome::Kind::unverified);
+  claim.answered = true;
+  now_context.submit(claim);
+  offer();
+  EXPECT_EQ(status("n2"), Status::alive);
+  EXPECT_FALSE(table->prunes().time_of("n2"));
+}
+
 TEST_F(IntentsTest, a_member_that_takes_a_pruned_name_is_not_leaving) {
   appear(2);
   submit(table::DeadClaim{"n2", {1}, "n3"});
