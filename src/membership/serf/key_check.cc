@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/hash.h"
 #include "base/listed.h"
+#include "membership/component/ephemeral.h"
 
 namespace hearsay::serf {
 
@@ -16,6 +17,7 @@ namespace {
 constexpr std::string_view kRestarts = "it restarts";
 constexpr std::string_view kNotBack = "it is not back since this node restarted";
 constexpr std::string_view kJustJoined = "it has just joined";
+constexpr std::string_view kSoonForgotten = "it is ephemeral, and will soon be forgotten";
 constexpr std::string_view kKnowsMore = "it knows more members than this node";
 constexpr std::string_view kUpElsewhere = "it is up, but known only to ";
 // More names do not fit into an answer.
@@ -59,6 +61,8 @@ void list_known(const MemberTable& members, std::span<const FormerMember> missed
 std::string reason_for_silence(const Context& context, std::string_view name) {
   const MemberId id = context.members.find(name);
   if (!id.valid()) return std::string(kNoKeyAnswer);
+  if (context.members.is_unreachable(id) && component::is_ephemeral(context.members, id))
+    return std::string(kSoonForgotten);
   if (context.members.is_unreachable(id)) return "its zone " + context.members.zones().of(id)->name + " is cut off";
   if (const auto excuse = context.members.describe(id).excuse)
     return std::string(excuse->restarts ? kRestarts : "its process is paused");
@@ -75,8 +79,9 @@ void add_absent(const Context& context, std::span<const FormerMember> missed, co
       answers.emplace(name, KeyAnswer{{}, std::string(name), KeyAnswer::Result::silent, std::string(why), {}});
   };
   for (const MemberId id : members.order()) {
-    if (!has_left(members, id))
-      add(members.name(id), table::is_up(members.row(id).verdict) ? kJustJoined : "it has failed");
+    if (has_left(members, id)) continue;
+    const std::string_view why_down = component::is_ephemeral(members, id) ? kSoonForgotten : "it has failed";
+    add(members.name(id), table::is_up(members.row(id).verdict) ? kJustJoined : why_down);
   }
   for (const FormerMember& one : missed) add(one.name, kNotBack);
   for (const auto& [witness, standing] : standings) {
@@ -98,8 +103,9 @@ KeyAnswers with_doubts(const MemberTable& members, const KeyStandings& standings
 
 bool is_expected_soon(const KeyAnswer& answer) {
   const std::string& why = answer.message;
-  return answer.result == KeyAnswer::Result::silent && (why == kRestarts || why == kNotBack || why == kJustJoined ||
-                                                        why == kKnowsMore || why.starts_with(kUpElsewhere));
+  return answer.result == KeyAnswer::Result::silent &&
+         (why == kRestarts || why == kNotBack || why == kJustJoined || why == kKnowsMore || why == kSoonForgotten ||
+          why.starts_with(kUpElsewhere));
 }
 
 std::optional<KeyRival> find_rival(std::string_view self, wire::KeyTurn own, const KeyStandings& standings) {

@@ -56,7 +56,7 @@ void add_absent(const component::Context& context, std::span<const FormerMember>
 // In a large cluster not all names fit into an answer. A member that knows further ones stands for them in the
 // result, as a silent one. Use it to judge a step, but not to choose who is asked: that member has answered.
 KeyAnswers with_doubts(const table::MemberTable& members, const KeyStandings& standings, KeyAnswers answers);
-// Whether a silent member will probably answer soon, because it restarts or has just joined.
+// Whether a silent member will probably answer soon, because it restarts or has just joined, or will be forgotten.
 bool is_expected_soon(const KeyAnswer& answer);
 
 // Two members must not change keys at the same time. The one that has come further keeps its turn, and among equals
