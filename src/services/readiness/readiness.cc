@@ -20,6 +20,14 @@ constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 // After a power cut no member is ready. Then the copies of this many are enough.
 constexpr std::size_t kPartialCopiesMax = 8;
 
+// Gossip among new ephemeral members never brings the data.
+bool may_rely_on_gossip(const Context& context) {
+  const table::MemberTable& members = context.members;
+  return !context.config.ephemeral || std::ranges::any_of(members.order(), [&](MemberId id) {
+    return table::is_up(members.row(id).verdict) && !component::is_ephemeral(members, id);
+  });
+}
+
 }  // namespace
 
 void Readiness::on_command(Context& context, CommandId id, const AwaitReady& /*command*/) {
@@ -118,7 +126,7 @@ void Readiness::on_no_copy(Context& context) {
   const Duration spent = context.now.steady - since_;
   if (stage_ == Stage::failing) {
     due_ = context.after(kBackgroundPause);
-    if (spent >= kRetryInBackgroundFor) enter(context, Stage::ready);
+    if (spent >= kRetryInBackgroundFor && may_rely_on_gossip(context)) enter(context, Stage::ready);
     return;
   }
   if (spent < kRetryCopyFor) return;

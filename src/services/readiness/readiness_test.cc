@@ -103,7 +103,7 @@ TEST_P(FirstCopy, new_ephemeral_members_that_reach_only_each_other_are_not_compl
   link.cut(0);
   start("10.0.0.1", true);
   start("10.0.0.2", true);
-  link.pass(std::chrono::seconds(20));
+  link.pass(std::chrono::minutes(3));
   EXPECT_EQ(state_of(1), CopyState::failing);
   EXPECT_EQ(state_of(2), CopyState::failing);
   link.mend(0);
