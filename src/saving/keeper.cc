@@ -223,7 +223,8 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.generation = std::min(std::max(state.generation, info.of<StateFigures>().generation), kFirstGenerationMax);
   if (members.size() > 1) has_left_ = false;
   state.left = info.has_left || has_left_;
-  state.is_incomplete = !was_complete_ && node.read(ReadCopyState{}) != CopyState::complete;
+  const bool has_copy = was_complete_ || node.read(ReadCopyState{}) == CopyState::complete;
+  state.is_incomplete = !has_copy || node.read(ReadKvOverflow{});
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
   gone_.clear();

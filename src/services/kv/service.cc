@@ -10,6 +10,15 @@ namespace hearsay::services::kv {
 using component::Context;
 using wire::HearsayType;
 
+namespace {
+
+bool is_unconfirmed(const Context& context, const component::Origin& origin) {
+  return context.keys != nullptr && origin.sender != nullptr &&
+         !context.keys->is_confirmed(context.now.steady, *origin.sender);
+}
+
+}  // namespace
+
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
@@ -139,8 +148,11 @@ bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, By
 bool Kv::may_lack_entries(const Context& context) const {
   // An asker may find this node before this node has found anybody.
   if (is_still_joining(context) || replica_.newcomer.is_behind() || replica_.store.overflow.lasts()) return true;
-  return registry_ != nullptr &&
-         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
+  if (registry_ == nullptr) return false;
+  // A new member judges its whole copy by this answer, so published values count too.
+  const Time now = context.now.steady;
+  return answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, now)) != CopyState::complete ||
+         answer_in<ReadStateOverflow>(registry_->read(ReadStateOverflow{}, now));
 }
 
 bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView body) {
@@ -187,6 +199,13 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (readable(context, answer) == nullptr) return false;
   if (hand_over_.owns(origin.stream)) {
     hand_over_.on_answer(context, *answer);
+    return true;
+  }
+  if (spreading_.repair().command().value != 0 && is_unconfirmed(context, origin)) {
+    end_repair(context, Error{Errc::wrong_state,
+                              "this member does not know yet whether " + spreading_.repair().peer() +
+                                  " was revoked while it was away",
+                              "try again in five seconds"});
     return true;
   }
   const Vouched vouched = keep_permitted(context, origin, answer->records);
