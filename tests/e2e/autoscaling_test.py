@@ -1,9 +1,11 @@
 """Members that live for a moment: they are ready only with the cluster's data, and what they have written stays."""
+import base64
 import json
 import signal
 import sqlite3
 import subprocess
 import time
+import urllib.error
 import urllib.request
 
 import pytest
@@ -140,7 +142,10 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert "the answer may be incomplete: this agent has not reached any of its peers" in listed.stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "delete", "app/limit", check=False).stderr
-    assert "the answer may be incomplete" in pod.ask("kv", "export").stderr
+    exported = pod.ask("kv", "export", check=False)
+    assert exported.returncode == 1 and "own" in exported.stdout and "there may be more" in exported.stderr
+    assert pod.ask("kv", "delete", "--prefix", "app/", check=False).returncode == 1
+    assert "may exist" in pod.ask("kv", "put", "app/limit", "1", "--if-version", "", check=False).stderr
     server.process.send_signal(signal.SIGCONT)
     pod.ask("wait", "--timeout", "90s")
     answer = pod.ask("kv", "get", "app/limit")
@@ -167,7 +172,7 @@ def test_an_event_that_a_job_has_taken_over_is_named_if_it_is_lost(cluster):
     first.ask("event", "job-done", "--wait", "2")
     first.end(signal.SIGINT)
     second.end(signal.SIGINT)
-    assert "no member has confirmed the last events of this node: job-done" in second.log_text()
+    assert "no member has confirmed the last events that this node has fired or heard: job-done" in second.log_text()
 
 
 def test_a_lost_event_is_named(cluster):
@@ -176,7 +181,7 @@ def test_a_lost_event_is_named(cluster):
     server.process.send_signal(signal.SIGSTOP)
     agent.ask("event", "job-done")
     agent.end(signal.SIGTERM)
-    assert "no member has confirmed the last events of this node: job-done" in agent.log_text()
+    assert "no member has confirmed the last events that this node has fired or heard: job-done" in agent.log_text()
 
 
 def test_the_leave_command_fails_and_so_does_the_agent_if_writes_are_lost(cluster):
@@ -237,6 +242,40 @@ def test_an_agent_without_room_for_all_keys_does_not_deny_them(cluster):
     server.ask("kv", "delete", "large")
     wait_until("it is complete", lambda: pod.ask("wait").stderr == "", 60)
     assert "may exist" not in pod.ask("kv", "get", "large", check=False).stderr
+
+
+def test_an_agent_without_room_is_not_complete_after_its_restart(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "large", "x" * 100_000)
+    pod = job(cluster, "pod", server, "--set", "kv.bytes_max=64KiB", "--data-dir", cluster.directory / "pod")
+    pod.end(signal.SIGTERM)
+    server.process.send_signal(signal.SIGSTOP)
+    pod.start()
+    assert "may exist" in pod.ask("kv", "get", "large", check=False).stderr
+
+
+def test_a_rotation_waits_for_a_killed_ephemeral_member_to_be_forgotten(cluster):
+    key = ["--encrypt", base64.b64encode(bytes(range(32))).decode()]
+    server = cluster.hearsay("server", *key, "--data-dir", cluster.directory / "server", profile="lan").start()
+    job(cluster, "pod", server, *key, "--set", "ephemeral=true").kill()
+    wait_until("it is down", lambda: statuses(server).get("pod") in ("failed", None), 60)
+    server.ask("keys", "rotate")
+
+
+def test_consul_does_not_confirm_a_deletion_that_it_cannot_make(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "large", "x" * 100_000)
+    server.ask("kv", "put", "small", "1")
+    consul = server.address.split(":")[0] + ":18500"
+    job(cluster, "pod", server, "--set", "kv.bytes_max=64KiB", "--set", f"consul={consul}")
+
+    def status_of(method, key):
+        try:
+            with urllib.request.urlopen(urllib.request.Request(f"http://{consul}/v1/kv/{key}", method=method), timeout=30) as answer:
+                return answer.status
+        except urllib.error.HTTPError as error:
+            return error.code
+    assert [status_of("GET", "small"), status_of("GET", "large"), status_of("DELETE", "large")] == [200, 503, 503]
 
 
 def test_an_agent_without_room_for_all_services_does_not_deny_them(cluster):

@@ -93,4 +93,4 @@ def test_an_agent_says_when_nobody_has_confirmed_its_last_event(cluster):
     n2.process.send_signal(signal.SIGSTOP)
     n1.ask("event", "last")
     assert n1.end(signal.SIGTERM) == 0
-    n1.says("no member has confirmed the last events of this node")
+    n1.says("no member has confirmed the last events that this node has fired or heard")

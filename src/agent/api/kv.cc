@@ -67,7 +67,33 @@ void apply_kv_changes(Cluster& cluster, std::vector<KvChange> changes, const Wai
   });
 }
 
-void change_one_key(Cluster& cluster, const api::KvTarget& target, KvChange change,
+struct KvWriter {
+  KvWriter(Cluster& the_cluster, const Router& the_router) : cluster(the_cluster), router(the_router) {}
+  Cluster& cluster;
+  const Router& router;
+};
+
+// The same, but "only if it does not exist" needs all of the cluster's keys.
+void apply_if_decidable(const KvWriter& writer, std::vector<KvChange> changes, const Wait& wait,
+                        const ReplyWith<api::KvWritten>& reply, bool has_condition = false) {
+  const auto relies_on_absence = [&](const KvChange& change) {
+    return change.if_version == "" && !writer.cluster.read(ReadKv{change.key});
+  };
+  const auto unknown = std::ranges::find_if(changes, relies_on_absence);
+  const Completeness copy = writer.router.completeness(SharedData::keys);
+  if (unknown == changes.end() || copy.level == Completeness::Level::whole)
+    return apply_kv_changes(writer.cluster, std::move(changes), wait, reply, has_condition);
+  if (copy.level == Completeness::Level::awaited) {
+    return reply->on_late(std::chrono::milliseconds(100), [&writer, changes, wait, reply, has_condition] {
+      apply_if_decidable(writer, changes, wait, reply, has_condition);
+    });
+  }
+  reply->respond(http::error_response(
+      503, "busy", in_quotes(unknown->key) + " is not here, but may exist: " + std::string(copy.why),
+      "ask another member, or write it without the condition"));
+}
+
+void change_one_key(const KvWriter& writer, const api::KvTarget& target, KvChange change,
                     const ReplyWith<api::KvWritten>& reply) {
   const auto wait = read_wait(target.wait, target.timeout);
   if (!wait) return reply.fail(wait.error());
@@ -76,7 +102,7 @@ void change_one_key(Cluster& cluster, const api::KvTarget& target, KvChange chan
   const bool has_condition = target.if_match || target.if_none_match;
   if (has_condition) {
     const std::string wanted = tag_of(target.if_match.value_or(""));
-    const std::string present = present_version(cluster, target.key);
+    const std::string present = present_version(writer.cluster, target.key);
     if (wanted == "*" ? present.empty() : wanted != present) {
       const auto cause =
           present.empty() ? no_key(target.key).cause : in_quotes(target.key) + " has the version " + present;
@@ -84,19 +110,19 @@ void change_one_key(Cluster& cluster, const api::KvTarget& target, KvChange chan
     }
     change.if_version = present;
   }
-  apply_kv_changes(cluster, {std::move(change)}, *wait, reply, has_condition);
+  apply_if_decidable(writer, {std::move(change)}, *wait, reply, has_condition);
 }
 
-void put_kv(Cluster& cluster, const api::KvPut& request, const ReplyWith<api::KvWritten>& reply) {
-  change_one_key(cluster, request.target, {request.target.key, request.value, request.ttl.value_or(Duration{})},
+void put_kv(const KvWriter& writer, const api::KvPut& request, const ReplyWith<api::KvWritten>& reply) {
+  change_one_key(writer, request.target, {request.target.key, request.value, request.ttl.value_or(Duration{})},
                  reply);
 }
 
-void delete_kv(Cluster& cluster, const api::KvTarget& request, const ReplyWith<api::KvWritten>& reply) {
-  change_one_key(cluster, request, {request.key}, reply);
+void delete_kv(const KvWriter& writer, const api::KvTarget& request, const ReplyWith<api::KvWritten>& reply) {
+  change_one_key(writer, request, {request.key}, reply);
 }
 
-void write_kv(Cluster& cluster, const api::KvWrite& request, const ReplyWith<api::KvWritten>& reply) {
+void write_kv(const KvWriter& writer, const api::KvWrite& request, const ReplyWith<api::KvWritten>& reply) {
   const auto wait = read_wait(request.waiting);
   if (!wait) return reply.fail(wait.error());
   std::vector<KvChange> changes;
@@ -111,7 +137,7 @@ void write_kv(Cluster& cluster, const api::KvWrite& request, const ReplyWith<api
     if (one.if_version && one.if_version->size() > 2) changes.back().if_version = tag_of(*one.if_version);
     if (!one.delete_) changes.back().value = *std::move(value);
   }
-  apply_kv_changes(cluster, std::move(changes), *wait, reply);
+  apply_if_decidable(writer, std::move(changes), *wait, reply);
 }
 
 struct KvQuestions {
@@ -173,11 +199,12 @@ void get_kv(KvPolls& polls, const api::KvRead& request, const ReplyWith<api::Bin
 }  // namespace
 
 void add_kv_routes(Router& router, Cluster& cluster) {
+  KvWriter& writer = router.own<KvWriter>(cluster, router);
   router.serve(api::kListKv, &list_kv, cluster);
-  router.serve(api::kWriteKv, &write_kv, cluster);
+  router.serve(api::kWriteKv, &write_kv, writer);
   router.serve(api::kGetKv, &get_kv, router.own<KvPolls>(cluster));
-  router.serve(api::kPutKv, &put_kv, cluster);
-  router.serve(api::kDeleteKv, &delete_kv, cluster);
+  router.serve(api::kPutKv, &put_kv, writer);
+  router.serve(api::kDeleteKv, &delete_kv, writer);
   router.serve(api::kGetKvStatus, &get_kv_status, router.own<KvQuestions>(cluster), &needs_of_kv_status);
   router.serve(api::kRepairKv, &repair_kv, cluster);
 }

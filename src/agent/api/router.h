@@ -51,6 +51,8 @@ class Router {
     return *static_cast<Context*>(contexts_.emplace_back(std::make_shared<Context>(arguments...)).get());
   }
 
+  Completeness completeness(SharedData data) const { return completeness_ ? completeness_(data) : Completeness{}; }
+
   void handle(const http::Request& request, const Reply& reply);
   // http::ServerOptions::larger_body
   std::size_t larger_body(const http::Request& head, const Access::FindUser& find_user) const;

@@ -244,6 +244,11 @@ void Server::Impl::with_nodes(std::function<void(const std::shared_ptr<const Nod
 }
 
 void Server::Impl::act(const Endpoint& endpoint, Call call, const Reply& reply) {
+  // Only keys that are here can be deleted, and the answer would be "true" for the others too.
+  if (endpoint.path == kKeysPath && call.request.method == "DELETE" && options.completeness) {
+    if (const Completeness copy = options.completeness(SharedData::keys); copy.level != Completeness::Level::whole)
+      return reply->respond(text_answer(503, std::string(copy.why) + "; ask another member"));
+  }
   const auto run = std::get<Endpoint::Act>(endpoint.run);
   if (value_of(call.request, "dc").empty()) return run(context, call, reply);
   with_nodes([this, run, is_key = endpoint.path == kKeysPath, call = std::move(call), reply](const auto& all) {

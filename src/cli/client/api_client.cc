@@ -1,7 +1,6 @@
 #include "cli/client/api_client.h"
 
 #include <algorithm>
-#include <atomic>
 
 #include <boost/json/value.hpp>
 #include <filesystem>
@@ -11,6 +10,7 @@
 #include "agent/config/config.h"
 #include "api/bytes.h"
 #include "base/ascii.h"
+#include "cli/client/incomplete.h"
 #include "cli/client/trace.h"
 #include "http/json.h"
 #include "http/message.h"
@@ -25,15 +25,6 @@ Result<std::string> read_token_file(const std::string& path) {
   if (text->find('\0') != std::string::npos)
     return fail(Errc::invalid_argument, path + " holds no token", "if it is in UTF-16, save it as UTF-8");
   return text->substr(0, text->find_first_of("\r\n"));
-}
-
-// Once, because many commands read page by page.
-void warn_if_incomplete(const http::Response& response) {
-  static std::atomic_flag has_warned;
-  for (const auto& [name, why] : response.fields) {
-    if (base::lower_case(name) == base::lower_case(api::kIncompleteField) && !has_warned.test_and_set())
-      std::cerr << "warning: the answer may be incomplete: " << printable(why) << "\n";
-  }
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "agent/text.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
+#include "cli/client/incomplete.h"
 #include "cli/command.h"
 #include "cli/console/progress.h"
 #include "cli/kv/changes.h"
@@ -58,7 +59,7 @@ int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
   if (status != kDone) return status;
   if (!is_current) return kFailed;  // interrupted
   for (const auto& [key, values] : lines) terminal.out(values);
-  return kDone;
+  return fail_if_incomplete(terminal, "kv export", kDone);
 }
 
 void declare_kv_import(CLI::App& app, KvLinesOptions& options) {
@@ -141,6 +142,8 @@ Result<std::size_t> add_deletions(const ApiClient& client, const std::string& pr
       changes.push_back({.key = key, .delete_ = true});
   });
   if (!listed) return Failure(listed.error());
+  if (was_incomplete())
+    return fail(Errc::wrong_state, "this agent cannot tell which keys to delete", "import on another member");
   return changes.size() - before;
 }
 

@@ -10,6 +10,7 @@
 #include "api/bytes.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
+#include "cli/client/incomplete.h"
 #include "cli/client/waiting.h"
 #include "cli/command.h"
 #include "cli/kv/copy.h"
@@ -283,7 +284,7 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
 }
 
 int run_kv_delete(const ApiClient& client, const KvOptions& options, Terminal& terminal) {
-  if (options.below) return delete_below(client, options, terminal);
+  if (options.below) return fail_if_incomplete(terminal, "kv delete", delete_below(client, options, terminal));
   if (options.keys.empty())
     return wrong_usage(terminal, "kv delete", "no key is named", "`hearsay kv delete KEY`, or --prefix app/");
   Changes changes;

@@ -7,6 +7,7 @@
 #include "agent/text.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
+#include "cli/client/incomplete.h"
 #include "cli/client/waiting.h"
 #include "cli/command.h"
 #include "cli/options.h"
@@ -61,8 +62,9 @@ int get(const ApiClient& client, const StateOptions& options, Terminal& terminal
   if (options.first.size() == 2) {
     const auto item = keys.find(options.first[1]);
     if (item == keys.end()) {
+      const char* denial = was_incomplete() ? " is not known to have the key \"" : " has no key \"";
       return report(terminal, "state",
-                    {Errc::not_found, options.first[0] + " has no key \"" + options.first[1] + "\"",
+                    {Errc::not_found, options.first[0] + denial + options.first[1] + "\"",
                      "`hearsay state get " + options.first[0] + "` lists its keys"});
     }
     terminal.out(options.json ? http::pretty(api::to_json(item->second)) + "\n"

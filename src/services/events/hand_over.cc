@@ -34,7 +34,8 @@ Error HandOver::unconfirmed_events() const {
     if (std::ranges::find(distinct, name) == distinct.end()) distinct.push_back(name);
   }
   return {Errc::timed_out,
-          "no member has confirmed the last events of this node: " + base::listed(distinct, kEventsNamed),
+          "no member has confirmed the last events that this node has fired or heard: " +
+              base::listed(distinct, kEventsNamed),
           "look whether they have arrived (GET /v1/events), and fire them again at another member"};
 }
 
