@@ -221,6 +221,18 @@ TEST_F(LeadersTest, names_that_have_ended_first_make_room_for_new_ones) {
   EXPECT_EQ(info.of<LeaderFigures>().lost, 0u);
 }
 
+TEST_F(LeadersTest, a_rumor_of_an_ended_name_displaces_no_other) {
+  for (std::size_t i = 0; i < kLeaderNamesKept; ++i) {
+    ask(TakeLead{"job" + std::to_string(i), 1, "a:1", seconds(1)});
+    pass(seconds(2));
+  }
+  fails("n3");
+  hear(lead(9, "a:1", "n3"));
+  EXPECT_EQ(who(), "-");
+  hear(lead(10, "a:2", "n2"));
+  EXPECT_EQ(who(), "a:2 10 leads");
+}
+
 TEST_F(LeadersTest, a_member_that_knows_others_exchanges_all_and_a_silent_one_holds_up_no_other) {
   add(3);
   hear(lead(9, "a:1", "n2"));
