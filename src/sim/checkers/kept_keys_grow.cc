@@ -1,6 +1,7 @@
 #include <map>
 
 #include "sim/checkers/checker.h"
+#include "sim/checkers/keys_in_doubt.h"
 
 namespace hearsay::sim {
 
@@ -12,6 +13,8 @@ class KeptKeysGrow final : public Checker {
 
   std::string on_change(Place, const MemberChange&) override { return {}; }
 
+  void on_notice(const Config& config, const Notice& notice) override { in_doubt_.on_notice(config, notice); }
+
   std::string on_disk(Place place, const KvToKeep* kept) override {
     auto& held = held_[place];
     std::string wrong;
@@ -22,7 +25,8 @@ class KeptKeysGrow final : public Checker {
     for (const std::string& key : kept->forgotten) held.erase(key);
     for (const KeptKv& entry : kept->entries) {
       KvVersion& before = held[entry.key];
-      if (entry.version < before)
+      // Its deletion may have been forgotten since the last time that the disk was written.
+      if (entry.version < before && !in_doubt_.has(entry.key))
         wrong = entry.key + " was at " + to_string(before) + ", and is at " + to_string(entry.version);
       before = entry.version;
     }
@@ -31,6 +35,7 @@ class KeptKeysGrow final : public Checker {
 
  private:
   std::map<Place, std::map<std::string, KvVersion>> held_;
+  KeysInDoubt in_doubt_;
 };
 
 }  // namespace
