@@ -1,4 +1,5 @@
 #include "sim/cluster.h"
+#include "sim/storm_guard.h"
 
 #include <algorithm>
 #include <map>
@@ -69,17 +70,24 @@ class Run {
       trace_.add(nanoseconds(cluster_.elapsed()));
       trace_.add(from << 33 | to << 1 | (lost ? 1 : 0));
       trace_.add(base::quick_hash(bytes));
+      storm_guard_.on_sent(from, cluster_.elapsed(), cluster_.size());
       if (agents_ != nullptr) agents_->on_datagram(from, to, bytes);
       if (watch_.datagram) watch_.datagram(injector_.clock(), joining_, from, to, bytes, lost);
     };
   }
 
   ClusterReport run(const std::function<bool(double)>& on_progress) {
-    injector_.start();
-    settle(on_progress);
-    measure(on_progress);
-    wait_for_agreement();
-    finish();
+    try {
+      injector_.start();
+      settle(on_progress);
+      measure(on_progress);
+      wait_for_agreement();
+      finish();
+    } catch (const StormGuard::Storm& storm) {
+      findings_.add(moment() + cluster_.config(storm.sender).name + ": no storm of packets: the run ends here");
+      report_.violations = findings_.all();
+      report_.interrupted = true;
+    }
     return std::move(report_);
   }
 
@@ -375,6 +383,7 @@ class Run {
   base::Hasher trace_;
   std::vector<std::unique_ptr<Checker>> checkers_ = all_checkers(plan_.config.family);
   Findings findings_;
+  StormGuard storm_guard_;
   Islands islands_;
   Duration judged_at_{-1};
   std::vector<std::uint64_t> seen_version_;  // of each node's members, at the last check for restarted nodes
