@@ -95,6 +95,14 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::Fa
 void Detector::say_goodbye(Context& context) {
   lifelines_.say_goodbye(context, true);
   ends_until_ = context.after(context.config.crash.pause_max);
+  // Watchers are members of the same zone. The last one of a zone has none, so it tells the other zones itself.
+  const auto& members = context.members;
+  if (members.near_up() > 1 || members.up() <= 1 || !context.config.crash.watch) return;
+  encoded_.clear();
+  base::ByteWriter writer(encoded_);
+  const std::string& self = context.config.name;
+  wire::encode(writer, wire::Excuse{self, self, Incarnation{members.self_row().incarnation}, true});
+  context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay, "excuse " + self, encoded_);
 }
 
 void Detector::on_message(Context& context, MemberId sender, const wire::TcpProbeRequest& call) {
