@@ -113,6 +113,14 @@ TEST_F(RolloutJudge, a_fix_has_the_soak_time_to_make_a_member_healthy) {
   EXPECT_EQ(run(session, 1), "old");
 }
 
+TEST_F(RolloutJudge, a_member_that_is_alone_does_not_begin_its_trial) {
+  Session session("a", step);
+  for (int steps = 0; steps < 5; ++steps)
+    EXPECT_EQ(session.step(now += 1s, step, facts, judge(facts), true).version, "old");
+  EXPECT_NE(session.report().note.find("it reaches no other member"), std::string::npos);
+  EXPECT_EQ(run(session, 5), "new");
+}
+
 TEST_F(RolloutJudge, a_good_version_is_applied_once) {
   Session session("a", step);
   run(session, 40);

@@ -43,13 +43,19 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   if (report_.phase == Phase::failed || (verdict.is_taken_back() && !keeps_passed) || verdict.is_for_all)
     passed_.clear();
 
+  // The others may have tried the version in its place, and halted it.
+  const bool lacks_witness =
+      is_alone && std::ranges::any_of(verdict.rollout.members, [&](const Rollout::Member& member) {
+        return member.stage > 0 && member.name != self_;
+      });
+  const bool is_its_turn = report_.phase == Phase::waiting && verdict.may_apply(self_);
   if (facts.obstacle.empty()) {
     const std::string trial = verdict.is_for_all && facts.good.version.empty() ? "" : facts.trial();
     const bool is_withdrawn =
         verdict.is_taken_back() || verdict.stage_of(self_) == 0 || (!task_.is_trial && !verdict.may_apply(self_));
     if (std::exchange(report_.trial, trial) != trial || (is_trying(report_.phase) && is_withdrawn)) {
       report_.phase = Phase::waiting;
-    } else if (report_.phase == Phase::waiting && verdict.may_apply(self_) && step.not_ready.empty()) {
+    } else if (is_its_turn && step.not_ready.empty() && !lacks_witness) {
       report_.phase = Phase::applying;
       since_ = now;
       healthy_since_ = kNever;
@@ -69,6 +75,8 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
                               : step.done == task_.id                          ? step.fault
                                                                                : std::string();
     report_.note = note.substr(0, kReasonBytesMax);
+    if (note.empty() && is_its_turn && lacks_witness)
+      report_.note = "it reaches no other member, which may have halted the version";
     // Others may know that such a member has left, and wonder why this one does not begin.
     const auto is_unknown = [&](const Rollout::Member& one) {
       return one.stage == verdict.rollout.stage && !facts.members.contains(one.name);
