@@ -1,6 +1,7 @@
 #include "membership/heartbeat/heartbeat_table.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "membership/component/own_facts.h"
@@ -351,7 +352,10 @@ void HeartbeatTable::take_counter(Context& context, MemberId id, const wire::Hea
       add_arrival(beat.arrivals, context.now.steady - beat.last, context.config.heartbeat.phi_window);
     beat.heartbeat = entry.heartbeat;
     beat.last = context.now.steady;
-    context.members.counter_rose(id);
+    // By way of other members, a counter needs some rounds.
+    const bool is_first_hand = same_place(claim.evidence.heard_from, context.members.address(id));
+    const auto rounds = is_first_hand ? 0 : 4 + static_cast<int>(std::bit_width(context.members.up()));
+    context.members.counter_rose(id, context.now.steady - rounds * context.config.heartbeat.interval);
   }
   if (row.verdict == Verdict::alive) return;
   claim.body = table::AliveClaim{context.members.name(id), Incarnation{row.incarnation},

@@ -335,8 +335,9 @@ bool MemberTable::is_paused(Time now, MemberId id) const {
   return !excuse.restarts && (!excuse.counter_rose || rows_[id.index].verdict == Verdict::suspect);
 }
 
-void MemberTable::counter_rose(MemberId id) {
-  if (const auto found = excuses_.find(id.index); found != excuses_.end()) found->second.counter_rose = true;
+void MemberTable::counter_rose(MemberId id, Time sent_after) {
+  const auto found = excuses_.find(id.index);
+  if (found != excuses_.end() && sent_after >= found->second.heard) found->second.counter_rose = true;
 }
 
 Outcome MemberTable::apply(Now now, const Claim& claim, const DoubtClaim& doubt) {

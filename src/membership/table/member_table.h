@@ -120,8 +120,9 @@ class MemberTable {
   bool is_excused(Time now, MemberId id) const;
   // It was found paused, and has given no sign of life since.
   bool is_paused(Time now, MemberId id) const;
-  // In the heartbeat protocol, that is a sign of life. The excuse stays, because the counter may have arrived late.
-  void counter_rose(MemberId id);
+  // In the heartbeat protocol, that is a sign of life, if the counter is from after the excuse. `sent_after`: it is
+  // no older than this. The excuse stays.
+  void counter_rose(MemberId id, Time sent_after);
   void end_excuse(MemberId id) { excuses_.erase(id.index); }
   // The last facts of a forgotten member. REQUIRES: one call for each accepted ForgetClaim.
   Member take_forgotten(std::string_view name);

@@ -201,7 +201,8 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
   if (is_new) {
     // A rumor does not say when a leadership has ended. If it could displace another ended one, the rumors of the
     // two would take turns for ever. A comparison brings it with its time.
-    const bool leads = !news.resigned && news.state == Lead::State::leads && is_present(context, context.members.find(news.member));
+    const bool leads = !news.resigned && news.state == Lead::State::leads &&
+                       is_present(context, context.members.find(news.member));
     if (rumor && !leads && news.member != self_ && known_.size() >= kLeaderNamesKept) return;
     if (!make_room(ended_ms)) {
       if (ended_ms == 0) context.counters.add(Count::dropped_leaders);
