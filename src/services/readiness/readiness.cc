@@ -64,7 +64,8 @@ void Readiness::enter(Context& context, Stage stage) {
   for (const CommandId command : std::exchange(commands_, {})) done<AwaitReady>(context, command, {});
 }
 
-void Readiness::on_outcome(Context& context, const component::Outcome& /*outcome*/) {
+void Readiness::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (!introducer_.valid() && outcome.appeared) introducer_ = outcome.claim->evidence.heard_from;
   if ((stage_ == Stage::seeking || stage_ == Stage::alone) && context.members.up() > 1)
     enter(context, Stage::copying);
 }
@@ -140,10 +141,11 @@ MemberId Readiness::pick_peer(const Context& context) {
   const table::MemberTable& members = context.members;
   const auto may_give = [&](MemberId id, const table::Row& row) {
     return table::is_up(row.verdict) && component::speaks_hearsay(context, id) && !members.is_unreachable(id) &&
+           !same_place(members.address(id), members.address(members.self())) &&  // a former owner of our address
            std::ranges::find(partial_, id) == partial_.end();
   };
   // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay.
-  std::vector<Address> seeds;
+  std::vector<Address> seeds{introducer_};  // seeds may be names, which only the driver resolves
   for (const std::string& seed : context.config.contact.seeds) {
     if (const auto address = parse_address(seed)) seeds.push_back(*address);
   }
@@ -152,7 +154,7 @@ MemberId Readiness::pick_peer(const Context& context) {
            std::ranges::any_of(seeds, [&](const Address& seed) { return same_ip(seed, members.address(id)); });
   };
   std::vector<MemberId> picked;
-  if (!has_failed_) broadcast::pick_peers(members, rng_, 1, is_seed, picked);
+  if (!has_failed_) broadcast::pick_among(members.order(), members, rng_, 1, is_seed, picked);
   if (picked.empty()) broadcast::pick_peers(members, rng_, 1, may_give, picked);
   // The first member of a zone has only far ones.
   if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, may_give, picked);

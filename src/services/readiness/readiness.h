@@ -50,6 +50,7 @@ class Readiness final : public Service {
   std::vector<CommandId> commands_;
   MemberId peer_;
   bool has_failed_ = false;
+  Address introducer_;             // the first member that has told us of others
   std::vector<MemberId> partial_;  // all that these peers have was copied
 };
 
