@@ -107,7 +107,10 @@ void Absences::on_excuse(Context& context, const Outcome& outcome, const table::
   } else if (is_new || entry->second.is_back) {
     return;
   }
-  if (is_farewell && has_instances) watch(context, *entry, outcome.member);
+  // The only member of a zone has no watchers, and tells gateways of other zones in their place.
+  const bool is_own_word = claim.evidence.accuser == excuse.name &&
+                           same_place(claim.evidence.heard_from, context.members.address(outcome.member));
+  if ((is_farewell || is_own_word) && has_instances) watch(context, *entry, outcome.member);
   if (is_farewell || claim.verbatim.size() <= kTypeBytes) return;
   if (const auto message = wire::decode_excuse(claim.verbatim.subspan(kTypeBytes)))
     add_refused(context, *entry, message->prober, message->refused_ports);
@@ -254,8 +257,8 @@ void Absences::on_time(Context& context) {
     }
     if (now >= absence.out_at) {
       absence.out_at = kNever;
+      if (absence.is_back && !absence.is_out) absence.expires = context.after(kValuesWait);
       take_out(*entry);
-      if (absence.is_back) absence.expires = context.after(kValuesWait);
       // For earlier releases, which have no such timer, and for members that have missed the excuse.
       if (absence.watches) absence.doubt_at = now;
     }

@@ -287,6 +287,9 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   if (members.is_far(id) ? members.is_excused(now, id) : row.verdict == table::Verdict::suspect) return true;
   // With heartbeats, the suspicion comes seconds after the excuse.
   if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
+  // With probes, it may come a little later than kDoubted. A member that runs again refutes the excuse.
+  if (doubt.cause == Doubt::Cause::paused && members.is_paused(now, id) && row.last_contact < doubt.since)
+    return now - doubt.since < kUnconfirmedMax;
   if (doubt.cause != Doubt::Cause::refused) return false;
   // Heartbeats may take longer than kUnconfirmedMax to suspect it. Any sign of life clears the refusal.
   if (context.config.family == Family::heartbeat) return row.refuses;
