@@ -14,6 +14,8 @@ using wire::HearsayType;
 
 namespace {
 
+constexpr Duration kAskAgainLater = std::chrono::seconds(5);
+
 // A peer that is asked for its clock answers at once. Without an answer after this time, another one is asked.
 constexpr Duration kAskAgain = std::chrono::milliseconds(200);
 
@@ -428,6 +430,11 @@ void Events::on_time(Context& context) {
   latest_ = kNever;
   const Duration pause = (knows_clock_ ? compare_pause(context) : kAskAgain) * (1 << ++quiet_);
   tick_ = quiet_ < (knows_clock_ ? kQuietMax : kAsksMax) ? context.after(pause) : kNever;
+  // Without the clock, this node would take the cluster's next event for one from before its join.
+  if (tick_ == kNever && !knows_clock_ && context.members.up() > 1) {
+    quiet_ = kAsksMax - 1;
+    tick_ = context.after(kAskAgainLater);
+  }
   compare(context);
 }
 
