@@ -65,7 +65,10 @@ class SwimProtocol final : public MembershipProtocol {
   Result<void> come_back(Context& context) override { return refute_.come_back(context); }
   void join(Context& context, const hearsay::Join& join, bool quiet) override;
   void exchange_tables(Context& context, MemberId peer) override { push_pull_.exchange_with(context, peer); }
-  void on_zone_changed(Context& context) override { reap_.on_zone_changed(context); }
+  void on_zone_changed(Context& context) override {
+    reap_.on_zone_changed(context);
+    serf::repeat_forced_leaves(context);
+  }
   void leave(Context& context, CommandId id) override {
     leave_.on_command(context, id);
     probe_.hurry(context);  // an ack shows that somebody hears us

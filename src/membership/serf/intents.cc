@@ -1,7 +1,9 @@
 #include "membership/serf/intents.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "membership/component/errors.h"
 #include "membership/component/subject.h"
@@ -83,6 +85,23 @@ void tell_on(Context& context, const Origin& origin, std::string_view subject) {
 }
 
 }  // namespace
+
+void repeat_forced_leaves(Context& context) {
+  const table::MemberTable& members = context.members;
+  std::vector<MemberId> forced;
+  std::map<std::string_view, MemberId> one_of_zone;
+  for (const MemberId id : members.order()) {
+    const table::Row& row = members.row(id);
+    if (row.verdict == table::Verdict::dead && row.intent == Intent::leaving) forced.push_back(id);
+    if (members.is_far(id) && table::is_up(row.verdict) && !members.is_unreachable(id))
+      one_of_zone[members.zones().of(id)->name] = id;
+  }
+  // Not by gossip, because our own gateway passes on only what is new to it.
+  for (const auto& [zone, receiver] : one_of_zone) {
+    for (const MemberId id : forced)
+      send_intent(context, receiver, {members.row(id).intent_time, members.name(id), false});
+  }
+}
 
 void Intents::on_message(Context& context, const Origin& origin, const wire::JoinIntent& intent) {
   if (take(context, origin, {intent.node, intent.time, Intent::joining})) tell_on(context, origin, intent.node);

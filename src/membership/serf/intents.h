@@ -89,4 +89,8 @@ class Intents {
   bool has_joined_ = false;  // and announced it, since the start
 };
 
+// Call when a zone is cut off or back. Gateways compare only the members that are up, and a new gateway knows no
+// others. So a zone would never learn of the leaves that were forced while it was away.
+void repeat_forced_leaves(component::Context& context);
+
 }  // namespace hearsay::serf
