@@ -33,10 +33,16 @@ struct ReadCopyState {
   using Answer = CopyState;
 };
 
-// Whether this node lacks keys of others, because it has refused them at KvConfig::bytes_max.
+// Whether this node lacks keys of others, because it has refused them at KvConfig::bytes_max, or could only copy
+// from a member that has.
 struct ReadKvOverflow {
   static constexpr bool kIsQuestion = true;
   using Answer = bool;
+};
+
+// For drivers that save the store (Host does): ReadKvOverflow was true at the end of the last run.
+struct ResumeKvOverflow {
+  struct Answer {};
 };
 
 // Whether it lacks services or values of a member that is up, because of StateConfig::total_bytes_max.

@@ -116,6 +116,7 @@ std::vector<Command> Keeper::begin(Time now) {
   commands.emplace_back(Ask(CommandId{}, ResumeEvents{events.since, events.is_new, events.waiting}));
   // Another agent may have run on this machine meanwhile, and handled them.
   if (has_left_) commands.emplace_back(Ask(CommandId{}, SkipMissedEvents{}));
+  if (saved_.overflows) commands.emplace_back(Ask(CommandId{}, ResumeKvOverflow{}));
   return commands;
 }
 
@@ -223,8 +224,8 @@ std::optional<SavedState> Keeper::take(Time now, const Node& node) {
   state.generation = std::min(std::max(state.generation, info.of<StateFigures>().generation), kFirstGenerationMax);
   if (members.size() > 1) has_left_ = false;
   state.left = info.has_left || has_left_;
-  const bool has_copy = was_complete_ || node.read(ReadCopyState{}) == CopyState::complete;
-  state.is_incomplete = !has_copy || node.read(ReadKvOverflow{});
+  state.is_incomplete = !was_complete_ && node.read(ReadCopyState{}) != CopyState::complete;
+  state.overflows = node.read(ReadKvOverflow{});
   state.tags = tags_;
   state.peers = peers_to_keep(info, members);
   gone_.clear();

@@ -59,6 +59,7 @@ struct SavedState {
   LamportTime query_time{1};
   std::optional<SavedEvents> events{};  // none: written by an earlier version
   bool is_incomplete = false;  // no run has finished its first copy of the cluster's data (hearsay/readiness.h)
+  bool overflows = false;      // it lacked keys for which there was no room (ReadKvOverflow)
   bool operator==(const SavedState&) const = default;
 };
 

@@ -118,7 +118,8 @@ struct KvAsk {
 // 51, the answer. Whatever does not fit is left out at the end, and is asked for again.
 // - flags u8 (1: the writes that the sender knows follow: count u32, then writer (length u8, name), life u32, until
 //   u64, count u32 and pairs of u64; 2: the sender has really seen all of these, so one that it lacks is deleted;
-//   4: the sender has just started, and is still fetching entries itself; 8: the sender is about to end);
+//   4: the sender has just started, and is still fetching entries itself; 8: the sender is about to end; 16: it
+//   lacks entries for which there was no room);
 // - count u16, the 16 hashes u64 of the next level for each range;
 // - count u16, for each list the last position u64 that the entries here reach, count u32 and the hashes u64 of
 //   those that the sender lacks;
@@ -136,6 +137,7 @@ struct KvAnswer {
   bool known_is_exact = false;
   bool is_catching_up = false;
   bool is_ending = false;
+  bool overflows = false;  // the sender lacks entries for which there was no room
   std::vector<KnownKv> known;
   std::vector<std::array<std::uint64_t, kKvChildren>> ranges;
   std::vector<List> lists;

@@ -244,14 +244,19 @@ def test_an_agent_without_room_for_all_keys_does_not_deny_them(cluster):
     assert "may exist" not in pod.ask("kv", "get", "large", check=False).stderr
 
 
-def test_an_agent_without_room_is_not_complete_after_its_restart(cluster):
+def test_an_agent_without_room_is_no_complete_source_also_after_its_restart(cluster):
     server = cluster.hearsay("server").start()
     server.ask("kv", "put", "large", "x" * 100_000)
     pod = job(cluster, "pod", server, "--set", "kv.bytes_max=64KiB", "--data-dir", cluster.directory / "pod")
     pod.end(signal.SIGTERM)
     server.process.send_signal(signal.SIGSTOP)
     pod.start()
-    assert "may exist" in pod.ask("kv", "get", "large", check=False).stderr
+    newcomer = job(cluster, "newcomer", pod)
+    for agent in (pod, newcomer):
+        assert "may exist" in agent.ask("kv", "get", "large", check=False).stderr
+    server.process.send_signal(signal.SIGCONT)
+    wait_until("it is complete", lambda: newcomer.ask("wait").stderr == "", 90)
+    assert len(newcomer.ask("kv", "get", "large").stdout) == 100_000
 
 
 def test_a_rotation_waits_for_a_killed_ephemeral_member_to_be_forgotten(cluster):

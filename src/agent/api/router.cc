@@ -112,7 +112,7 @@ bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Reque
     if (is_read) reply->add_field(std::string(api::kIncompleteField), std::string(why));
     const std::string cause = "it was not found here, but may exist: " + std::string(why);
     const char* fix = level == Completeness::Level::overflowing
-                          ? "ask another member, or raise that limit and reload this agent"
+                          ? "ask another member, or raise that limit and reload"
                           : "ask another member, or start a peer; the first member of a cluster needs no `join`";
     reply->on_not_found(
         [weak = std::weak_ptr(reply), cause, fix] { weak.lock()->respond(try_again_later(cause, fix)); });

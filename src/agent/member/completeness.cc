@@ -9,7 +9,8 @@ using Level = Completeness::Level;
 Completeness FirstCopy::completeness(const Host& host, SharedData data) {
   if (const Completeness copy = of_first_copy(host); copy.level != Level::whole) return copy;
   if ((data == SharedData::keys || data == SharedData::both) && host.read(ReadKvOverflow{}))
-    return {Level::overflowing, "this agent has no room for all keys of the cluster (kv.bytes_max)"};
+    return {Level::overflowing,
+            "this agent, or the one that it has copied, has no room for all keys of the cluster (kv.bytes_max)"};
   if ((data == SharedData::published || data == SharedData::both) && host.read(ReadStateOverflow{}))
     return {Level::overflowing,
             "this agent has no room for the services and values of all members (state.total_bytes_max)"};

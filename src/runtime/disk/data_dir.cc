@@ -246,6 +246,7 @@ std::string encode_state(const SavedState& state) {
   object["generation"] = state.generation;
   object["left"] = state.left;
   if (state.is_incomplete) object["incomplete"] = true;
+  if (state.overflows) object["overflows"] = true;
   object["peers"] = std::move(peers);
   if (state.tags) {
     object["tags"] = encode_tags(state.tags->tags);
@@ -280,6 +281,7 @@ Result<SavedState> decode_state(std::string_view text) {
   state.lamport.value = *lamport;
   state.left = left->get_bool();
   state.is_incomplete = object.contains("incomplete");
+  state.overflows = object.contains("overflows");
   // Files of earlier versions lack these.
   for (const auto& [key, time] :
        {std::pair{"event_time", &state.event_time}, std::pair{"query_time", &state.query_time}}) {

@@ -99,6 +99,11 @@ void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   done<RestoreKv>(context, id, {});
 }
 
+void Kv::on_command(Context& context, CommandId id, const ResumeKvOverflow& /*command*/) {
+  replica_.store.overflow.begin(replica_.now_ms(context));
+  done<ResumeKvOverflow>(context, id, {});
+}
+
 void Kv::on_command(Context& context, CommandId id, const RepairKv& repair) {
   const auto peer = spreading_.pick_for_repair(context, repair.peer);
   if (!peer) return refuse(context, id, peer.error());
@@ -145,14 +150,18 @@ bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, By
   return takes_on;
 }
 
+bool Kv::has_first_copy(const Context& context) const {
+  return registry_ == nullptr ||
+         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) == CopyState::complete;
+}
+
 bool Kv::may_lack_entries(const Context& context) const {
   // An asker may find this node before this node has found anybody.
   if (is_still_joining(context) || replica_.newcomer.is_behind() || replica_.store.overflow.lasts()) return true;
-  if (registry_ == nullptr) return false;
+  if (!has_first_copy(context)) return true;
   // A new member judges its whole copy by this answer, so published values count too.
-  const Time now = context.now.steady;
-  return answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, now)) != CopyState::complete ||
-         answer_in<ReadStateOverflow>(registry_->read(ReadStateOverflow{}, now));
+  return registry_ != nullptr &&
+         answer_in<ReadStateOverflow>(registry_->read(ReadStateOverflow{}, context.now.steady));
 }
 
 bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView body) {
@@ -229,7 +238,12 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
   writes_ += keys.size();
   if (!keys.empty()) on_changed(context, keys);
   if (!was_last) return;
-  last_copy_.set(spreading_.repair().address(), spreading_.repair().copy());
+  const Repair& repair = spreading_.repair();
+  last_copy_.set(repair.address(), repair.copy());
+  Overflow& overflow = replica_.store.overflow;
+  const bool has_the_same = !repair.found().differs;
+  if (has_the_same && answer.overflows && !has_first_copy(context)) overflow.begin(replica_.now_ms(context));
+  if (has_the_same && repair.copy() == Copy::complete) overflow.end();
   end_repair(context, std::nullopt);
 }
 

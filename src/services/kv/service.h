@@ -49,6 +49,7 @@ class Kv final : public Service {
   void on_command(Context& context, CommandId id, const CompareKv& compare) {
     holders_.on_command(context, id, compare);
   }
+  void on_command(Context& context, CommandId id, const ResumeKvOverflow& command);
   void on_command(Context& context, CommandId id, const RepairKv& repair);
   void on_command(Context& context, CommandId id, const HandOverWrites& command) {
     hand_over_.on_command(context, id, command);
@@ -112,6 +113,7 @@ class Kv final : public Service {
   // These entries were changed together.
   void on_changed(Context& context, std::vector<std::string> keys);
 
+  bool has_first_copy(const Context& context) const;
   // Whether a new member must not take a copy of this store for the whole.
   bool may_lack_entries(const Context& context) const;
   bool hear(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);

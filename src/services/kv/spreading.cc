@@ -36,6 +36,17 @@ void add_fresh_deletions(const Store& store, const wire::KvAsk& ask, std::uint64
   }
 }
 
+// Call when another member has the same entries.
+void review_overflow(const Context& context, Replica& replica) {
+  if (!replica.store.overflow.lasts()) return;
+  const table::MemberTable& members = context.members;
+  const bool is_one_away = std::ranges::any_of(members.order(), [&](MemberId id) {
+    const Status status = table::status_of(members.row(id));
+    return status == Status::failed || status == Status::suspect || members.is_unreachable(id);
+  });
+  replica.store.overflow.on_equal(replica.store.known, replica.now_ms(context), is_one_away);
+}
+
 }  // namespace
 
 // ---- writes ----
@@ -159,7 +170,9 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
   const std::uint64_t ours = replica_->store.tree().all().hash;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
     passed_over_ = 0;
-    replica_->store.overflow.on_equal(replica_->store.known, replica_->now_ms(context));
+    review_overflow(context, *replica_);
+    // Only the answer to a question says whether that member lacks nothing.
+    if (replica_->store.overflow.lasts() && !repair_.runs()) begin_repair(context, sender, {});
     return replica_->newcomer.on_equal(context, sender, theirs.behind);
   }
   if (repair_.runs() || theirs.asks) return;  // the peer begins the comparison itself
@@ -204,6 +217,7 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
   wire::KvAnswer answer = answer_to(replica_->store, ask, also);
   answer.is_catching_up = standing.is_catching_up;
   answer.is_ending = standing.is_ending;
+  answer.overflows = replica_->store.overflow.lasts();
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, answer);
@@ -246,8 +260,7 @@ void Spreading::end_repair(const Context& context, bool answered) {
   const std::string& peer = repair_.found().peer;
   silent_ = answered ? "" : peer;
   if (repair_.differed()) ++repairs_;
-  if (answered && !repair_.found().differs)
-    replica_->store.overflow.on_equal(replica_->store.known, replica_->now_ms(context));
+  if (answered && !repair_.found().differs) review_overflow(context, *replica_);
   if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.trusts_peer())
     replica_->newcomer.on_equal(context, member, repairs_with_newcomer_);
 }
