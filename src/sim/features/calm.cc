@@ -18,6 +18,13 @@ std::vector<Fault> faults_between(const ClusterPlan& plan, Duration since, Durat
   return faults;
 }
 
+bool is_slow(const ClusterPlan& plan, Place place, Duration at) {
+  return std::ranges::any_of(plan.faults, [&](const Fault& fault) {
+    return fault.what == Fault::What::slow && fault.place == place && at >= fault.at &&
+           at <= fault.at + fault.lasts;
+  });
+}
+
 bool is_lossy(const ClusterPlan& plan) {
   const Network::Options& network = plan.network;
   return network.loss + network.corrupt + network.refuse + network.reset + network.stall > 0;

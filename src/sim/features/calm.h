@@ -14,6 +14,8 @@ inline constexpr Duration kAftermath = std::chrono::seconds(10);
 std::vector<Fault> faults_between(const ClusterPlan& plan, Duration since, Duration at);
 // Whether the network loses messages or connections all the time.
 bool is_lossy(const ClusterPlan& plan);
+// Whether the timers and saves of this node wait behind its other inputs.
+bool is_slow(const ClusterPlan& plan, Place place, Duration at);
 inline bool is_calm(const ClusterPlan& plan, Duration since, Duration at) {
   return !is_lossy(plan) && faults_between(plan, since, at).empty();
 }

@@ -83,6 +83,7 @@ class HandledEvents final : public Feature {
     for (auto& [place, machine] : machines_) {
       if (!agents_.runs(place)) continue;
       check_promise_begins(place);
+      if (is_slow(agents_.plan(), place, agents_.clock())) continue;
       machine.old_record = std::exchange(machine.last_record, agents_.disk(place).directory.state->events->handled);
     }
   }

@@ -120,7 +120,9 @@ class ServiceHealth final : public Feature {
     }
     for (const auto& [owner, stop] : stops_) check_stop(owner, stop);
     for (auto& [pair, age] : unchecked_) {
-      if (!agents_.runs(pair.first) || agents_.cluster().is_up(pair.second) || is_slow(pair.first)) continue;
+      if (!agents_.runs(pair.first) || agents_.cluster().is_up(pair.second) ||
+          is_slow(agents_.plan(), pair.first, agents_.clock()))
+        continue;
       if ((age += std::chrono::seconds(1)) >= kUncheckedOutMax && hands_out(pair.first, pair.second))
         agents_.found(pair.first, "an instance that nobody checks is out within seconds", name_of(pair.second));
     }
@@ -153,13 +155,6 @@ class ServiceHealth final : public Feature {
     ServiceInstance instance{.service = kOffered, .port = port_of(place), .health = health_[place]};
     instance.listens = has_listener(place);
     agents_.ask(place, RegisterService{instance});
-  }
-  // Its timers wait behind its other inputs.
-  bool is_slow(Place place) const {
-    return std::ranges::any_of(agents_.plan().faults, [&](const Fault& fault) {
-      return fault.what == Fault::What::slow && fault.place == place && agents_.clock() >= fault.at &&
-             agents_.clock() <= fault.at + fault.lasts;
-    });
   }
   static bool has_listener(Place place) { return place % 3 != 2; }
   static std::uint16_t port_of(Place place) { return static_cast<std::uint16_t>(place + 1); }
