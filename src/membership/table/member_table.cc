@@ -264,7 +264,8 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const DeadClaim& dead) {
   view_hash_ += view_share(row);
   set_standing(now, id, verdict, row.intent);
   finish(result);
-  result.what = result.after == Status::left ? What::left : What::failed;
+  // A member that was forced to leave has been reported already.
+  if (result.after != result.before) result.what = result.after == Status::left ? What::left : What::failed;
   return result;
 }
 
