@@ -14,10 +14,9 @@ using wire::HearsayType;
 
 namespace {
 
-constexpr Duration kAskAgainLater = std::chrono::seconds(5);
-
 // A peer that is asked for its clock answers at once. Without an answer after this time, another one is asked.
 constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+constexpr unsigned kAskDoublingsMax = 3;
 
 // The query "do you have this event?", with its time and hash, u64 each.
 constexpr std::string_view kHeardQuery = "_hearsay_event";
@@ -428,12 +427,12 @@ void Events::on_time(Context& context) {
   hand_over_.on_time(context, rng_);
   if (context.now.steady < tick_) return;
   latest_ = kNever;
-  const Duration pause = (knows_clock_ ? compare_pause(context) : kAskAgain) * (1 << ++quiet_);
-  tick_ = quiet_ < (knows_clock_ ? kQuietMax : kAsksMax) ? context.after(pause) : kNever;
-  // Without the clock, this node would take the cluster's next event for one from before its join.
-  if (tick_ == kNever && !knows_clock_ && context.members.up() > 1) {
-    quiet_ = kAsksMax - 1;
-    tick_ = context.after(kAskAgainLater);
+  if (knows_clock_) {
+    tick_ = ++quiet_ < kQuietMax ? context.after(compare_pause(context) * (1 << quiet_)) : kNever;
+  } else {
+    // It never gives up, because it would take the cluster's next event for one from before its join.
+    quiet_ = std::min(quiet_ + 1, kAskDoublingsMax);
+    tick_ = context.members.up() > 1 ? context.after(kAskAgain * (1 << quiet_)) : kNever;
   }
   compare(context);
 }

@@ -41,9 +41,6 @@ namespace hearsay::services {
 inline constexpr Duration kComparePause = std::chrono::seconds(2);
 inline constexpr Duration kCompareAtLatest = std::chrono::seconds(10);
 inline constexpr unsigned kQuietMax = 8;
-// How often a new member asks for the clock, at growing pauses, and again when another member appears. Members with
-// an older release do not answer.
-inline constexpr unsigned kAsksMax = 8;
 // The pause between two exchanges of lists that this node begins. It doubles while they bring nothing new, so that
 // a peer cannot cause many of them.
 inline constexpr Duration kExchangePause = std::chrono::seconds(1);
