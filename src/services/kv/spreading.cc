@@ -148,8 +148,10 @@ void Spreading::compare(Context& context) {
   if (hurry && !(is_behind && picked_.empty())) --hurries_;
   // Our message only makes others ask. To learn that an entry was deleted, we must ask ourselves.
   if (repair_.doubts()) prefer_full_writer(context);
-  if (repair_.doubts() && !repair_.runs() && !picked_.empty())
-    repair_.begin(context, replica_->store, pick_to_ask(context), {});
+  if (!repair_.doubts() || repair_.runs() || picked_.empty()) return;
+  // A failure makes us hurry. Asking the same member again would repeat that as fast as it can refuse.
+  const MemberId peer = pick_to_ask(context);
+  if (!hurry || context.members.name(peer) != silent_) repair_.begin(context, replica_->store, peer, {});
 }
 
 bool Spreading::prefer_full_writer(const Context& context) {
