@@ -21,7 +21,7 @@ constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 constexpr std::size_t kPartialCopiesMax = 8;
 
 // Gossip among new ephemeral members never brings the data.
-bool may_rely_on_gossip(const Context& context) {
+bool may_rely_on_gossip(const component::Context& context) {
   const table::MemberTable& members = context.members;
   return !context.config.ephemeral || std::ranges::any_of(members.order(), [&](MemberId id) {
     return table::is_up(members.row(id).verdict) && !component::is_ephemeral(members, id);
