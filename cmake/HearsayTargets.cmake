@@ -6,7 +6,12 @@ add_library(hearsay_flags INTERFACE)
 target_compile_options(hearsay_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast -Wnon-virtual-dtor
   -Woverloaded-virtual -Wimplicit-fallthrough)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+set(hearsay_optimises ON)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_DEBUG}" MATCHES "-O[^0]"
+    AND NOT HEARSAY_OPTIMIZE AND NOT HEARSAY_OPTIMISED_SWARM)
+  set(hearsay_optimises OFF)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND hearsay_optimises)
   # When it optimises, g++ takes the unused alternatives of a moved std::variant or std::optional for uninitialised.
   target_compile_options(hearsay_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
