@@ -1,8 +1,9 @@
 // Picks distinct random members to talk to, never ourselves.
 //
-// Small clusters are shuffled, so that every eligible member is found. In large ones the number of random draws is
-// bounded, because nothing that runs on every tick may walk all members. But if most members are down, as after
-// many short lives, draws would miss the few that are up. Then the table is walked as well.
+// Small clusters are shuffled. In large ones a bounded number of members is drawn, because nothing that runs on
+// every tick may walk all members. But draws miss rare members: the few that are up after many short lives, or the
+// only one that a new node knows to run hearsay. Then the table is walked, so no result means that none is
+// eligible.
 #pragma once
 
 #include <algorithm>
@@ -27,18 +28,18 @@ void pick_among(std::span<const MemberId> order, const table::MemberTable& membe
                 std::size_t count, Eligible eligible, std::vector<MemberId>& out) {
   out.clear();
   const auto suits = [&](MemberId id) { return !members.is_self(id) && eligible(id, members.row(id)); };
-  if (order.size() <= kShuffledMax || members.up() < members.size() / 4) {
-    for (const MemberId id : order) {
-      if (suits(id)) out.push_back(id);
+  if (order.size() > kShuffledMax && members.up() >= members.size() / 4) {
+    for (std::size_t draws = count * kDrawsPerPick; draws > 0 && out.size() < count; --draws) {
+      const MemberId id = order[rng.bounded(order.size())];
+      if (suits(id) && std::ranges::find(out, id) == out.end()) out.push_back(id);
     }
-    rng.shuffle(std::span<MemberId>(out));
-    if (out.size() > count) out.resize(count);
-    return;
+    if (!out.empty() || count == 0) return;
   }
-  for (std::size_t draws = count * kDrawsPerPick; draws > 0 && out.size() < count; --draws) {
-    const MemberId id = order[rng.bounded(order.size())];
-    if (suits(id) && std::ranges::find(out, id) == out.end()) out.push_back(id);
+  for (const MemberId id : order) {
+    if (suits(id)) out.push_back(id);
   }
+  rng.shuffle(std::span<MemberId>(out));
+  if (out.size() > count) out.resize(count);
 }
 
 // The same among the near members: all, unless this node has a zone.

@@ -75,13 +75,22 @@ TEST(PickPeers, in_a_large_cluster_the_draws_are_bounded) {
   base::Rng rng(7);
   std::vector<MemberId> picked;
   std::size_t asked = 0;
-  const auto nobody = [&](MemberId, const table::Row&) {
+  const auto one_in_ten = [&](MemberId id, const table::Row&) {
     ++asked;
-    return false;
+    return id.index % 10 == 0;
   };
-  pick_peers(*cluster.table, rng, 3, nobody, picked);
-  EXPECT_TRUE(picked.empty());
+  pick_peers(*cluster.table, rng, 3, one_in_ten, picked);
+  EXPECT_EQ(picked.size(), 3u);
   EXPECT_LE(asked, 3 * kDrawsPerPick);
+}
+
+TEST(PickPeers, the_only_eligible_member_of_a_large_cluster_is_found) {
+  Cluster cluster(1000);
+  base::Rng rng(7);
+  std::vector<MemberId> picked;
+  pick_peers(
+      *cluster.table, rng, 1, [](MemberId id, const table::Row&) { return id.index == 500; }, picked);
+  EXPECT_EQ(picked.size(), 1u);
 }
 
 TEST(PickPeers, none_wanted_is_none_picked) {
