@@ -15,13 +15,6 @@ using state::is_newer;
 
 namespace {
 
-// If there is news that no rumor carries, the next comparisons are early: how many, and by which factor.
-constexpr unsigned kEager = 4;
-constexpr int kEagerPart = 5;
-// If a transfer from a peer brought nothing that we could use, it is not asked again for this long.
-constexpr Duration kFetchPause = std::chrono::seconds(30);
-// Pause before another peer is asked for the next piece.
-constexpr Duration kRetryPause = std::chrono::seconds(1);
 // Pauses between two refusals that we send to owners, and between two warnings that our own values are refused.
 constexpr Duration kRefusalPause = std::chrono::seconds(1);
 constexpr Duration kWarningPause = std::chrono::minutes(1);
@@ -371,17 +364,25 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
       return false;
     case state::Store::Taken::no_room:
       context.counters.add(Count::dropped_state_limit);
-      if (up) refused_for_room_.emplace(delta.owner);
+      if (up) note_no_room(delta);
       make_room(context);
       return false;
   }
-  if (!refused_for_room_.empty()) refused_for_room_.erase(std::string(delta.owner));
+  if (const auto refused = refused_for_room_.find(delta.owner);
+      refused != refused_for_room_.end() && !is_newer(refused->second, {0, delta.epoch, delta.to, 0}))
+    refused_for_room_.erase(refused);
   context.counters.add(Count::state_news);
   wake(context);
   std::erase(keys_, state::kProofKey);
   note(context, delta.owner, keys_);
   watch_.on_news(context, store_, delta.owner);
   return true;
+}
+
+void StateSync::note_no_room(const wire::StateDelta& delta) {
+  const wire::StateDigest refused{0, delta.epoch, delta.to, 0};
+  wire::StateDigest& latest = refused_for_room_[std::string(delta.owner)];
+  if (is_newer(refused, latest)) latest = refused;
 }
 
 void StateSync::tell_refused(Context& context, MemberId owner, std::uint32_t generation) {
@@ -428,105 +429,10 @@ void StateSync::on_message(Context& context, const Origin& origin, const wire::S
   if (deltas.more && piece_ == kNever && context.members.is_known_address(origin.from)) fetch(context, origin.from);
 }
 
-// ---- complete transfers ----
-
-void StateSync::on_piece(Context& context, const wire::StateDeltas& piece, std::uint32_t members,
-                         std::uint64_t bytes) {
-  fetch_ = {};
-  fetch_failures_ = 0;
-  if (members > 0) {
-    eager_ = kEager;
-    tick_ = std::min(tick_, context.after(context.config.state.sync_interval / kEagerPart));
-  }
-  // Skips what we cannot use. Otherwise it would be sent again and again.
-  std::uint64_t next = 0;
-  if (piece.more && !piece.deltas.empty()) {
-    const std::uint64_t last = state::owner_hash(piece.deltas.back().owner);
-    const auto* owner = store_.find(last);
-    const bool taken = owner != nullptr && owner->state.version() >= piece.deltas.back().to;
-    next = taken ? last : last + 1;
-  }
-  const bool goes_on = next > fetch_first_ || (next == fetch_first_ && next > 0 && members > 0);
-  const bool begins = goes_on && !catch_up_;
-  if (begins) {
-    context.counters.add(Count::catch_ups);
-    catch_up_.emplace().what = CatchUp::What::states;
-  }
-  if (catch_up_) {
-    catch_up_->peer = fetch_from_;
-    catch_up_->members += members;
-    catch_up_->members_total = catch_up_->members + piece.owners_left;
-    catch_up_->bytes += bytes;
-    catch_up_->bytes_total = catch_up_->bytes + piece.bytes_left;
-    catch_up_->took = context.now.steady - fetch_began_;
-  }
-  if (begins) context.out.notify({context.now, *catch_up_});
-  if (goes_on) {
-    fetch_first_ = next;
-    const auto pause = std::chrono::microseconds(bytes * 1'000'000 / kBulkBytesPerSecond);
-    piece_ = context.after(pause);
-    return;
-  }
-  if (members == 0 && !catch_up_ && !copies_from_) fetch_after_ = context.after(kFetchPause);
-  end_catch_up(context, CatchUp::Stage::ended);
-}
-
-Copy StateSync::copy_from(Context& context, MemberId peer) {
-  const Address address = context.members.address(peer);
-  if (const auto result = last_copy_.take(address)) return *result;
-  if (fetching() || piece_ != kNever) return Copy::running;
-  copies_from_ = address;
-  fetch_after_ = {};
-  fetch(context, address);
-  return Copy::running;
-}
-
-bool StateSync::holds(const Context& context, const wire::StateDelta& delta) const {
-  if (delta.owner == self_name(context)) return true;
-  const auto* owner = store_.find(delta.owner);
-  return owner != nullptr && !is_newer({0, delta.epoch, delta.to, 0}, owner->state.digest(0));
-}
-
-void StateSync::end_copy(Copy result) {
-  if (const auto from = std::exchange(copies_from_, std::nullopt)) last_copy_.set(*from, result);
-}
-
-void StateSync::end_catch_up(Context& context, CatchUp::Stage stage) {
-  // Values are skipped while their owner or its certificate is unknown, so another try may get them.
-  if (copies_from_) end_copy(stage == CatchUp::Stage::ended ? skipped_.end_transfer() : Copy::failed);
-  fetch_first_ = 0;
-  fetch_failures_ = 0;
-  piece_ = kNever;
-  if (!catch_up_) return;
-  catch_up_->stage = stage;
-  catch_up_->took = context.now.steady - fetch_began_;
-  context.out.notify({context.now, *catch_up_});
-  catch_up_.reset();
-}
-
-wire::StateDigests StateSync::all_digests(const Context& context, std::uint64_t first) const {
-  wire::StateDigests all{self_name(context), first, UINT64_MAX, true, {}};
-  const auto& owners = store_.owners();
-  for (auto at = owners.lower_bound(first); at != owners.end(); ++at) {
-    if (!at->second.state.empty()) all.digests.push_back(at->second.state.digest(at->first));
-  }
-  return all;
-}
-
-void StateSync::fetch(Context& context, const Address& from) {
-  if (fetching() || context.now.steady < fetch_after_) return;
-  context.counters.add(Count::state_fetches);
-  encoded_.clear();
-  base::ByteWriter out(encoded_);
-  wire::encode(out, all_digests(context, fetch_first_));
-  if (fetch_first_ == 0) fetch_began_ = context.now.steady;
-  fetch_from_ = from;
-  fetch_ = context.out.request(from, context.after(context.config.swim.stream_timeout),
-                               wire::OnStream{ByteView(encoded_).subspan(1)});
-}
+// ---- complete transfers; sync_fetch.cc has the side that asks ----
 
 bool StateSync::on_request(Context& context, const Origin& origin, const wire::StateDigests& theirs) {
-  if (!component::vouches(context, origin) || !may_answer(context)) {
+  if (!component::vouches(context, origin) || !transfers_.spend(context.now.steady)) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
@@ -563,19 +469,6 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
   return true;
 }
 
-void StateSync::on_stream_end(Context& context, StreamId stream) {
-  if (stream != fetch_) return;
-  fetch_ = {};
-  if (!catch_up_) return end_copy(Copy::failed);
-  if (++fetch_failures_ == kBulkTries) return end_catch_up(context, CatchUp::Stage::given_up);
-  broadcast::pick_peers(
-      context.members, rng_, 1,
-      [](MemberId, const table::Row& row) { return table::is_up(row.verdict) && row.keeps_state; }, picked_);
-  if (picked_.empty()) return end_catch_up(context, CatchUp::Stage::given_up);
-  fetch_from_ = context.members.address(picked_[0]);
-  piece_ = context.after(kRetryPause);
-}
-
 // ---- members and the application ----
 
 void StateSync::on_outcome(Context& context, const component::Outcome& outcome) {
@@ -585,8 +478,8 @@ void StateSync::on_outcome(Context& context, const component::Outcome& outcome) 
   const bool may_know_nothing =
       outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::restarted;
   if (may_know_nothing && !store_.empty()) greetings_.welcome(context, greeting_rng_, outcome.member);
-  std::erase_if(refused_for_room_, [&](const std::string& name) {
-    const MemberId owner = context.members.find(name);
+  std::erase_if(refused_for_room_, [&](const auto& refused) {
+    const MemberId owner = context.members.find(refused.first);
     return !owner.valid() || !table::is_up(context.members.row(owner).verdict);
   });
   if (store_.owners().size() == 1) return;

@@ -14,7 +14,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -94,9 +93,14 @@ class StateSync {
     archive(rng_, store_, tick_, eager_, pauses_, notice_, changed_, fetch_, fetch_from_, fetch_after_, piece_,
             greeting_rng_, greetings_, fetch_first_, fetch_began_, fetch_failures_, answers_, refused_, warned_,
             pace_, watch_);
+    for (auto& [owner, refused] : refused_for_room_) archive(refused.version);
   }
 
  private:
+  // If there is news that no rumor carries, the next comparisons are early: how many, and by which factor.
+  static constexpr unsigned kEager = 4;
+  static constexpr int kEagerPart = 5;
+
   // There may be something to compare. The next comparison comes within an interval.
   void wake(const component::Context& context);
   // The pause until the comparison after that.
@@ -131,6 +135,7 @@ class StateSync {
   void each_pair(const wire::StateDigests& theirs, F f) const;
   bool outbid(component::Context& context, const wire::StateDigest& known);
   bool take(component::Context& context, const wire::StateDelta& delta);
+  void note_no_room(const wire::StateDelta& delta);
   // Tells an owner why its values are refused.
   void tell_refused(component::Context& context, MemberId owner, std::uint32_t generation);
   void note(component::Context& context, std::string_view owner, const std::vector<std::string>& keys);
@@ -172,9 +177,12 @@ class StateSync {
   std::optional<Address> copies_from_;  // set while the transfer is this node's first copy
   SkippedOwners skipped_;
   LastCopy last_copy_;
-  std::set<std::string> refused_for_room_;  // members that are up, and whose latest values did not fit
-  bool has_made_room_ = false;              // values of members that were down have been dropped
+  // Members that are up, and the latest of their values that did not fit.
+  std::map<std::string, wire::StateDigest, std::less<>> refused_for_room_;
+  bool has_made_room_ = false;  // values of members that were down have been dropped
   base::PerSecond answers_{kStateAnswersPerSecond};
+  // Apart from answers_, so that the comparisons of a busy cluster leave room for the first copies of new members.
+  base::PerSecond transfers_{kStateAnswersPerSecond};
   Time refused_{};                 // when an owner was last told of a refusal
   Time warned_{};                  // when we last warned that our values are refused
   base::Pace pace_;                // limits how fast others can raise our generation
