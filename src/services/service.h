@@ -50,6 +50,8 @@ class ServiceRegistry {
   virtual void on_first_values(component::Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}
   // Service::copy_from for all services, one after the other. The result is that of the least successful one.
   virtual Copy copy_from(component::Context& /*context*/, MemberId /*peer*/) { return Copy::complete; }
+  // Has this member probed at once, which shows whether it runs hearsay.
+  virtual void request_probe(MemberId /*member*/) {}
   // What another service knows (Node::read).
   virtual std::any read(const std::any& question, Time now) const = 0;
 };

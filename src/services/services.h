@@ -34,6 +34,9 @@ class Services final : public ServiceRegistry {
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
   Copy copy_from(Context& context, MemberId peer) override;
+  void request_probe(MemberId member) override { requested_probe_ = member; }
+  // Invalid: there is none.
+  MemberId take_requested_probe() { return std::exchange(requested_probe_, {}); }
   std::any read(const std::any& question, Time now) const override;
   // False: no service here has this type of message. `done`: the result of Service::on_message.
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body, bool& done);
@@ -81,6 +84,7 @@ class Services final : public ServiceRegistry {
   Queries* queries_ = nullptr;
   Events* events_ = nullptr;
   std::size_t events_slot_ = 0;
+  MemberId requested_probe_;
   component::AckPayload in_acks_;            // the data that a service adds to acks
   std::array<std::uint8_t, 256> of_type_{};  // for each type of message: the slot of its service, from 1; 0: none
 };

@@ -75,6 +75,12 @@ void SwimProtocol::on_pause(Context& context, Duration length) {
   suspicion_.on_pause(length);
 }
 
+void SwimProtocol::on_input_end(const Context& context) {
+  gossip_round_.maybe_wake(context);
+  if (const MemberId member = shared_.services.take_requested_probe(); member.valid())
+    probe_.probe_now(context, member);
+}
+
 void SwimProtocol::on_time(Context& context, const Drain& drain) {
   probe_.prefer(shared_.crash.read().unknown());
   each_timed(*this, [&](auto& timed) {

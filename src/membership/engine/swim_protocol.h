@@ -57,7 +57,7 @@ class SwimProtocol final : public MembershipProtocol {
   void on_pause(Context& context, Duration length) override;
   void on_time(Context& context, const Drain& drain) override;
   Time next_deadline() const override;
-  void on_input_end(const Context& context) override { gossip_round_.maybe_wake(context); }
+  void on_input_end(const Context& context) override;
   std::string_view must_stop() const override { return name_vote_.lost(); }
 
   bool is_leaving() const override { return leave_.running(); }

@@ -51,6 +51,7 @@ void Probe::on_time(Context& context) {
   if (context.now.steady < next_round_) return;
   // Missed rounds are skipped, not made up for.
   next_round_ = context.after(context.config.swim.probe_interval);
+  if (round_ && urgent_.valid()) give_up(context);
   if (round_ || !table::is_up(context.members.self_row().verdict)) return;
   if (const MemberId target = pick_target(context); target.valid()) begin(context, target);
 }
@@ -67,6 +68,7 @@ MemberId Probe::pick_heard(const Context& context) {
 }
 
 MemberId Probe::pick_target(const Context& context) {
+  if (const MemberId urgent = std::exchange(urgent_, {}); context.members.contains(urgent)) return urgent;
   if (std::exchange(in_doubt_, false)) {
     if (const MemberId heard = pick_heard(context); heard.valid()) return heard;
   }

@@ -24,6 +24,12 @@ class Probe {
   void start(component::Context& context);
   // Probes this member next if it is alive, because another component needs to know what it runs.
   void prefer(MemberId member) { preferred_ = member; }
+  // Probes this member at once. A running probe of another one is dropped.
+  void probe_now(const component::Context& context, MemberId member) {
+    if (round_ && round_->target == member) return;
+    urgent_ = member;
+    hurry(context);
+  }
   void hurry(const component::Context& context) { next_round_ = context.now.steady; }
   // Returns the sender if the name and the IP address belong to one member, otherwise an invalid id.
   MemberId on_message(component::Context& context, const component::Origin& origin, const wire::Ping& ping);
@@ -44,6 +50,7 @@ class Probe {
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, next_round_, order_, next_, in_doubt_, answered_, next_heard_, preferred_, seq_, round_);
+    if (urgent_.valid()) archive(urgent_);
   }
 
  private:
@@ -103,6 +110,7 @@ class Probe {
   bool answered_ = false;  // the last probed member that was heard before did answer
   std::size_t next_heard_ = 0;
   MemberId preferred_;
+  MemberId urgent_;
   SeqNo seq_;
   std::optional<Round> round_;
   std::vector<MemberId> picked_;  // scratch

@@ -17,8 +17,9 @@ constexpr Duration kRetryInBackgroundFor = std::chrono::minutes(2);
 constexpr Duration kBackgroundPause = std::chrono::seconds(2);
 constexpr Duration kCopyStep = std::chrono::milliseconds(20);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
-// After a power cut no member is ready. Then the copies of this many are enough.
-constexpr std::size_t kPartialCopiesMax = 8;
+// After a power cut no member is ready. Then the copies of this many are enough, but only after kRetryCopyFor: when
+// hundreds join a few, most peers are new as well, and a complete copy needs some rounds to reach them.
+constexpr std::size_t kPartialCopiesMin = 8;
 
 // Gossip among new ephemeral members never brings the data.
 bool may_rely_on_gossip(const component::Context& context) {
@@ -65,7 +66,10 @@ void Readiness::enter(Context& context, Stage stage) {
 }
 
 void Readiness::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (!introducer_.valid() && outcome.appeared) introducer_ = outcome.claim->evidence.heard_from;
+  // Anybody may gossip to this address before the join is answered, because a former member had it.
+  const Evidence& evidence = outcome.claim->evidence;
+  if (!introducer_.valid() && outcome.appeared && evidence.source != Evidence::Source::gossip)
+    introducer_ = evidence.heard_from;
   if ((stage_ == Stage::seeking || stage_ == Stage::alone) && context.members.up() > 1)
     enter(context, Stage::copying);
 }
@@ -78,23 +82,26 @@ void Readiness::on_time(Context& context) {
 }
 
 void Readiness::continue_copy(Context& context) {
-  if (!context.members.contains(peer_)) peer_ = pick_peer(context);
+  if (!may_give(context, peer_)) {
+    has_failed_ = has_failed_ || (context.members.contains(peer_) && !context.members.row(peer_).is_plain);
+    peer_ = pick_peer(context);
+    picked_at_ = context.now.steady;
+  }
   if (!peer_.valid()) {
     // Peers that went down before they sent anything have not made this node complete.
     const bool has_lost_peer = partial_.empty() && (has_failed_ || context.members.up() == 1);
-    if (!has_unprobed_member(context) && !has_lost_peer && !has_only_ephemeral_sources(context))
-      return enter(context, Stage::ready);
+    if (!has_lost_peer && !has_only_ephemeral_sources(context)) return enter(context, Stage::ready);
     return on_no_copy(context);
   }
-  switch (registry_->copy_from(context, peer_)) {
+  switch (component::speaks_hearsay(context, peer_) ? registry_->copy_from(context, peer_) : probe_peer(context)) {
     case Copy::running:
       return;
     case Copy::complete:
       return enter(context, Stage::ready);
     case Copy::partial:
       partial_.push_back(std::exchange(peer_, {}));
-      if (partial_.size() < kPartialCopiesMax) return;
-      if (!has_only_ephemeral_sources(context)) return enter(context, Stage::ready);
+      if (partial_.size() < kPartialCopiesMin) return;
+      due_ = context.after(kPauseAfterFailure);
       return on_no_copy(context);
     case Copy::refused:
       // What this node still refuses after some tries, it would not list later either.
@@ -108,6 +115,14 @@ void Readiness::continue_copy(Context& context) {
       due_ = context.after(kPauseAfterFailure);
       return on_no_copy(context);
   }
+}
+
+// Serf agents must not be asked for a copy, and only a probe shows what a member runs. Waiting for its turn would
+// favour other new members, because those are the first to ping this one.
+Copy Readiness::probe_peer(const Context& context) {
+  if (context.now.steady - picked_at_ >= context.config.swim.probe_interval) return Copy::failed;
+  registry_->request_probe(peer_);
+  return Copy::running;
 }
 
 // A cluster never consists only of new ephemeral members. So the data is with members that they have not reached.
@@ -125,6 +140,7 @@ void Readiness::on_no_copy(Context& context) {
     due_ = context.after(kPauseAfterFailure);
   }
   const Duration spent = context.now.steady - since_;
+  if (partial_.size() >= kPartialCopiesMin && spent >= kRetryCopyFor) return enter(context, Stage::ready);
   if (stage_ == Stage::failing) {
     due_ = context.after(kBackgroundPause);
     if (spent >= kRetryInBackgroundFor && may_rely_on_gossip(context)) enter(context, Stage::ready);
@@ -137,32 +153,40 @@ void Readiness::on_no_copy(Context& context) {
   enter(context, Stage::failing);
 }
 
+bool Readiness::may_give(const Context& context, MemberId id) const {
+  const table::MemberTable& members = context.members;
+  if (!members.contains(id) || members.is_self(id)) return false;
+  const table::Row& row = members.row(id);
+  const bool may_run_hearsay = component::speaks_hearsay(context, id) || (!row.is_plain && !members.is_far(id));
+  return table::is_up(row.verdict) && may_run_hearsay && !members.is_unreachable(id) &&
+         !same_place(members.address(id), members.address(members.self())) &&  // a former owner of our address
+         std::ranges::find(partial_, id) == partial_.end();
+}
+
 MemberId Readiness::pick_peer(const Context& context) {
   const table::MemberTable& members = context.members;
-  const auto may_give = [&](MemberId id, const table::Row& row) {
-    return table::is_up(row.verdict) && component::speaks_hearsay(context, id) && !members.is_unreachable(id) &&
-           !same_place(members.address(id), members.address(members.self())) &&  // a former owner of our address
-           std::ranges::find(partial_, id) == partial_.end();
-  };
-  // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay.
+  const auto is_source = [&](MemberId id, const table::Row&) { return may_give(context, id); };
   std::vector<Address> seeds{introducer_};  // seeds may be names, which only the driver resolves
   for (const std::string& seed : context.config.contact.seeds) {
     if (const auto address = parse_address(seed)) seeds.push_back(*address);
   }
-  const auto is_seed = [&](MemberId id, const table::Row& row) {
-    return may_give(id, row) &&
+  const auto is_seed = [&](MemberId id, const table::Row&) {
+    return may_give(context, id) &&
            std::ranges::any_of(seeds, [&](const Address& seed) { return same_ip(seed, members.address(id)); });
   };
   std::vector<MemberId> picked;
-  if (!has_failed_) broadcast::pick_among(members.order(), members, rng_, 1, is_seed, picked);
-  if (picked.empty()) broadcast::pick_peers(members, rng_, 1, may_give, picked);
+  // Where members come and go, most others are new themselves or have just gone. Seeds are machines that stay, so
+  // they get every second try.
+  if (picks_++ % 2 == 0) broadcast::pick_among(members.order(), members, rng_, 1, is_seed, picked);
+  if (picked.empty()) broadcast::pick_peers(members, rng_, 1, is_source, picked);
   // The first member of a zone has only far ones.
-  if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, may_give, picked);
+  if (picked.empty()) broadcast::pick_among(members.order(), members, rng_, 1, is_source, picked);
   return picked.empty() ? MemberId{} : picked.front();
 }
 
 void Readiness::hash(component::HashArchive& archive) {
-  if (stage_ != Stage::unasked) archive(rng_, stage_, since_, due_, commands_, peer_, partial_, has_failed_);
+  if (stage_ == Stage::unasked) return;
+  archive(rng_, stage_, since_, due_, commands_, peer_, picked_at_, picks_, partial_, has_failed_, introducer_);
 }
 
 }  // namespace hearsay::services

@@ -38,6 +38,9 @@ class Readiness final : public Service {
   void continue_copy(Context& context);
   // No transfer is possible now, or one has failed.
   void on_no_copy(Context& context);
+  // The peer is not known to run hearsay yet.
+  Copy probe_peer(const Context& context);
+  bool may_give(const Context& context, MemberId id) const;
   bool has_only_ephemeral_sources(const Context& context) const;
   // Invalid: there is none now.
   MemberId pick_peer(const Context& context);
@@ -49,6 +52,8 @@ class Readiness final : public Service {
   Time due_ = kNever;
   std::vector<CommandId> commands_;
   MemberId peer_;
+  Time picked_at_{};
+  unsigned picks_ = 0;
   bool has_failed_ = false;
   Address introducer_;             // the first member that has told us of others
   std::vector<MemberId> partial_;  // all that these peers have was copied

@@ -74,6 +74,19 @@ TEST_P(FirstCopy, new_members_do_not_take_each_others_empty_copies_for_the_whole
   EXPECT_TRUE(become_ready_with_all(1));
 }
 
+TEST_P(FirstCopy, a_new_member_does_not_wait_until_it_happens_to_probe_its_seed) {
+  for (int i = 0; i < 20; ++i) start("10.0.0.1");
+  link.pass(std::chrono::seconds(30));
+  const std::size_t last = start("10.0.0.1");
+  link.pass(std::chrono::milliseconds(200));
+  EXPECT_TRUE(is_ready(last));
+}
+
+TEST_P(FirstCopy, a_crowd_of_new_members_finds_the_one_that_has_everything) {
+  for (int i = 1; i <= 60; ++i) start("10.0.0." + std::to_string(std::min(i, 2)));
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
 TEST_P(FirstCopy, a_member_whose_seed_is_down_stops_waiting_and_catches_up_when_it_is_back) {
   link.cut(0);
   start("10.0.0.1");
