@@ -43,6 +43,7 @@ void HeartbeatProtocol::start(Context& context) {
   heartbeats_.set_meta(component::own_meta(context.config, context.members, context.config.tags));
   heartbeats_.announce(context, context.config.first_incarnation);
   exchange_.start(context);
+  rejoin_.on_heard(context.now.steady);
   verdicts_.start(context);
   former_.start(context);
   reconnect_.start(context);
@@ -134,6 +135,7 @@ void HeartbeatProtocol::on_message(Context& context, Origin& origin, ByteView me
   if (heard->type == HearsayType::echo_reply && heard->number <= UINT32_MAX)
     moves_.on_answer(context, origin.from, SeqNo{static_cast<std::uint32_t>(heard->number)}, heard->sender);
   if (!is_welcome(context, origin, *heard)) return;
+  rejoin_.on_heard(context.now.steady);
   switch (heard->type) {
     case HearsayType::join_request:
     case HearsayType::join_reply:
@@ -216,6 +218,7 @@ std::optional<std::string> HeartbeatProtocol::on_answer(Context& context, const 
       own->generation < context.config.first_incarnation)
     former_.keep_only([](std::string_view) { return false; });
   catch_up_.on_answer(origin.stream);
+  rejoin_.on_heard(context.now.steady);
   join_request_.on_answer(context, origin, *heard);
   ask_doubted(context);
   context.counters.add(Count::push_pulls);
@@ -256,6 +259,7 @@ void HeartbeatProtocol::on_time(Context& context, const Drain& drain) {
     timed.on_time(context);
     if (!context.outcomes.idle()) drain();
   });
+  rejoin_.on_round(context, slowest_interval(context.config.heartbeat));
   // Probe members before they are suspected, because a verdict follows soon after.
   for (const MemberId member : verdicts_.take_doubted()) {
     if (context.members.contains(member)) shared_.crash->doubt(context, member);  // it may just have been forgotten
@@ -331,7 +335,7 @@ void HeartbeatProtocol::fill(NodeInfo& info) const {
 
 void HeartbeatProtocol::hash(component::HashArchive& archive) {
   archive(heartbeats_, opinions_, exchange_, verdicts_, catch_up_, leave_, join_, moves_, reap_, former_,
-          reconnect_, own_queries_, warned_, introduced_, doubted_, news_);
+          reconnect_, rejoin_, own_queries_, warned_, introduced_, doubted_, news_);
 }
 
 }  // namespace hearsay::engine

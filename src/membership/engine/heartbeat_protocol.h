@@ -10,6 +10,7 @@
 #include "membership/heartbeat/join_request.h"
 #include "membership/heartbeat/leave.h"
 #include "membership/heartbeat/opinions.h"
+#include "membership/heartbeat/rejoin.h"
 #include "membership/heartbeat/verdicts.h"
 #include "membership/join/former.h"
 #include "membership/join/join.h"
@@ -45,6 +46,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   void on_pause(Context& context, Duration length) override {
     heartbeats_.on_pause(context.now.steady, length);
     catch_up_.on_pause(context, length);
+    rejoin_.on_heard(context.now.steady);
   }
   void on_time(Context& context, const Drain& drain) override;
   Time next_deadline() const override;
@@ -96,6 +98,7 @@ class HeartbeatProtocol final : public MembershipProtocol {
   heartbeat::Leave leave_;
   heartbeat::JoinRequest join_request_;
   heartbeat::CatchUp catch_up_;
+  heartbeat::Rejoin rejoin_;
   join::Join join_;
   join::Moves moves_;
   join::Reap reap_;

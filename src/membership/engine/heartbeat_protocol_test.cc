@@ -582,6 +582,19 @@ TEST_P(HeartbeatProtocolTest, hostile_messages_of_a_member_are_borne) {
   EXPECT_GT(info.counters[Count::dropped_malformed], 0u);
 }
 
+TEST_P(HeartbeatProtocolTest, a_node_joins_again_if_all_that_knew_it_have_forgotten_it) {
+  Config patient = config();
+  patient.heartbeat.detector = DetectorKind::timeout;
+  patient.heartbeat.suspect_after = seconds(100);
+  patient.heartbeat.failed_after = seconds(200);
+  patient.crash.watch = 0;
+  start(2, patient);
+  link.kill(0);
+  link.revive(0, patient);
+  link.pass(seconds(12));
+  EXPECT_EQ(odd(2, 2), "");
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, HeartbeatProtocolTest,
                          testing::Values(ExchangeMode::push, ExchangeMode::pull, ExchangeMode::push_pull,
                                          ExchangeMode::digest),

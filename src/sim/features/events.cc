@@ -145,22 +145,11 @@ class HandledEvents final : public Feature {
     if (event.name == kCoalescedName) machine.last_of_burst = std::max(machine.last_of_burst, event.time);
   }
 
-  // A node may have heard of members that have never accepted its join.
-  bool is_admitted(Place place) const {
-    for (Place other = 0; other < agents_.cluster().size(); ++other) {
-      const auto seen =
-          other != place && agents_.runs(other) ? agents_.node(other).member(name_of(place)) : std::nullopt;
-      if (seen && seen->status == Status::alive) return true;
-    }
-    return false;
-  }
-
   // Otherwise a node could avoid all other checks by never noting its join.
   void check_promise_begins(Place place) {
     Machine& machine = machines_[place];
     const NodeInfo info = agents_.node(place).info();
-    const bool is_member =
-        info.members[static_cast<std::size_t>(Status::alive)] > 1 && !info.has_left && is_admitted(place);
+    const bool is_member = info.members[static_cast<std::size_t>(Status::alive)] > 1 && !info.has_left;
     const bool should_begin =
         !machine.since && is_member && is_calm(agents_.plan(), agents_.clock(), agents_.clock());
     machine.seconds_without_promise = should_begin ? machine.seconds_without_promise + 1 : 0;
