@@ -1,8 +1,11 @@
 // Remembers that a store lacks writes of others, because there was no room for them (ReadKvOverflow).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <optional>
+#include <map>
+#include <string>
+#include <utility>
 
 #include "hearsay/kv.h"
 #include "services/kv/known.h"
@@ -11,15 +14,18 @@ namespace hearsay::services::kv {
 
 class Overflow {
  public:
-  bool lasts() const { return lasts_; }
+  bool lasts() const { return lacks_unknown_ || !refused_.empty(); }
 
   void on_refused(KvVersion write, std::uint64_t now_ms) {
-    begin(now_ms);
-    last_refused_ = std::move(write);
+    noticed_ms_ = now_ms;
+    std::pair writer{std::move(write.writer), write.life};
+    if (refused_.size() >= kWritersMax && !refused_.contains(writer)) return begin(now_ms);
+    std::uint64_t& latest = refused_[std::move(writer)];
+    latest = std::max(latest, write.time);
   }
   // It is not known which writes are missing: an earlier run has refused them, or the member that was copied.
   void begin(std::uint64_t now_ms) {
-    lasts_ = true;
+    lacks_unknown_ = true;
     noticed_ms_ = now_ms;
   }
   // This store has all that a member has which lacks nothing.
@@ -28,19 +34,22 @@ class Overflow {
   // Another member has the same entries. That alone proves nothing, because it may be full too. `is_one_away`: a
   // member that is down or cut off may have more.
   void on_equal(const Known& known, std::uint64_t now_ms, bool is_one_away) {
-    const Known::Writer writer =
-        last_refused_ ? known.find(last_refused_->writer, last_refused_->life) : Known::kNobody;
-    const bool has_come = writer != Known::kNobody && known.has(writer, last_refused_->time);
-    if (has_come || (!is_one_away && now_ms >= noticed_ms_ + kOfferedAgainWithinMs)) end();
+    std::erase_if(refused_, [&](const auto& refused) {
+      const Known::Writer writer = known.find(refused.first.first, refused.first.second);
+      return writer != Known::kNobody && known.row(writer).until >= refused.second;
+    });
+    if (!is_one_away && now_ms >= noticed_ms_ + kOfferedAgainWithinMs) end();
   }
 
  private:
   // Members that have the write offer it with each comparison. If none does, it has gone with its writer.
   static constexpr std::uint64_t kOfferedAgainWithinMs = 600'000;
+  static constexpr std::size_t kWritersMax = 256;
 
-  bool lasts_ = false;
+  bool lacks_unknown_ = false;
   std::uint64_t noticed_ms_ = 0;
-  std::optional<KvVersion> last_refused_;
+  // By writer and life, the time of the latest write that was refused.
+  std::map<std::pair<std::string, decltype(KvVersion::life)>, std::uint64_t> refused_;
 };
 
 }  // namespace hearsay::services::kv

@@ -104,6 +104,8 @@ class Repair {
   Copy copy() const {
     return has_missed_ ? Copy::failed : trusts_peer_ && !peer_was_new_ ? Copy::complete : Copy::partial;
   }
+  // Whether that comparison has brought all that the peer has.
+  bool took_all() const { return complete_; }
   const Address& address() const { return at_; }
   bool trusts_peer() const { return trusts_peer_; }
 

@@ -241,9 +241,9 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
   const Repair& repair = spreading_.repair();
   last_copy_.set(repair.address(), repair.copy());
   Overflow& overflow = replica_.store.overflow;
-  const bool has_the_same = !repair.found().differs;
-  if (has_the_same && answer.overflows && !has_first_copy(context)) overflow.begin(replica_.now_ms(context));
-  if (has_the_same && repair.copy() == Copy::complete) overflow.end();
+  if (answer.overflows && !has_first_copy(context)) overflow.begin(replica_.now_ms(context));
+  const bool lacks_nothing_of_peer = repair.took_all() || !repair.found().differs;
+  if (lacks_nothing_of_peer && repair.copy() == Copy::complete) overflow.end();
   end_repair(context, std::nullopt);
 }
 
