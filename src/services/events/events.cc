@@ -17,6 +17,15 @@ namespace {
 // A peer that is asked for its clock answers at once. Without an answer after this time, another one is asked.
 constexpr Duration kAskAgain = std::chrono::milliseconds(200);
 constexpr unsigned kAskDoublingsMax = 3;
+// Members of the first release do not answer, but may be upgraded.
+constexpr Duration kAskOldMembersAgain = std::chrono::seconds(30);
+
+bool may_one_answer(const Context& context) {
+  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
+    const table::Row& row = context.members.row(id);
+    return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain;
+  });
+}
 
 // The query "do you have this event?", with its time and hash, u64 each.
 constexpr std::string_view kHeardQuery = "_hearsay_event";
@@ -432,7 +441,8 @@ void Events::on_time(Context& context) {
   } else {
     // It never gives up, because it would take the cluster's next event for one from before its join.
     quiet_ = std::min(quiet_ + 1, kAskDoublingsMax);
-    tick_ = context.members.up() > 1 ? context.after(kAskAgain * (1 << quiet_)) : kNever;
+    const Duration pause = may_one_answer(context) ? kAskAgain * (1 << quiet_) : kAskOldMembersAgain;
+    tick_ = context.members.up() > 1 ? context.after(pause) : kNever;
   }
   compare(context);
 }
