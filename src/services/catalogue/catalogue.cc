@@ -268,6 +268,10 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
     begin_doubt(context, member, Doubt::Cause::paused);
   } else if (outcome.what == MemberChange::What::joined && member != self_) {
     begin_doubt(context, member, Doubt::Cause::returned);
+    // If it has crashed again, it must be suspected before the doubt ends. The members that it has told find out.
+    if (!context.members.is_far(outcome.member) &&
+        same_ip(outcome.claim->evidence.heard_from, context.members.address(outcome.member)))
+      registry_->request_probe(outcome.member);
   } else if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) {
     if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
   }
