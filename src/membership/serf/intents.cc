@@ -18,6 +18,8 @@ using table::IntentClaim;
 
 namespace {
 
+constexpr Duration kPruneAnsweredWithin = std::chrono::seconds(10);
+
 // Gossips the intent in a user message.
 template <class Message>
 void tell(Context& context, const Message& message) {
@@ -49,6 +51,13 @@ void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
 // If the member runs, it answers with a join intent that is later than its prune.
 void tell_pruned(Context& context, MemberId member, LamportTime pruned) {
   send_intent(context, member, {LamportTime{pruned.value + 1}, context.members.name(member), false});
+}
+
+// Only its own zone can declare a member failed, so others say that it has left. If it runs, it refutes that.
+// `name` must not be the table's copy, which is freed when the member is forgotten.
+void declare_left(Context& context, std::string_view name, const Evidence& evidence) {
+  const MemberId member = context.members.find(name);
+  context.submit({table::DeadClaim{name, Incarnation{context.members.row(member).incarnation}, name}, evidence});
 }
 
 // Submits the prune again, because a member must not be forgotten before all components have seen that it is down.
@@ -122,7 +131,13 @@ void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prun
       std::min<Duration>(std::chrono::seconds(prune.keep_seconds), context.config.serf.forget_after);
   remember(context, prune.name, prune.time, keep, evidence_from(origin));
   const auto pruned = context.members.prunes().time_of(prune.name);
-  if (pruned && context.members.contains(id)) tell_pruned(context, id, *pruned);
+  if (!pruned || !context.members.contains(id)) return;
+  // A late rumor has brought it back in its last moments. If it still ran, it would have ended the prune by now.
+  const table::Row& row = context.members.row(id);
+  if (context.members.is_far(id) && table::is_up(row.verdict) &&
+      context.now.steady - row.status_since >= kPruneAnsweredWithin)
+    return declare_left(context, prune.name, evidence_from(origin));
+  tell_pruned(context, id, *pruned);
 }
 
 void Intents::remember(Context& context, std::string_view name, LamportTime time, Duration keep,
@@ -140,9 +155,7 @@ void Intents::remember(Context& context, std::string_view name, LamportTime time
   prune_expires_ = members.prunes().next_deadline();
   if (!id.valid()) return;
   prune_if_down(context, id, evidence);
-  // Only its own zone could declare it failed, and that zone has forgotten it.
-  if (members.is_far(id) && table::is_up(members.row(id).verdict))
-    context.submit({table::DeadClaim{name, Incarnation{members.row(id).incarnation}, name}, evidence});
+  if (members.is_far(id) && table::is_up(members.row(id).verdict)) declare_left(context, name, evidence);
 }
 
 LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, bool up) {
@@ -226,10 +239,9 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
   if (auto fault = component::not_forced(context.members, name)) return fault;
   const MemberId id = context.members.find(name);
   if (context.members.is_unreachable(id)) {
-    // Its zone cannot declare it failed any more. If it runs, it refutes when the zone is back.
-    table::Claim gone{table::DeadClaim{name, Incarnation{context.members.row(id).incarnation}, name}, {}};
-    gone.evidence.source = Evidence::Source::command;
-    context.submit(std::move(gone));
+    Evidence command;
+    command.source = Evidence::Source::command;
+    declare_left(context, name, command);
   }
   const Status status = table::status_of(context.members.row(id));
   if (status == Status::alive || status == Status::suspect) {
@@ -263,12 +275,12 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
   }
   if (!context.members.contains(outcome.member)) return;
   const std::string_view name = context.members.name(outcome.member);
-  const auto found = outcome.appeared ? kept_.find(name) : kept_.end();
-  if (found != kept_.end() && found->second.intent == Intent::joining) end_prune(context, name, found->second.time);
+  const auto waiting = outcome.appeared ? kept_.find(name) : kept_.end();
+  if (waiting != kept_.end() && waiting->second.intent == Intent::joining)
+    end_prune(context, name, waiting->second.time);
   const auto pruned = context.members.prunes().time_of(name);
   if (pruned && outcome.what == MemberChange::What::joined) tell_pruned(context, outcome.member, *pruned);
   if (pruned) prune_if_down(context, outcome.member, outcome.claim->evidence);
-  const auto waiting = outcome.appeared ? kept_.find(name) : kept_.end();
   if (waiting == kept_.end()) return;
   const auto kept = kept_.extract(waiting);
   expire_.cancel(kept.key());
