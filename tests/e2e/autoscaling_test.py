@@ -141,6 +141,9 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert "own" in listed.stdout.split()
     assert "the answer may be incomplete: this agent has not reached any of its peers" in listed.stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
+    assert "the answer may be incomplete" in pod.ask("members").stderr
+    with pytest.raises(urllib.error.HTTPError, match="503"):
+        urllib.request.urlopen(f"http://{pod.http}/v1/members/server", timeout=30)
     assert "it was not found here, but may exist" in pod.ask("kv", "delete", "app/limit", check=False).stderr
     exported = pod.ask("kv", "export", check=False)
     assert exported.returncode == 1 and "own" in exported.stdout and "there may be more" in exported.stderr

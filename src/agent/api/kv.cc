@@ -84,13 +84,12 @@ void apply_if_decidable(const KvWriter& writer, std::vector<KvChange> changes, c
   if (unknown == changes.end() || copy.level == Completeness::Level::whole)
     return apply_kv_changes(writer.cluster, std::move(changes), wait, reply, has_condition);
   if (copy.level == Completeness::Level::awaited) {
-    return reply->on_late(std::chrono::milliseconds(100), [&writer, changes, wait, reply, has_condition] {
+    return writer.router.wait_for_copy(reply, [&writer, changes, wait, reply, has_condition] {
       apply_if_decidable(writer, changes, wait, reply, has_condition);
     });
   }
-  reply->respond(http::error_response(
-      503, "busy", in_quotes(unknown->key) + " is not here, but may exist: " + std::string(copy.why),
-      "ask another member, or write it without the condition"));
+  reply.try_again_later(in_quotes(unknown->key) + " is not here, but may exist: " + std::string(copy.why),
+                        "ask another member, or write it without the condition");
 }
 
 void change_one_key(const KvWriter& writer, const api::KvTarget& target, KvChange change,

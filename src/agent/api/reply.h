@@ -32,6 +32,12 @@ class AnyReply : public Reply {
   void reject(std::string cause, std::string cure) const {
     fail({Errc::invalid_argument, std::move(cause), std::move(cure)});
   }
+  // For what this agent cannot know yet: status 503.
+  void try_again_later(std::string cause, std::string cure) const {
+    auto response = http::error_response(503, "busy", std::move(cause), std::move(cure));
+    response.fields.emplace_back("Retry-After", "1");
+    get()->respond(std::move(response));
+  }
 };
 
 template <class Answer>

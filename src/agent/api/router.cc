@@ -37,12 +37,6 @@ SharedData data_behind(api::Resource resource) {
   }
 }
 
-http::Response try_again_later(std::string cause, std::string fix) {
-  auto response = http::error_response(503, "busy", std::move(cause), std::move(fix));
-  response.fields.emplace_back("Retry-After", "1");
-  return response;
-}
-
 }  // namespace
 
 void Router::serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target)) {
@@ -115,26 +109,30 @@ bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Reque
                           ? "ask another member, or raise that limit and reload"
                           : "ask another member, or start a peer; the first member of a cluster needs no `join`";
     reply->on_not_found(
-        [weak = std::weak_ptr(reply), cause, fix] { weak.lock()->respond(try_again_later(cause, fix)); });
+        [weak = std::weak_ptr(reply), cause, fix] { AnyReply(weak.lock()).try_again_later(cause, fix); });
     return true;
   }
   if (is_read) {
-    wait_for_copy(request, reply);
+    handle_later(request, reply);
     return false;
   }
   // A write that has not found its subject has changed nothing, so it can be tried again.
-  reply->on_not_found([this, request, weak = std::weak_ptr(reply)] { wait_for_copy(request, weak.lock()); });
+  reply->on_not_found([this, request, weak = std::weak_ptr(reply)] { handle_later(request, weak.lock()); });
   return true;
 }
 
-void Router::wait_for_copy(const http::Request& request, const Reply& reply) {
+void Router::handle_later(const http::Request& request, const Reply& reply) {
+  wait_for_copy(reply, [this, request, reply] { handle(request, reply); });
+}
+
+void Router::wait_for_copy(const Reply& reply, std::function<void()> again) const {
   // Before clients give up, and blame the agent.
   constexpr std::chrono::seconds kWaitForCopyMax{8};
   if (std::chrono::steady_clock::now() - started_ > kWaitForCopyMax) {
-    return reply->respond(try_again_later("this agent is still fetching the cluster's keys, services and leaders",
-                                          "`hearsay wait` returns when it has them"));
+    return AnyReply(reply).try_again_later("this agent is still fetching the cluster's keys, services and leaders",
+                                           "`hearsay wait` returns when it has them");
   }
-  reply->on_late(std::chrono::milliseconds(100), [this, request, reply] { handle(request, reply); });
+  reply->on_late(std::chrono::milliseconds(100), std::move(again));
 }
 
 http::Response Router::no_route(const http::Request& request) const {

@@ -53,6 +53,9 @@ class Router {
 
   Completeness completeness(SharedData data) const { return completeness_ ? completeness_(data) : Completeness{}; }
 
+  // Calls `again` in a moment, or refuses the request if the first copy takes long.
+  void wait_for_copy(const Reply& reply, std::function<void()> again) const;
+
   void handle(const http::Request& request, const Reply& reply);
   // http::ServerOptions::larger_body
   std::size_t larger_body(const http::Request& head, const Access::FindUser& find_user) const;
@@ -73,8 +76,7 @@ class Router {
              const std::function<Needs()>& in_detail);
   // False: the caller has its answer, or waits.
   bool admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply);
-  // Handles the request again in a moment, or refuses it if the first copy takes long.
-  void wait_for_copy(const http::Request& request, const Reply& reply);
+  void handle_later(const http::Request& request, const Reply& reply);
   const Served* find(const http::Request& request, std::string_view path) const;
   http::Response no_route(const http::Request& request) const;
 
