@@ -98,7 +98,7 @@ def churn(directory, options):
         findings = Churn(cluster, options.nodes or 5000, options.ephemeral).run()
     finally:
         cluster.close()
-    print("\n".join(["soak: failed", *findings[:20]]) if findings else "soak: passed")
+    print("\n".join([*findings[:20], f"soak: failed, with {len(findings)} findings"]) if findings else "soak: passed")
     return 1 if findings else 0
 
 
