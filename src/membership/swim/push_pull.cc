@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "base/types/ephemeral.h"
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/own_facts.h"
 #include "membership/swim/table_summary.h"
 #include "membership/table/precedence.h"
+#include "wire/serf.h"
 
 namespace hearsay::swim {
 
@@ -94,7 +96,7 @@ StreamId PushPull::introduce(Context& context, const Address& peer, std::string_
   Bytes state;
   user_state_->write(context, state);
   return context.out.request(peer, context.after(context.config.swim.stream_timeout),
-                             make_push_pull(context, true, state));
+                             own_table(context, true, state));
 }
 
 StreamId PushPull::ask_for(Context& context, const Address& peer, std::string_view node, SeqNo number,
@@ -187,18 +189,37 @@ void PushPull::exchange_with(Context& context, MemberId member) {
   send_table(context, context.members.address(member));
 }
 
+wire::PushPull PushPull::own_table(const Context& context, bool join, ByteView user_state) const {
+  wire::PushPull table = make_push_pull(context, join, user_state);
+  if (unheard_zones_.empty()) return table;
+  // Until this node has tried these zones itself, it must not pass their members on as alive.
+  for (wire::PushNode& node : table.nodes) {
+    const auto* zone = context.members.zones().of(context.members.find(node.name));
+    if (node.state == wire::NodeState::alive && zone != nullptr && !zone->round_trip &&
+        unheard_zones_.contains(zone->name))
+      node.state = wire::NodeState::unreachable;
+  }
+  return table;
+}
+
+void PushPull::note_unheard_zone(const Context& context, MemberId member) {
+  const table::ZoneTable& zones = context.members.zones();
+  std::erase_if(unheard_zones_, [&](const std::string& name) { return !zones.has(name); });
+  if (zones.is_far(member)) unheard_zones_.insert(zones.of(member)->name);
+}
+
 void PushPull::send_table(Context& context, const Address& peer) {
   const Time deadline = context.after(context.config.swim.stream_timeout);
   catch_up_.on_exchange_begun(context);
   Bytes state;
   user_state_->write(context, state);
-  pending_.push_back(context.out.request(peer, deadline, make_push_pull(context, false, state)));
+  pending_.push_back(context.out.request(peer, deadline, own_table(context, false, state)));
 }
 
 void PushPull::ask_seed(Context& context, const Address& seed) {
   Bytes state;
   user_state_->write(context, state);
-  wire::PushPull own = make_push_pull(context, false, state);
+  wire::PushPull own = own_table(context, false, state);
   std::erase_if(own.nodes, [&](const auto& node) { return node.name != context.config.name; });
   pending_.push_back(context.out.request(seed, context.after(context.config.swim.stream_timeout), own));
   catch_up_.on_seed_asked(pending_.back());
@@ -207,7 +228,7 @@ void PushPull::ask_seed(Context& context, const Address& seed) {
 void PushPull::answer(Context& context, StreamId stream, bool join) {
   Bytes state;
   user_state_->write(context, state);
-  context.out.answer(stream, make_push_pull(context, join, state));
+  context.out.answer(stream, own_table(context, join, state));
 }
 
 void PushPull::answer_request(Context& context, StreamId stream, const wire::PushPull& request) {
@@ -216,7 +237,7 @@ void PushPull::answer_request(Context& context, StreamId stream, const wire::Pus
     Bytes state;
     user_state_->write(context, state);
     base::ByteWriter writer(out);
-    wire::encode(writer, make_push_pull(context, request.join, state));
+    wire::encode(writer, own_table(context, request.join, state));
   };
   // A node that joins must get the latest word about its own last run. Later it only looks for new members.
   context.out.answer_encoded(stream, request.join ? for_joins_.get(context, context.members.version(), write)
@@ -328,6 +349,8 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
         claim.body = alive;
         break;
       }
+      // The peer is about to forget it, and this node may have done so already.
+      if (!known_as.valid() && is_ephemeral(wire::decode_tags(node.meta))) return false;
       known = true;  // as a rumor, it would reach the others after all
       claim.unheard = true;
       [[fallthrough]];
@@ -344,7 +367,10 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
       claim.body = table::SuspectClaim{node.name, node.incarnation, self};
       break;
   }
-  return context.submit(std::move(claim)).accepted();
+  const bool is_unheard = claim.unheard;
+  const component::Outcome outcome = context.submit(std::move(claim));
+  if (is_unheard && outcome.appeared) note_unheard_zone(context, outcome.member);
+  return outcome.accepted();
 }
 
 }  // namespace hearsay::swim

@@ -14,6 +14,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "base/rng.h"
@@ -75,6 +77,7 @@ class PushPull final : public component::Introduction, public component::Recepti
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, tick_, catch_up_, unknown_since_, pending_, comparing_, compared_, for_joins_, for_newcomers_);
+    if (!unheard_zones_.empty()) archive(unheard_zones_);
   }
 
  private:
@@ -85,6 +88,8 @@ class PushPull final : public component::Introduction, public component::Recepti
   bool merge(component::Context& context, const component::Origin& origin, const wire::PushNode& node, bool known);
   // A random member that is alive; invalid if there is none.
   MemberId anyone(const component::Context& context);
+  wire::PushPull own_table(const component::Context& context, bool join, ByteView user_state) const;
+  void note_unheard_zone(const component::Context& context, MemberId member);
   void send_table(component::Context& context, const Address& peer);
   // Sends only our own row, and gets the table.
   void ask_seed(component::Context& context, const Address& seed);
@@ -100,9 +105,10 @@ class PushPull final : public component::Introduction, public component::Recepti
   component::UserState* user_state_;
   Time tick_ = kNever;
   CatchUp catch_up_;
-  Time unknown_since_{};        // to the members that answer us; Time{}: the latest one knows us
-  bool is_unseen_ = false;      // ... and we have warned about it
-  std::uint32_t compared_ = 0;  // comparisons since the last periodic exchange without one
+  Time unknown_since_{};                 // to the members that answer us; Time{}: the latest one knows us
+  bool is_unseen_ = false;               // ... and we have warned about it
+  std::uint32_t compared_ = 0;           // comparisons since the last periodic exchange without one
+  std::set<std::string> unheard_zones_;  // cut off from the peer that has told us of their members
   SharedAnswer for_joins_;
   SharedAnswer for_newcomers_;  // answers ask_seed()
   std::vector<StreamId> pending_;
