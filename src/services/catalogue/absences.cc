@@ -82,7 +82,7 @@ void Absences::on_outcome(Context& context, const Outcome& outcome) {
   } else if (!table::is_up(outcome.verdict)) {
     changed_.insert(entry->first);
     absences_.erase(entry);
-  } else if (std::holds_alternative<table::AliveClaim>(body) || std::holds_alternative<table::NewLifeClaim>(body)) {
+  } else if (is_sign_of_life(outcome)) {
     on_back(context, *entry);
   } else if (std::holds_alternative<table::DoubtClaim>(body) && !entry->second.is_back) {
     take_out(*entry);

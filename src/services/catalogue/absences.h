@@ -31,6 +31,15 @@ inline constexpr std::size_t kPortsPerRound = 32;     // of one member; more por
 inline constexpr std::size_t kConnectionsMax = 128;   // no port of an instance is tried while this many are pending
 inline constexpr std::size_t kRefusedPortsMax = 128;  // of one member, so that they fit one rumor
 
+// Whether an accepted claim shows that its member runs. With heartbeats, other tags do not: they have no
+// incarnation of their own, and may arrive after the member has stopped.
+inline bool is_sign_of_life(const component::Outcome& outcome) {
+  const auto& body = outcome.claim->body;
+  const bool is_only_tags = outcome.what == MemberChange::What::updated && !outcome.raised;
+  return std::holds_alternative<table::NewLifeClaim>(body) ||
+         (std::holds_alternative<table::AliveClaim>(body) && !is_only_tags);
+}
+
 class Absences {
  public:
   using Context = component::Context;

@@ -260,8 +260,7 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   const std::string_view member = context.members.name(outcome.member);
   if (!index_.has_instances(member)) return;
   const auto& body = outcome.claim->body;
-  const bool is_alive =
-      std::holds_alternative<table::AliveClaim>(body) || std::holds_alternative<table::NewLifeClaim>(body);
+  const bool is_alive = catalogue::is_sign_of_life(outcome);
   if (std::holds_alternative<table::DoubtClaim>(body)) {
     begin_doubt(context, member, Doubt::Cause::refused);
   } else if (shows_pause(context, outcome)) {
