@@ -119,7 +119,14 @@ class ServiceHealth final : public Feature {
       if (agents_.runs(place)) check_instances(place);
     }
     for (const auto& [owner, stop] : stops_) check_stop(owner, stop);
-    for (auto& [pair, age] : unchecked_) {
+    // With heartbeats, an observer may learn of the next run without a notice.
+    std::erase_if(unchecked_, [&](const auto& entry) {
+      const auto [place, owner] = entry.first;
+      const auto member = agents_.runs(place) ? agents_.node(place).member(name_of(owner)) : std::nullopt;
+      return member && member->incarnation > entry.second.incarnation;
+    });
+    for (auto& [pair, unchecked] : unchecked_) {
+      Duration& age = unchecked.age;
       if (!agents_.runs(pair.first) || agents_.cluster().is_up(pair.second) ||
           is_slow(agents_.plan(), pair.first, agents_.clock()))
         continue;
@@ -145,6 +152,10 @@ class ServiceHealth final : public Feature {
   void fill(ClusterReport& report) override { report.dead_instance_max = dead_max_; }
 
  private:
+  struct Unchecked {
+    Incarnation incarnation;  // of the run that has stopped
+    Duration age{};           // for how long the observer has known that
+  };
   struct Stop {
     Duration since{};
     bool service_ends = false;
@@ -185,7 +196,7 @@ class ServiceHealth final : public Feature {
         unchecked_.erase({place, owner});
       } else if (change.evidence.source == Evidence::Source::restarts && !agents_.runs(owner) &&
                  hands_out(place, owner)) {
-        unchecked_.try_emplace({place, owner});
+        unchecked_.try_emplace({place, owner}, Unchecked{change.member.incarnation});
       }
     }
   }
@@ -246,9 +257,9 @@ class ServiceHealth final : public Feature {
   // By observer and owner: since when a dead instance is handed out, and for how long a healthy one is not.
   std::map<std::pair<Place, Place>, Duration> handed_out_;
   std::map<std::pair<Place, Place>, Duration> left_out_;
-  std::map<std::pair<Place, Place>, Duration> unchecked_;  // for how long the observer has known of the restart
-  std::map<std::pair<Place, Place>, Duration> silent_;     // since when it leaves out a member that does not run
-  std::map<Place, Duration> acted_;                        // when each owner last handled an input
+  std::map<std::pair<Place, Place>, Unchecked> unchecked_;
+  std::map<std::pair<Place, Place>, Duration> silent_;  // since when it leaves out a member that does not run
+  std::map<Place, Duration> acted_;                     // when each owner last handled an input
   std::optional<Duration> dead_max_;
   std::map<Place, Stop> stops_;  // members that were told to end
   unsigned stop_count_ = 0;
