@@ -17,6 +17,7 @@ using component::Context;
 
 namespace {
 
+constexpr Duration kHeardLately = std::chrono::seconds(10);
 constexpr Duration kQuestionPause = std::chrono::milliseconds(50);
 // A member that hangs must leave time to ask others.
 constexpr Duration kFirstByteWithin = std::chrono::seconds(1);
@@ -108,9 +109,12 @@ MemberId HandOver::pick_peer(const Context& context) {
            component::speaks_hearsay(context, id) && std::ranges::find(unfit_, id) == unfit_.end();
   };
   // With identities, only a full writer can pass the writes on. A member that is leaving is the last choice.
+  // Where members come and go, many that still count as alive have ended.
   const auto merit = [&](MemberId id) {
-    return std::tuple(table::status_of(members.row(id)) == Status::alive, is_full_writer(context, id),
-                      !component::is_ephemeral(members, id), !members.is_far(id));
+    const table::Row& row = members.row(id);
+    const bool was_heard = row.last_contact != Time{} && context.now.steady - row.last_contact < kHeardLately;
+    return std::tuple(table::status_of(row) == Status::alive && !row.refuses, is_full_writer(context, id),
+                      !component::is_ephemeral(members, id), !members.is_far(id), was_heard);
   };
   std::vector<MemberId> best;
   for (const MemberId id : members.order()) {
