@@ -27,7 +27,8 @@ void FaultInjector::plan_churn(const Fault& fault, base::Rng rng) {
     if (is_orderly || !rng.chance(0.2)) continue;
     const Duration returns = fault.at + 3 * quarter + rng.within(quarter / 2);
     plan_at(returns, [this, place] { restart(*place, Disk::wiped); });
-    plan_at(returns + rng.within(quarter / 2), [this, place, how = any_departure()] { end_visit(*place, how); });
+    const Departure how = any_departure();
+    plan_at(returns + rng.within(quarter / 2), [this, place, how] { end_visit(*place, how); });
   }
 }
 

@@ -31,10 +31,13 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 17367066658304419465u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 12295478275169621005u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 12501079460763969172u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 6562191024686597923u);
   EXPECT_EQ(hash_of(swarm_plan(27)), 10844043384290748586u);
 }
+
+// Short-lived members return in this one.
+TEST(TraceHash, of_agents_that_come_and_go) { EXPECT_EQ(hash_of(all_swarm_plan(372576)), 3553622135557662982u); }
 
 }  // namespace
 }  // namespace hearsay::sim

@@ -55,6 +55,10 @@ class Churn:
         print(f"half of them were ready within {median:.2f} s, and 99 % within {slow:.2f} s", flush=True)
         old = self.rest()
         for server in self.servers:
+            up = [one for one in server.api("GET", "/v1/members")["members"] if one["status"] not in ("failed", "left")]
+            if len(up) > SERVERS:
+                self.findings.append(f"{server.name} still takes {len(up) - SERVERS} agents for running")
+        for server in self.servers:
             held = set(server.ask("kv", "list").stdout.split())
             self.findings += [f"{server.name} lacks {key}" for key in self.kept if key not in held]
             server.end(signal.SIGTERM)

@@ -87,5 +87,20 @@ TEST_P(ForgettingTest, a_member_may_be_forgotten_at_every_moment_of_every_comman
 INSTANTIATE_TEST_SUITE_P(Families, ForgettingTest, testing::Values(Family::swim, Family::heartbeat),
                          [](const auto& one) { return std::string(name_of(one.param)); });
 
+TEST(Sweep, members_that_have_ended_before_anybody_watched_them_are_found_within_seconds) {
+  tests::Link link;
+  link.add({}, 1);
+  link.add({}, 2);
+  link.join(1, 1);
+  link.pass(std::chrono::seconds(10));
+  for (std::uint8_t last = 3; last < 203; ++last) {
+    const std::size_t job = link.add({}, last);
+    link.join(job, 1);
+    link.kill(job);
+  }
+  link.pass(std::chrono::seconds(40));
+  EXPECT_EQ(link.node(0).info().members[static_cast<std::size_t>(Status::alive)], 2u);
+}
+
 }  // namespace
 }  // namespace hearsay::engine

@@ -191,7 +191,7 @@ std::optional<std::string> SwimProtocol::on_answer(Context& context, const Origi
 
 void SwimProtocol::on_stream_end(Context& context, StreamId stream, const std::string& why,
                                  component::StreamEnd how) {
-  probe_.on_stream_end(context, stream);
+  probe_.on_stream_end(context, stream, how);
   newcomer_check_.on_stream_end(context, stream);
   moves_.on_stream_end(context, stream, how);
   push_pull_.on_stream_end(context, stream);

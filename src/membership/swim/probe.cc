@@ -69,12 +69,20 @@ MemberId Probe::pick_heard(const Context& context) {
 
 MemberId Probe::pick_target(const Context& context) {
   if (const MemberId urgent = std::exchange(urgent_, {}); context.members.contains(urgent)) return urgent;
+  if (sweep_.runs()) {
+    if (const MemberId next = pick_next(context, Verdict::alive); next.valid()) return next;
+    sweep_.stop();
+  }
   if (std::exchange(in_doubt_, false)) {
     if (const MemberId heard = pick_heard(context); heard.valid()) return heard;
   }
   const MemberId preferred = std::exchange(preferred_, {});
   if (context.members.contains(preferred) && context.members.row(preferred).verdict == Verdict::alive)
     return preferred;
+  return pick_next(context, Verdict::suspect);
+}
+
+MemberId Probe::pick_next(const Context& context, Verdict worst) {
   for (std::size_t tries = order_.size(); tries > 0; --tries) {
     if (next_ >= order_.size()) {
       rng_.shuffle(std::span<MemberId>(order_));
@@ -82,8 +90,7 @@ MemberId Probe::pick_target(const Context& context) {
     }
     const MemberId id = order_[next_++];
     if (next_ < order_.size()) context.members.expect(order_[next_]);
-    if (context.members.contains(id) && !context.members.is_far(id) &&
-        table::is_up(context.members.row(id).verdict))
+    if (context.members.contains(id) && !context.members.is_far(id) && context.members.row(id).verdict <= worst)
       return id;
   }
   return {};
@@ -129,7 +136,8 @@ void Probe::begin(Context& context, MemberId target) {
   round.address = peer.to;
   round.seq = seq_;
   round.began = context.now.steady;
-  round.indirect_at = context.after(context.config.swim.probe_timeout);
+  round.indirect_at =
+      context.after(sweep_.runs() ? Sweep::step(context.config.swim) : context.config.swim.probe_timeout);
   round.deadline = context.after(health_->scale(context.config.swim.probe_interval));
   round_ = std::move(round);
 
@@ -260,8 +268,12 @@ MemberId Probe::sender_of(const Origin& origin, const wire::Ack& ack) const {
   return its_own ? round_->target : MemberId{};
 }
 
-void Probe::on_stream_end(Context& /*context*/, StreamId stream) {
-  if (round_ && round_->stream == stream) round_->stream = {};
+void Probe::on_stream_end(Context& context, StreamId stream, component::StreamEnd how) {
+  if (!round_ || round_->stream != stream) return;
+  round_->stream = {};
+  round_->stream_rejected = how == component::StreamEnd::refused || how == component::StreamEnd::closed;
+  if (round_->stream_rejected && sweep_.runs())
+    round_->deadline = std::min(round_->deadline, context.after(Sweep::grace(context.config.swim)));
 }
 
 void Probe::on_pause(Context& context, Duration /*length*/) {
@@ -279,6 +291,16 @@ void Probe::succeed(Context& context, OwnProbe::Answer answer, MemberId through,
   give_up(context);
   health_->add(-1);
   answered_ = true;
+  pace(context, false);
+}
+
+void Probe::pace(const Context& context, bool was_rejected) {
+  if (was_rejected && context.members.near_up() >= Sweep::kMembersMin) {
+    sweep_.on_rejected();
+  } else {
+    sweep_.on_other_result();
+  }
+  if (sweep_.runs()) next_round_ = std::min(next_round_, context.after(Sweep::step(context.config.swim)));
 }
 
 void Probe::report(Context& context, const Round& round, OwnProbe::Answer answer, MemberId through,
@@ -292,6 +314,8 @@ void Probe::finish(Context& context) {
   round_.reset();
   if (round.stream.value != 0) context.out.close(round.stream);
   report(context, round, round.stream_answered ? OwnProbe::Answer::stream : OwnProbe::Answer::none);
+  const bool was_cut_short = round.stream_rejected && sweep_.runs();
+  pace(context, round.stream_rejected);
   if (round.stream_answered) {
     context.counters.add(Count::udp_blocked);
     health_->add(-1);
@@ -301,7 +325,9 @@ void Probe::finish(Context& context) {
   const std::uint8_t score = health_->score();
   in_doubt_ = context.members.contains(round.target) && context.members.row(round.target).last_contact == Time{};
   // If other members answer, the silence of a member that may not exist says nothing about our own health.
-  if (!in_doubt_ || !answered_) health_->add(health_penalty(round.nacks_expected, round.nacks()));
+  // Nor do nacks for which a sweep has not waited.
+  if (!was_cut_short && (!in_doubt_ || !answered_))
+    health_->add(health_penalty(round.nacks_expected, round.nacks()));
   if (!in_doubt_) answered_ = false;
   context.members.probe_failed(round.target);
   if (!context.members.contains(round.target)) return;

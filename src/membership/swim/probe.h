@@ -5,7 +5,8 @@
 // because our own link may be broken. We also ping it over TCP, because UDP may be blocked. If nothing of this
 // succeeds before the deadline, the member is suspected.
 //
-// The ping to a suspect carries the accusation, so that it can refute at once (Lifeguard's buddy system).
+// The ping to a suspect carries the accusation, so that it can refute at once (Lifeguard's buddy system). While
+// many members are gone for certain, the probes follow each other at once (sweep.h).
 #pragma once
 
 #include <optional>
@@ -13,7 +14,9 @@
 
 #include "base/rng.h"
 #include "membership/component/context.h"
+#include "membership/component/stream_end.h"
 #include "membership/swim/local_health.h"
+#include "membership/swim/sweep.h"
 
 namespace hearsay::swim {
 
@@ -40,7 +43,7 @@ class Probe {
   MemberId sender_of(const component::Origin& origin, const wire::Ack& ack) const;
   // Whether the member has shown that it reads short pings.
   void note_form(MemberId member, bool reads_short);
-  void on_stream_end(component::Context& context, StreamId stream);
+  void on_stream_end(component::Context& context, StreamId stream, component::StreamEnd how);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   // This process was paused for `length`. Drops the running probe: its target may have answered meanwhile.
   void on_pause(component::Context& context, Duration length);
@@ -51,6 +54,7 @@ class Probe {
   void fields(Archive& archive) {
     archive(rng_, next_round_, order_, next_, in_doubt_, answered_, next_heard_, preferred_, seq_, round_);
     if (urgent_.valid()) archive(urgent_);
+    archive(sweep_);
   }
 
  private:
@@ -77,6 +81,7 @@ class Probe {
     StreamId stream;
     bool stream_tried = false;
     bool stream_answered = false;
+    bool stream_rejected = false;  // refused, or closed without an answer
 
     std::uint8_t nacks() const;
     bool expects(const Address& from) const;
@@ -88,9 +93,13 @@ class Probe {
   };
 
   MemberId pick_target(const component::Context& context);
+  // The next one in the shuffled list whose verdict is at most this bad.
+  MemberId pick_next(const component::Context& context, table::Verdict worst);
   MemberId pick_heard(const component::Context& context);
   void begin(component::Context& context, MemberId target);
   void ask_helpers(component::Context& context);
+  // Counts the result of a round, and brings the next one forward during a sweep.
+  void pace(const component::Context& context, bool was_rejected);
   void give_up(component::Context& context);
   void succeed(component::Context& context, OwnProbe::Answer answer, MemberId through, ByteView payload);
   static void report(component::Context& context, const Round& round, OwnProbe::Answer answer,
@@ -111,6 +120,7 @@ class Probe {
   std::size_t next_heard_ = 0;
   MemberId preferred_;
   MemberId urgent_;
+  Sweep sweep_;
   SeqNo seq_;
   std::optional<Round> round_;
   std::vector<MemberId> picked_;  // scratch
