@@ -11,7 +11,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLA
     AND NOT HEARSAY_OPTIMIZE AND NOT HEARSAY_OPTIMISED_SWARM)
   set(hearsay_optimises OFF)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND hearsay_optimises)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (hearsay_optimises OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13))
   # When it optimises, g++ takes the unused alternatives of a moved std::variant or std::optional for uninitialised.
   target_compile_options(hearsay_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
