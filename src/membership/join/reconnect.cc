@@ -38,9 +38,14 @@ void Reconnect::start(Context& context) {
   plan_while_alone(context);
 }
 
+// Other new nodes may have joined this one before any of its seeds has answered.
+bool Reconnect::is_outside(const Context& context) const {
+  return join_->is_alone(context.members) || !join_->has_joined();
+}
+
 void Reconnect::plan_while_alone(Context& context) {
   alone_ = kNever;
-  if (context.config.contact.seeds.empty() || !join_->is_alone(context.members)) return;
+  if (context.config.contact.seeds.empty() || !is_outside(context)) return;
   if (alone_pause_ >= context.config.contact.reconnect_interval) return;
   alone_ = context.after(alone_pause_ + alone_rng_.within(alone_pause_));
   alone_pause_ *= 2;
@@ -50,7 +55,7 @@ void Reconnect::on_time(Context& context) {
   join_->on_time(context);
   const bool due = context.now.steady >= attempt_;
   if (context.now.steady >= alone_) {
-    const bool tries = !due && join_->is_alone(context.members) && table::is_up(context.members.self_row().verdict);
+    const bool tries = !due && is_outside(context) && table::is_up(context.members.self_row().verdict);
     if (tries) try_seed(context);
     plan_while_alone(context);
   }

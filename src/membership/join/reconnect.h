@@ -12,7 +12,7 @@
 //
 // So two clusters that were started apart become one, even if each has seeds that are up.
 //
-// A node that has just started and knows nobody does not wait for the interval. Its first join may have been
+// A node that has just started and has reached no seed does not wait for the interval. Its first join may have been
 // refused, because hundreds joined the same seed at once.
 #pragma once
 
@@ -52,6 +52,7 @@ class Reconnect {
   void try_failed(component::Context& context);
   void try_all(component::Context& context);
   void try_seed(component::Context& context);
+  bool is_outside(const component::Context& context) const;
   void plan_while_alone(component::Context& context);
 
   base::Rng rng_;

@@ -90,7 +90,7 @@ void Readiness::continue_copy(Context& context) {
   if (!peer_.valid()) {
     // Peers that went down before they sent anything have not made this node complete.
     const bool has_lost_peer = partial_.empty() && (has_failed_ || context.members.up() == 1);
-    if (!has_lost_peer && !has_only_ephemeral_sources(context)) return enter(context, Stage::ready);
+    if (!has_lost_peer && !has_only_ephemeral_sources(context)) return on_all_asked(context);
     return on_no_copy(context);
   }
   switch (component::speaks_hearsay(context, peer_) ? registry_->copy_from(context, peer_) : probe_peer(context)) {
@@ -115,6 +115,17 @@ void Readiness::continue_copy(Context& context) {
       due_ = context.after(kPauseAfterFailure);
       return on_no_copy(context);
   }
+}
+
+// New members that have only found each other look like a new cluster. But one of them may still be trying the
+// seed that leads to the old one.
+void Readiness::on_all_asked(Context& context) {
+  const bool has_run_before = context.config.first_incarnation > Config{}.first_incarnation;
+  if (partial_.empty() || has_run_before || stage_ == Stage::failing ||
+      context.now.steady - since_ >= kRetryCopyFor)
+    return enter(context, Stage::ready);
+  partial_.clear();
+  due_ = context.after(kPauseAfterFailure);
 }
 
 // Serf agents must not be asked for a copy, and only a probe shows what a member runs. Waiting for its turn would

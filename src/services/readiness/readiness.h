@@ -38,6 +38,8 @@ class Readiness final : public Service {
   void continue_copy(Context& context);
   // No transfer is possible now, or one has failed.
   void on_no_copy(Context& context);
+  // No member is left that could give a complete copy.
+  void on_all_asked(Context& context);
   // The peer is not known to run hearsay yet.
   Copy probe_peer(const Context& context);
   bool may_give(const Context& context, MemberId id) const;

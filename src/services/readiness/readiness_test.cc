@@ -87,6 +87,14 @@ TEST_P(FirstCopy, a_crowd_of_new_members_finds_the_one_that_has_everything) {
   EXPECT_TRUE(become_ready_with_all(1));
 }
 
+TEST_P(FirstCopy, new_members_wait_while_one_of_them_tries_its_seed_again) {
+  link.cut(0);
+  for (int i = 1; i <= 3; ++i) start("10.0.0." + std::to_string(i));
+  link.pass(std::chrono::milliseconds(900));
+  link.mend(0);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
 TEST_P(FirstCopy, a_member_whose_seed_is_down_stops_waiting_and_catches_up_when_it_is_back) {
   link.cut(0);
   start("10.0.0.1");
