@@ -86,7 +86,10 @@ class Judge {
     std::set<std::string> placed = skipped_;
     for (const std::string& name : facts_.plan->order) {
       const Participant& one = member(name);
-      const bool has_left = one.presence == Presence::left && phase_of(one) == Phase::waiting;
+      // If it had left before the version came, the plan's author may know that it is back. Two members would then
+      // take the same turn.
+      const bool may_be_back = one.down_for > facts_.version_age && facts_.version_age < kAbsentWait;
+      const bool has_left = one.presence == Presence::left && phase_of(one) == Phase::waiting && !may_be_back;
       if (placed.insert(name).second && !has_left) out_.members.push_back({name});
     }
     const auto ends = stage_ends(facts_.orders.is_at_once ? "100%" : facts_.plan->stages, out_.members.size());

@@ -57,6 +57,15 @@ TEST(RolloutStages, they_count_all_members_so_far) {
     EXPECT_FALSE(parse_stages(text)) << text;
 }
 
+TEST_F(RolloutJudge, nobody_takes_the_turn_of_a_member_that_may_have_returned_just_before_the_plan) {
+  facts.members.at("a").presence = Presence::left;
+  facts.members.at("a").down_for = 1min;
+  facts.version_age = 1s;
+  EXPECT_FALSE(judge(facts).may_apply("b"));
+  facts.version_age = kAbsentWait;
+  EXPECT_TRUE(judge(facts).may_apply("b"));
+}
+
 TEST_F(RolloutJudge, a_stage_waits_for_all_of_the_one_before) {
   EXPECT_EQ(allowed(), "a");
   set("ab", Phase::passed);

@@ -55,7 +55,8 @@ void Tracker::read_members(const Context& context) {
     const MemberId id = members.find(name);
     const Status status = table::status_of(members.row(id));
     one.report_age = context.now.steady - reported_at_[name];
-    one.down_for = status == Status::failed ? context.now.steady - members.row(id).status_since : Duration{};
+    const bool is_down = status == Status::failed || status == Status::left;
+    one.down_for = is_down ? context.now.steady - members.row(id).status_since : Duration{};
     if (one.report.is_stopped) one.down_for = std::max(one.down_for, one.report_age);
     if (members.is_unreachable(id))
       one.down_for =
