@@ -20,7 +20,7 @@ ALLOWED_WHEN_SOMEBODY_ENDED = [
     # The agent notices its own shutdown before it exits, if that takes long enough.
     r"\[WARN\] agent: Serf shutdown detected, quitting",
     # A process that is ending may still accept a connection after it has stopped answering datagrams.
-    r"\[WARN\] memberlist: Was able to .* but other probes failed",
+    r"\[WARN\] memberlist: Was able to .* but (other|UDP) probes failed",
 ]
 
 
