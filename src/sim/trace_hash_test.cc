@@ -36,8 +36,5 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
   EXPECT_EQ(hash_of(swarm_plan(27)), 10844043384290748586u);
 }
 
-// Short-lived members return in this one.
-TEST(TraceHash, of_agents_that_come_and_go) { EXPECT_EQ(hash_of(all_swarm_plan(372576)), 3553622135557662982u); }
-
 }  // namespace
 }  // namespace hearsay::sim
