@@ -107,11 +107,7 @@ void with_members(Cluster& cluster, const AnyReply& reply, std::function<void(Cl
       if (info.is_seeking) {
         const std::string why = "this agent has not reached any of its peers";
         reply->add_field(std::string(api::kIncompleteField), why);
-        reply->on_not_found([weak = std::weak_ptr(Reply(reply)), why] {  // the reply owns this function
-          AnyReply(weak.lock())
-              .try_again_later("it was not found here, but may exist: " + why,
-                               "ask another member, or start a peer");
-        });
+        reply.never_deny(why, "ask another member, or start a peer");
       }
       answer(members, now);
     });

@@ -38,6 +38,13 @@ class AnyReply : public Reply {
     response.fields.emplace_back("Retry-After", "1");
     get()->respond(std::move(response));
   }
+  // Answers "try again" in place of "not found". `why`: the reason why this agent may lack something.
+  void never_deny(std::string_view why, const char* cure) const {
+    // The reply owns this function, so the function must not own it.
+    get()->on_not_found([weak = std::weak_ptr<http::Exchange>(*this), why = std::string(why), cure] {
+      AnyReply(weak.lock()).try_again_later("it was not found here, but may exist: " + why, cure);
+    });
+  }
 };
 
 template <class Answer>

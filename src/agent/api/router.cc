@@ -101,22 +101,20 @@ bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Reque
   const auto [level, why] = completeness_(data_behind(route.permission.resource));
   if (level == Completeness::Level::whole) return true;
   const bool is_read = route.permission.mode == Mode::read;
-  // The reply owns these functions, so they must not own it.
   if (level != Completeness::Level::awaited) {
     if (is_read) reply->add_field(std::string(api::kIncompleteField), std::string(why));
-    const std::string cause = "it was not found here, but may exist: " + std::string(why);
     const char* fix = level == Completeness::Level::overflowing
                           ? "ask another member, or raise that limit and reload"
                           : "ask another member, or start a peer; the first member of a cluster needs no `join`";
-    reply->on_not_found(
-        [weak = std::weak_ptr(reply), cause, fix] { AnyReply(weak.lock()).try_again_later(cause, fix); });
+    AnyReply(reply).never_deny(why, fix);
     return true;
   }
   if (is_read) {
     handle_later(request, reply);
     return false;
   }
-  // A write that has not found its subject has changed nothing, so it can be tried again.
+  // A write that has not found its subject has changed nothing, so it can be tried again. The reply owns this
+  // function, so the function must not own it.
   reply->on_not_found([this, request, weak = std::weak_ptr(reply)] { handle_later(request, weak.lock()); });
   return true;
 }
