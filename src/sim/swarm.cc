@@ -386,7 +386,8 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
       add_fault(rng, plan, {.what = one.what, .at = moments.pick()}, longest);
   }
   base::Rng age = base::Rng(seed).fork("churn");
-  add_churn(age.fork("plan"), plan, any_of(age, Duration{}, longest));
+  const base::Rng visits = age.fork("plan");
+  add_churn(visits, plan, any_of(age, Duration{}, longest));
   // Clocks, slow processors and flapping links meet the features, too.
   if (base::Rng rare = base::Rng(seed).fork("rare"); rare.chance(0.2)) {
     Fault fault = any_rare_fault(rare, plan.nodes, longest);

@@ -77,6 +77,19 @@ def test_an_order_that_comes_from_a_hash_table_is_found(tree):
     assert not tree(lint.check_draws, "src/membership/swim/x.h", table % "sorted_")
 
 
+@pytest.mark.parametrize("code, is_unordered", [
+    ("add(rng.next(), 1 + rng.bounded(3));", True),
+    ('base::Rng age(1);\nadd(age.fork("plan"),\n    any_of(age, 1, 2));', True),
+    ("plan_at(rng.within(time), [how = rng.next()] { end(how); });", True),
+    ("plan_at(rng.within(time), [this] { end(rng.next()); });", False),
+    ('add(rng.fork("one"), rng.fork("two"));', False),
+    ("add(Pair{rng.next(), rng.next()}, 1);", False),
+    ("add(rng.chance(0.5) ? rng.next() : 0, 1);", False),
+])
+def test_draws_whose_order_the_compiler_chooses_are_found(tree, code, is_unordered):
+    assert bool(tree(lint.check_draws, "src/sim/x.cc", code)) == is_unordered
+
+
 def test_a_random_stream_of_two_components_is_found(tree):
     tree(lint.check_draws, "src/membership/engine/router.cc", 'states_(base::Rng(seed).fork("state"))\n')
     assert tree(lint.check_draws, "src/membership/engine/swim_protocol.cc", 'probe_(base::Rng(seed).fork("state"))\n')

@@ -37,8 +37,10 @@ TEST_F(RingTest, whom_i_watch_knows_that_i_do) {
   for (std::uint64_t members = 1; members <= 30; ++members) {
     for (const std::uint64_t machines : {std::uint64_t{1}, std::uint64_t{2}, members}) {
       rebuild();
-      for (std::uint64_t i = 1; i < members; ++i)
-        add_on(static_cast<std::uint8_t>(1 + rng.bounded(machines)), "m" + std::to_string(rng.bounded(1u << 30)));
+      for (std::uint64_t i = 1; i < members; ++i) {
+        const auto machine = static_cast<std::uint8_t>(1 + rng.bounded(machines));
+        add_on(machine, "m" + std::to_string(rng.bounded(1u << 30)));
+      }
       for (const MemberId one : table->order()) {
         const Names watched = named(around(one).watched());
         EXPECT_EQ(around(one).watchers().size(), std::min<std::size_t>(members - 1, kWatchers));

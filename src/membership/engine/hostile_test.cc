@@ -36,9 +36,11 @@ class Mutator {
                      other.end());
         break;
       }
-      case 3:
-        bytes.resize(bytes.size() + rng.bounded(50), static_cast<std::uint8_t>(rng.next()));
+      case 3: {
+        const std::size_t more = rng.bounded(50);
+        bytes.resize(bytes.size() + more, static_cast<std::uint8_t>(rng.next()));
         break;
+      }
       default:
         for (std::uint64_t changes = 1 + rng.bounded(6); changes > 0 && !bytes.empty(); --changes) {
           const std::size_t at = rng.bounded(bytes.size());
@@ -153,7 +155,8 @@ TEST_F(HostileTest, no_sealed_datagram_stops_a_node) {
     const Bytes plain = inner.next(rng);
     const ByteView parts[] = {plain};
     Bytes sealed;
-    ASSERT_TRUE(wire::seal_datagram(envelope, parts, rng.bounded(2) == 0, rng.bounded(2) == 0, scratch, sealed));
+    const bool compresses = rng.bounded(2) == 0;
+    ASSERT_TRUE(wire::seal_datagram(envelope, parts, compresses, rng.bounded(2) == 0, scratch, sealed));
     if (rng.bounded(4) == 0) sealed[rng.bounded(sealed.size())] ^= 1;
     node->on_datagram(now(), *parse_address("127.0.0.2", 7946), sealed);
     ASSERT_NO_FATAL_FAILURE(check()) << tests::to_hex(plain);

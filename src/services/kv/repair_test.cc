@@ -181,7 +181,9 @@ TEST_F(Histories, two_members_are_equal_when_each_has_asked_the_other_once) {
     begin(2, seed);
     const double heard = rng_.unit();
     for (int i = 0; i < 300; ++i) {
-      write(rng_.bounded(2), {"k" + std::to_string(rng_.bounded(200))}, rng_.chance(0.3), heard);
+      const auto side = rng_.bounded(2);
+      const std::string key = "k" + std::to_string(rng_.bounded(200));
+      write(side, {key}, rng_.chance(0.3), heard);
       steady += seconds(rng_.bounded(3));
       expire();
     }
