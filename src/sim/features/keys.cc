@@ -70,6 +70,14 @@ class KeyChanges final : public Feature {
         named_.insert(one.name);
       }
     }
+    const auto* member = std::get_if<MemberChange>(&notice.body);
+    if (member != nullptr && member->member.is_self) {
+      if (member->member.status == Status::left && agents_.config(place).ephemeral) {
+        gone_for_good_.insert(place);
+      } else {
+        gone_for_good_.erase(place);
+      }
+    }
     const auto* changed = notice.as<KeysChanged>();
     if (changed != nullptr && changed->action != KeyAction::install && !given_.contains(place))
       on_change(place, in_memory(place));
@@ -183,7 +191,7 @@ class KeyChanges final : public Feature {
     protect_only(known);
     for (Place place = 0; place < nodes_in_all(agents_.plan()); ++place) {
       if (place == changed || can_talk(keys, keys_of(place))) continue;
-      if (protected_.contains(name_of(place))) {
+      if (protected_.contains(name_of(place)) && !gone_for_good_.contains(place)) {
         agents_.found(place, "no member is locked out without being named",
                       "it cannot talk to " + name_of(changed) + " any more");
         continue;
@@ -222,6 +230,7 @@ class KeyChanges final : public Feature {
   Place commander_ = 0;             // where it was given
   Names named_;                     // by these commands
   Names protected_;                 // known since these commands began, and not named by them
+  std::set<Place> gone_for_good_;   // ephemeral agents that have left, and so have said that they need no key
 };
 
 }  // namespace
