@@ -206,26 +206,32 @@ void Detector::excuse(Context& context, MemberId subject, Evidence::Source why) 
   const Outcome outcome = context.submit(std::move(claim));
   if (!outcome.accepted()) return;
   context.counters.add(Count::excuses);
-  if (why != Evidence::Source::stands_still || context.config.family != Family::swim) return;
-  paused_.push_back({subject, outcome.held, context.after(context.config.crash.pause_max)});
+  const bool restarts = why == Evidence::Source::restarts;
+  // A member that restarts is told as well, because the farewell may have been the late one of its previous run.
+  // With heartbeats, a pause needs no refutation: the member's rising counter ends it.
+  if (!restarts && context.config.family == Family::heartbeat) return;
+  excused_.push_back({subject, outcome.held, context.now.steady, restarts});
   remind_ = std::min(remind_, context.after(context.config.swim.probe_interval));
 }
 
-void Detector::remind_paused(Context& context) {
+void Detector::remind_excused(Context& context) {
   const auto& members = context.members;
-  std::erase_if(paused_, [&](const Paused& one) {
-    return context.now.steady >= one.until || !members.contains(one.member) ||
-           members.row(one.member).incarnation != one.incarnation.value ||
-           !table::is_up(members.row(one.member).verdict);
+  std::erase_if(excused_, [&](const Excused& excused) {
+    return context.now.steady - excused.since >= context.config.crash.pause_max ||
+           !members.contains(excused.member) ||
+           members.row(excused.member).incarnation != excused.incarnation.value ||
+           !table::is_up(members.row(excused.member).verdict);
   });
-  for (const Paused& one : paused_) {
+  for (const Excused& excused : excused_) {
     // A suspect is told of its suspicion anyway.
-    if (members.row(one.member).verdict != table::Verdict::alive || !component::speaks_hearsay(context, one.member))
+    if (members.row(excused.member).verdict != table::Verdict::alive ||
+        !component::speaks_hearsay(context, excused.member))
       continue;
-    context.out.send_bare(component::direct_peer(members, one.member),
-                          wire::Excuse{context.config.name, members.name(one.member), one.incarnation, false});
+    context.out.send_bare(
+        component::direct_peer(members, excused.member),
+        wire::Excuse{context.config.name, members.name(excused.member), excused.incarnation, excused.restarts});
   }
-  remind_ = paused_.empty() ? kNever : context.after(context.config.swim.probe_interval);
+  remind_ = excused_.empty() ? kNever : context.after(context.config.swim.probe_interval);
 }
 
 void Detector::on_message(Context& context, const Origin& origin, const wire::Excuse& excuse) {
@@ -334,6 +340,7 @@ void Detector::tell_on(Context& context, const Outcome& outcome) {
     return tell_at_once(context);
   }
   if (const auto* doubt = std::get_if<table::DoubtClaim>(&claim.body)) {
+    if (claim.evidence.source == Evidence::Source::silence) return;  // only this node's opinion
     wire::encode(writer, wire::Doubt{claim.evidence.accuser, doubt->name, doubt->incarnation, restarts});
     context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay,
                         "doubt " + std::string(doubt->name), encoded_);
@@ -391,7 +398,7 @@ void Detector::tell_at_once(Context& context) {
 void Detector::on_time(Context& context) {
   if (context.now.steady >= review_) review(context);
   if (context.now.steady >= tell_) tell_at_once(context);
-  if (context.now.steady >= remind_) remind_paused(context);
+  if (context.now.steady >= remind_) remind_excused(context);
   if (context.now.steady >= lifelines_.next_deadline()) lifelines_.on_time(context);
   if (context.now.steady >= tcp_probes_.next_deadline()) {
     while (const auto* tcp_probe = tcp_probes_.on_time(context)) end_tcp_probe(context, tcp_probe);

@@ -79,7 +79,7 @@ class Detector {
   template <class Archive>
   void fields(Archive& archive) {
     archive(rng_, lifelines_, tcp_probes_, confirmations_, restarts_, isolation_, returns_, review_, tell_, told_,
-            untold_, ends_until_, unknown_);
+            untold_, ends_until_, unknown_, excused_, remind_);
   }
 
  private:
@@ -92,8 +92,9 @@ class Detector {
   // Applies what this node has found at the address of a silent member.
   void take_own_finding(component::Context& context, MemberId subject, wire::Finding finding);
   void excuse(component::Context& context, MemberId subject, Evidence::Source why);
-  // Tells the members that we found paused. One that runs refutes, which ends its excuse on all nodes.
-  void remind_paused(component::Context& context);
+  // Tells the members that this node has excused, because gossip may miss them. One that runs refutes, which ends
+  // its excuse on all nodes.
+  void remind_excused(component::Context& context);
   // The first refusal does not prove a crash, but clients of the member's services should try others.
   static void doubt_services(component::Context& context, MemberId subject);
   void on_refused_line(component::Context& context, const Lifelines::Refused& refused);
@@ -122,12 +123,17 @@ class Detector {
     }
   };
   std::vector<Return> returns_;  // heartbeat protocol: members that failed and returned in one generation
-  struct Paused {
+  struct Excused {
     MemberId member;
     Incarnation incarnation;
-    Time until{};
+    Time since{};
+    bool restarts = false;  // otherwise it was found paused
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(member, incarnation, since, restarts);
+    }
   };
-  std::vector<Paused> paused_;  // swim protocol: members that this node has excused
+  std::vector<Excused> excused_;  // by this node
   Time remind_ = kNever;
   Time review_ = kNever;
   Time tell_ = kNever;

@@ -163,6 +163,24 @@ TEST_F(DetectorTest, a_member_that_is_back_is_excused_no_more) {
   EXPECT_FALSE(table->is_excused(steady, id("n2"))) << "it would hide how its next life ends";
 }
 
+TEST_F(DetectorTest, a_member_is_told_of_its_excuse_because_the_farewell_may_be_that_of_an_earlier_run) {
+  ASSERT_TRUE(answer(2));
+  const auto excuses_in_next_interval = [&] {
+    steady += config.swim.probe_interval;
+    auto now_context = context();
+    tested.on_time(now_context);
+    return std::ranges::count_if(sent(),
+                                 [](const std::string& line) { return line.starts_with("10.0.0.2:7946 excuse"); });
+  };
+  auto now_context = context();
+  tested.on_message(now_context, on_stream(tests::ip(2), dialled.at(tests::ip(2)).value), wire::Farewell{true});
+  EXPECT_EQ(excuses_in_next_interval(), 1);
+  EXPECT_EQ(excuses_in_next_interval(), 1) << "the first may be lost";
+  auto later_context = context();
+  later_context.submit({alive("n2", table->row(id("n2")).incarnation + 1, 2), {}});
+  EXPECT_EQ(excuses_in_next_interval(), 0) << "it has refuted";
+}
+
 // Real nodes, with both protocols.
 class CrashTest : public testing::TestWithParam<Family> {
  protected:
