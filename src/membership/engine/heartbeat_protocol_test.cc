@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "base/rng.h"
+#include "hearsay/catalogue.h"
 #include "hearsay/state.h"
 #include "membership/heartbeat/heartbeat_table.h"
 #include "support/link.h"
@@ -326,6 +327,26 @@ TEST_P(HeartbeatProtocolTest, with_majority_a_member_fails_when_more_than_half_s
   link.cut(3);
   link.pass(seconds(60));
   for (const char* name : {"n1", "n2", "n3"}) EXPECT_EQ(link.status(3, name), "suspect");
+}
+
+TEST_P(HeartbeatProtocolTest, without_a_majority_the_instances_of_a_silent_member_are_out_until_it_is_heard) {
+  Config voting = config();
+  voting.heartbeat.verdict = VerdictRule::majority;
+  start(3, voting);
+  ServiceInstance web;
+  web.service = "web";
+  web.port = 80;
+  link.command(1, Ask(CommandId{2}, RegisterService{web}));
+  link.pass(seconds(15));
+  const auto instances = [&](std::size_t node) { return link.node(node).read(FindInstances{"web"}).size(); };
+  ASSERT_EQ(instances(0), 1u);
+  link.silence(0);
+  link.pass(seconds(60));
+  EXPECT_EQ(link.status(0, "n2"), "suspect");
+  EXPECT_EQ(instances(0), 0u);
+  link.mend(0);
+  link.pass(seconds(60));
+  EXPECT_EQ(instances(0), 1u);
 }
 
 TEST_P(HeartbeatProtocolTest, the_last_node_to_suspect_still_finds_a_majority) {

@@ -72,7 +72,13 @@ void Verdicts::judge_one(Context& context, MemberId id, Duration silent, Level l
     auto agree = opinions_->suspecting(context, *heartbeats_, id);
     // After a scale-in there may never be a majority again, and suspects must not pile up.
     const bool is_long_gone = silent >= context.config.serf.forget_after;
-    if (!is_long_gone && !is_majority(agree.size(), context.members.up() - 1)) return;
+    if (!is_long_gone && !is_majority(agree.size(), context.members.up() - 1)) {
+      // The verdict needs a majority, but this node's own clients need not wait for it.
+      if (level != Level::failed || !context.members.is_serving(id)) return;
+      claim.body = table::DoubtClaim{context.members.name(id), generation};
+      context.submit(std::move(claim));
+      return;
+    }
     std::erase(agree, context.config.name);
     claim.evidence.confirmers = std::move(agree);
   } else if (level != Level::failed) {

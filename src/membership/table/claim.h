@@ -46,7 +46,7 @@ struct ExcuseClaim {  // there is a reason for its silence, which the evidence n
   std::string_view name;
   Incarnation incarnation;
 };
-struct DoubtClaim {  // its machine refused a connection; it may have crashed, or restarts
+struct DoubtClaim {  // it may have crashed, or restarts, so clients should use other members
   std::string_view name;
   Incarnation incarnation;
 };
