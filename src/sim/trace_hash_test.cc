@@ -31,9 +31,15 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 12501079460763969172u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 6562191024686597923u);
-  EXPECT_EQ(hash_of(swarm_plan(27)), 10844043384290748586u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 7405898892372112835u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 13899829816567527258u);
+  EXPECT_EQ(hash_of(swarm_plan(27)), 13697546291578388773u);
+}
+
+// These run every feature, and members come and go in the first.
+TEST(TraceHash, of_agents_with_all_features) {
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 2125190095636589888u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 15396261809650434829u);
 }
 
 }  // namespace

@@ -261,7 +261,8 @@ void PushPull::on_message(Context& context, const Origin& origin, const wire::Pu
   bool news = false;
   for (const auto& node : table.nodes) {
     const bool known = is_old && (is_alone || !context.members.find(node.name).valid());
-    news = merge(context, origin, node, known) || news;
+    const bool is_inherited = is_alone && role == Role::join_answer && node.state == wire::NodeState::suspect;
+    news = (is_inherited ? inherit_suspect(context, origin, node) : merge(context, origin, node, known)) || news;
   }
   if (!table.user_state.empty())
     user_state_->merge(context, origin, table.user_state, role == Role::join_answer,
@@ -315,6 +316,15 @@ void PushPull::on_stream_end(Context& context, StreamId stream) {
     context.counters.add(Count::push_pull_failures);
 }
 
+// memberlist drops a suspect that it does not know. But a suspect is a member, and its services are in use.
+bool PushPull::inherit_suspect(Context& context, const Origin& origin, const wire::PushNode& node) {
+  wire::PushNode alive = node;
+  alive.state = wire::NodeState::alive;
+  const bool is_new = node.name != context.config.name && merge(context, origin, alive, true);
+  // This node has not probed it, so it must not spread the suspicion as a further accuser.
+  return merge(context, origin, node, is_new) || is_new;
+}
+
 bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNode& node, bool known) {
   // A bad entry is skipped. memberlist rejects the whole exchange, so that one node could block all joins.
   if (!table::versions_fit(node.vsn, context.members.our_versions())) {
@@ -363,6 +373,7 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
       break;
     case wire::NodeState::suspect:
     case wire::NodeState::dead:
+      if (known) claim.kind = table::Claim::Kind::known;
       claim.evidence.accuser = self;
       claim.body = table::SuspectClaim{node.name, node.incarnation, self};
       break;

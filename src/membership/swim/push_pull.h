@@ -86,6 +86,8 @@ class PushPull final : public component::Introduction, public component::Recepti
                                 const wire::PushPull& table);
   // Returns true if the entry was news.
   bool merge(component::Context& context, const component::Origin& origin, const wire::PushNode& node, bool known);
+  // For a suspect in the first table of a new member.
+  bool inherit_suspect(component::Context& context, const component::Origin& origin, const wire::PushNode& node);
   // A random member that is alive; invalid if there is none.
   MemberId anyone(const component::Context& context);
   wire::PushPull own_table(const component::Context& context, bool join, ByteView user_state) const;

@@ -48,7 +48,12 @@ void Suspicion::on_outcome(component::Context& context, const Outcome& outcome) 
   if (!outcome.accepted()) return;
   if (outcome.verdict == Verdict::suspect && !started_.contains(outcome.member)) {
     context.counters.add(Count::suspicions);
-    const auto bounds = suspicion_bounds(context.config.swim, context.members.near_up());
+    auto bounds = suspicion_bounds(context.config.swim, context.members.near_up());
+    // A new member has missed any excuse of the suspects that it finds, so it waits as if they had one.
+    if (outcome.claim->kind == table::Claim::Kind::known) {
+      bounds.least = std::max(bounds.least, context.config.crash.pause_max);
+      bounds.most = std::max(bounds.most, bounds.least);
+    }
     started_.emplace(outcome.member, Started{context.now.steady, bounds});
     expiry_.set(outcome.member, context.after(suspicion_timeout(bounds, 0)));
   } else if (outcome.verdict != Verdict::suspect) {

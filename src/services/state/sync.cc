@@ -28,6 +28,15 @@ state::Limits limits_of(const Config& config) {
 
 std::string_view self_name(const Context& context) { return context.members.name(context.members.self()); }
 
+// The instances of a suspect that is paused, restarts or has crashed are out. A new member has not heard why, and
+// would hand them out. So it gets the values of such a member when that runs again.
+bool is_withheld(const Context& context, std::string_view owner, const wire::StateDigest& theirs) {
+  const table::MemberTable& members = context.members;
+  const MemberId id = theirs.version == 0 ? members.find(owner) : MemberId{};
+  return id.valid() && members.row(id).verdict == table::Verdict::suspect &&
+         (members.is_excused(context.now.steady, id) || members.row(id).refuses);
+}
+
 }  // namespace
 
 StateSync::StateSync(base::Rng rng, const Config& config)
@@ -305,6 +314,7 @@ void StateSync::tell(Context& context, MemberId peer, const std::vector<wire::St
   };
   for (const auto& known : theirs) {
     const auto* owner = store_.find(known.owner);
+    if (is_withheld(context, owner->name, known)) continue;
     const auto fits = [&](wire::StateDelta& delta) {
       return owner->state.make_delta(owner->name, known, context.now.steady, room - used, delta);
     };
@@ -445,9 +455,7 @@ bool StateSync::on_request(Context& context, const Origin& origin, const wire::S
   each_pair(theirs, [&](const state::Store::Owner* owner, const wire::StateDigest& mine,
                         const wire::StateDigest& known) {
     if (owner == nullptr || !owner->counted || owner->state.empty() || !is_newer(mine, known)) return;
-    // A new member does not learn of suspects, so it would refuse their values, and ask again.
-    const MemberId id = context.members.find(owner->name);
-    if (known.version == 0 && id.valid() && context.members.row(id).verdict == table::Verdict::suspect) return;
+    if (is_withheld(context, owner->name, known)) return;
     wire::StateDelta delta;
     const bool fit = used < kPieceBytesAim && answer.deltas.size() < owners_max &&
                      owner->state.make_delta(owner->name, known, context.now.steady, bytes_max - used, delta);
@@ -490,7 +498,8 @@ void StateSync::on_outcome(Context& context, const component::Outcome& outcome) 
     store_.forget(forget->name);
     changed_.erase(forget->name);
   }
-  if (store_.hash() == before && !may_know_nothing) return;
+  const bool may_have_been_withheld = outcome.what == MemberChange::What::refuted;
+  if (store_.hash() == before && !may_know_nothing && !may_have_been_withheld) return;
   pauses_.start_again();
   wake(context);
 }

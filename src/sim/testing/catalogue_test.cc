@@ -7,6 +7,7 @@
 #include <set>
 
 #include "hearsay/catalogue.h"
+#include "hearsay/readiness.h"
 #include "hearsay/testing.h"
 #include "sim/simulated_cluster.h"
 
@@ -175,6 +176,23 @@ TEST_F(ServicesInACluster, a_published_health_does_not_end_a_maintenance) {
   cluster["n102"].ask(WriteState{{"health", "passing"}});
   cluster.run_for(5s);
   EXPECT_EQ(still_there(), 0u);
+}
+
+TEST(ServicesOfASuspect, are_in_the_first_copy_of_a_new_member) {
+  Config config;
+  config.crash.watch = false;  // so that the suspicion lasts
+  VirtualCluster cluster({"seed", "other", "owner"}, config);
+  cluster.run_for(10s);
+  cluster["owner"].ask(web());
+  cluster.run_for(5s);
+  cluster.cut({"owner"});
+  while (cluster["seed"].member("owner")->status == Status::alive) cluster.run_for(100ms);
+  cluster.start("new");
+  cluster.cut({"owner"});
+  cluster.run_for(1s);
+  ASSERT_EQ(cluster["seed"].member("owner")->status, Status::suspect);
+  EXPECT_EQ(cluster["new"].read(ReadCopyState{}), CopyState::complete);
+  EXPECT_THAT(members_of(cluster["new"].read(FindInstances{"web"})), ElementsAre("owner"));
 }
 
 TEST(ServicesOfAFullMember, bad_health_is_published_and_new_instances_are_refused) {
@@ -357,6 +375,19 @@ TEST_P(ServicesOfARestartingMember, are_out_for_a_member_that_joins_while_it_is_
   cluster.resume(kOwner);
   cluster.run_for(5s);
   EXPECT_TRUE(stays("batch db web", 10s));
+}
+
+TEST_P(ServicesOfARestartingMember, belong_to_a_member_that_a_newcomer_lists_and_waits_for) {
+  cluster.pause(kOwner);
+  cluster.run_for(10s);
+  add();
+  for (int second = 0; second < 15; ++second) {
+    cluster.run_for(1s);
+    const auto owner = cluster.node(cluster.size() - 1).member(sim::name_of(kOwner));
+    ASSERT_TRUE(owner) << second;
+    // With heartbeats, a verdict from silence is only the newcomer's own, and spreads to nobody.
+    EXPECT_TRUE(owner->status != Status::failed || GetParam().family == Family::heartbeat) << second;
+  }
 }
 
 TEST_P(ServicesOfARestartingMember, do_not_return_before_a_pause_is_over) {
