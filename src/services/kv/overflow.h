@@ -15,6 +15,8 @@ namespace hearsay::services::kv {
 class Overflow {
  public:
   bool lasts() const { return lacks_unknown_ || !refused_.empty(); }
+  // Otherwise only an earlier run had no room, or the member that was copied.
+  bool has_refused() const { return !refused_.empty(); }
 
   void on_refused(KvVersion write, std::uint64_t now_ms) {
     noticed_ms_ = now_ms;

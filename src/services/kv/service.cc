@@ -143,7 +143,12 @@ std::optional<KvEntry> Kv::read(const ReadKv& question, Time /*now*/) const {
 // ---- messages of other nodes ----
 
 bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, ByteView body) {
+  const bool has_refused = replica_.store.overflow.has_refused();
   const bool takes_on = hear(context, origin, type, body);
+  if (!has_refused && replica_.store.overflow.has_refused()) {
+    context.out.notify({context.now, Warning{"this member has no room for a write of another, so its keys are "
+                                             "incomplete: raise kv.bytes_max and reload, or delete keys"}});
+  }
   save(context);  // also invisible changes, such as the deletion of an entry that was not here
   // A write can become known although no entry changes: a comparison may have brought it before its rumor.
   holders_.answer(context);
@@ -241,7 +246,13 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
   const Repair& repair = spreading_.repair();
   last_copy_.set(repair.address(), repair.copy());
   Overflow& overflow = replica_.store.overflow;
-  if (answer.overflows && !has_first_copy(context)) overflow.begin(replica_.now_ms(context));
+  if (answer.overflows && !has_first_copy(context)) {
+    if (!overflow.lasts()) {
+      context.out.notify({context.now, Warning{"this member has copied its keys from " + repair.peer() +
+                                               ", which has no room for all of them (kv.bytes_max)"}});
+    }
+    overflow.begin(replica_.now_ms(context));
+  }
   const bool lacks_nothing_of_peer = repair.took_all() || !repair.found().differs;
   if (lacks_nothing_of_peer && repair.copy() == Copy::complete) overflow.end();
   end_repair(context, std::nullopt);

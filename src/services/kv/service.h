@@ -96,6 +96,7 @@ class Kv final : public Service {
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void on_reconfigured(const Config& config) override {
+    if (replica_.store.overflow.lasts()) spreading_.compare_at_once();  // there may be room now
     replica_.store.configure(config.kv);
     replica_.shared_settings.configure(config.kv);
   }

@@ -110,6 +110,11 @@ void Spreading::hurry(const Context& context) {
   tick_ = context.now.steady;
 }
 
+void Spreading::compare_at_once() {
+  hurries_ = kHurries;
+  tick_ = Time{};
+}
+
 void Spreading::wait_for_rumors(const Context& context) {
   wake(context);
   tick_ = first_of(tick_, context.after(kRumorIntervals * context.config.swim.gossip_interval));

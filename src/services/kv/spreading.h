@@ -42,6 +42,7 @@ class Spreading {
   // There may be something to compare: wake() within an interval, hurry() at once and with several members.
   void wake(const component::Context& context);
   void hurry(const component::Context& context);
+  void compare_at_once();
   // Somebody waits for a write that is on its way, or that this node has missed.
   void wait_for_rumors(const component::Context& context);
   void on_changed(const component::Context& context);
