@@ -27,7 +27,6 @@ constexpr std::chrono::seconds kStopLimit{6};
 // Free memory is returned to the system after the start and the join, after a burst of work, and at long intervals.
 constexpr std::chrono::seconds kTrimCheck{5};
 constexpr std::chrono::seconds kTrimInterval{300};
-constexpr std::int64_t kTrimBytes = 8 << 20;
 // For 10,000 waiting reads on one listener, and what the HTTP server leaves to others.
 constexpr rlim_t kDescriptorsWanted = 13'000;
 
@@ -39,6 +38,13 @@ std::int64_t unused_memory() {
   std::ifstream("/proc/self/statm") >> size >> resident;
   const auto heap = ::mallinfo2();
   return resident * ::sysconf(_SC_PAGESIZE) - static_cast<std::int64_t>(heap.uordblks + heap.hblkhd);
+}
+
+// Returning memory takes time in proportion to the heap, so a small agent does it for less.
+std::int64_t bytes_worth_returning() {
+  constexpr std::int64_t kLeast = 256 << 10;
+  constexpr std::int64_t kMost = 8 << 20;
+  return std::clamp(static_cast<std::int64_t>(::mallinfo2().uordblks / 8), kLeast, kMost);
 }
 #endif
 
@@ -126,7 +132,7 @@ class Process {
       if (cancelled) return;
       const std::int64_t unused = unused_memory();
       least_unused_ = std::min(least_unused_, unused);
-      if (unused - least_unused_ > kTrimBytes || trim_.expiry() >= next_trim_) {
+      if (unused - least_unused_ > bytes_worth_returning() || trim_.expiry() >= next_trim_) {
         ::malloc_trim(0);
         least_unused_ = unused_memory();
         next_trim_ = trim_.expiry() + kTrimInterval;
