@@ -20,6 +20,9 @@ struct StreamEvent {
   const Shape* data;
 };
 
+// What the answer of a route depends on that does not wait for the cluster's data.
+enum class Shows : std::uint8_t { this_agent, members, keys, all_data };
+
 struct RouteOptions {
   const char* summary;
   // It skips unknown parameters, as released versions did. New routes refuse them.
@@ -27,6 +30,8 @@ struct RouteOptions {
   // After a start, a read waits until the agent has fetched the cluster's data (hearsay/readiness.h). A write
   // waits only if it does not find its subject.
   bool needs_copy = false;
+  // Otherwise it answers at once. While the agent lacks what it shows, the answer says so, and denies nothing.
+  Shows shows = Shows::this_agent;
   // For callers with write permission; others may send 64 KiB. The default fits the largest value of the
   // key-value store in base64, with the JSON around it.
   std::size_t body_bytes_max = std::size_t{1536} << 10;

@@ -8,21 +8,21 @@
 
 // ---- Members ----
 ROUTE(ListMembers, "GET", "/v1/members", read, members, MemberFilter, MemberList,
-      "List the members that this agent knows.")
+      "List the members that this agent knows.", .shows = Shows::members)
 ROUTE(GetMember, "GET", "/v1/members/{name}", read, members, MemberName, Member,
-      "Show one member.", .lenient = true)
+      "Show one member.", .lenient = true, .shows = Shows::members)
 ROUTE(ListZones, "GET", "/v1/zones", read, members, Nothing, ZoneList,
-      "List the zones, and how each is reached.")
+      "List the zones, and how each is reached.", .shows = Shows::members)
 ROUTE(ExplainMember, "GET", "/v1/why/{name}", read, members, MemberName, Why,
-      "Explain the status of a member.", .lenient = true)
+      "Explain the status of a member.", .lenient = true, .shows = Shows::members)
 ROUTE(GetHistory, "GET", "/v1/history", read, members, HistoryQuery, History,
-      "List the recent changes of members.")
+      "List the recent changes of members.", .shows = Shows::members)
 ROUTE(Join, "POST", "/v1/join", write, agent, JoinRequest, Joined,
       "Join a cluster.", .lenient = true)
 ROUTE(Leave, "POST", "/v1/leave", write, agent, Nothing, Left,
       "Leave the cluster, and stop the agent.", .lenient = true)
 ROUTE(ForceLeave, "POST", "/v1/force-leave", write, agent, ForceLeaveRequest, Left,
-      "Mark a failed member as left.", .lenient = true)
+      "Mark a failed member as left.", .lenient = true, .shows = Shows::members)
 
 // ---- The agent ----
 ROUTE(GetHealth, "GET", "/v1/health", read, anything, Nothing, AgentHealth,
@@ -68,7 +68,7 @@ ROUTE(RevokeToken, "DELETE", "/v1/tokens/{id}", write, everything, TokenId, Dele
 // ---- Identities ----
 
 ROUTE(ListIdentities, "GET", "/v1/identity", read, members, Nothing, IdentityList,
-      "List the identities of all members, and this agent's invitations.")
+      "List the identities of all members, and this agent's invitations.", .shows = Shows::members)
 ROUTE(InitIdentities, "POST", "/v1/identity/init", write, everything, IdentityInit, IdentityChange,
       "Name the owners, and make this agent the first admitter.")
 ROUTE(AdoptMembers, "POST", "/v1/identity/adopt", write, everything, Nothing, Adopted,
@@ -88,15 +88,15 @@ ROUTE(CancelInvitation, "DELETE", "/v1/invitations/{id}", write, everything, Inv
 
 // ---- Overview ----
 ROUTE(GetSummary, "GET", "/v1/summary", read, members, SummaryQuery, Summary,
-      "Summarize the cluster in one sentence.")
+      "Summarize the cluster in one sentence.", .shows = Shows::all_data)
 ROUTE(GetTimeline, "GET", "/v1/timeline", read, everything, TimelineQuery, Timeline,
-      "Show what happened in the last hour.", .events = kTimelineEvents)
+      "Show what happened in the last hour.", .shows = Shows::members, .events = kTimelineEvents)
 ROUTE(GetView, "GET", "/v1/views/{name}", read, members, MemberName, View,
-      "List the members as another member sees them.")
+      "List the members as another member sees them.", .shows = Shows::members)
 ROUTE(GetReach, "GET", "/v1/reach", read, members, Nothing, Reach,
-      "Ask all members whom they reach.")
+      "Ask all members whom they reach.", .shows = Shows::members)
 ROUTE(GetSpread, "GET", "/v1/spread", read, everything, SpreadQuery, Spread,
-      "Show who has an event, a key or a member's state.")
+      "Show who has an event, a key or a member's state.", .shows = Shows::all_data)
 
 // ---- Events and queries ----
 ROUTE(SendEvent, "POST", "/v1/events", write, event, EventRequest, EventSent,
@@ -136,7 +136,7 @@ ROUTE(ListKvHistory, "GET", "/v1/kv-history", read, kv, KvHistoryQuery, KvHistor
 ROUTE(GetKvSiblings, "GET", "/v1/kv-siblings/{key}", read, kv, KvKey, KvSiblings,
       "List the concurrent values of a key.", .lenient = true, .needs_copy = true)
 ROUTE(GetKvStatus, "GET", "/v1/kv-status", read, kv, KvStatusQuery, KvStatus,
-      "Check whether all members have the same entries.")
+      "Check whether all members have the same entries.", .shows = Shows::keys)
 ROUTE(RepairKv, "POST", "/v1/kv-repair", write, agent, KvRepairRequest, KvRepaired,
       "Compare all entries with another member now.", .lenient = true)
 
@@ -218,4 +218,4 @@ ROUTE(GetOwners, "GET", "/v1/ring/owners", read, members, RingQuery, Owners,
 ROUTE(GetRingStatus, "GET", "/v1/ring/status", read, members, RingQuery, RingStatus,
       "Show each member's share of the ring.", .needs_copy = true)
 ROUTE(GetRoundTrips, "GET", "/v1/rtt", read, members, RoundTripQuery, RoundTrips,
-      "Estimate round trips between members.")
+      "Estimate round trips between members.", .shows = Shows::members)

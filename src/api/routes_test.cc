@@ -97,6 +97,19 @@ TEST(Routes, a_number_is_read_whether_it_was_made_with_a_sign_or_without) {
   EXPECT_EQ(from_json<Int>(to_json(Count{UINT64_MAX})), 0);
 }
 
+TEST(Routes, a_read_says_what_it_needs_of_the_cluster_unless_it_shows_only_this_agent) {
+  std::string local;
+  for (const AnyRoute* route : all_routes()) {
+    if (route->permission.mode == Mode::read && !route->options.needs_copy &&
+        route->options.shows == Shows::this_agent)
+      local += std::string(route->name) + " ";
+  }
+  EXPECT_EQ(
+      local,
+      "GetHealth GetReadiness GetVersion GetInfo Monitor GetMetrics GetOpenApi GetAccess GetTags ListSettings "
+      "ListTokens ListEvents GetFileContents ListInstances ListElections ");
+}
+
 TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
   const auto refusal = [](const char* body) {
     KvWrite request;

@@ -141,7 +141,11 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert "own" in listed.stdout.split()
     assert "the answer may be incomplete: this agent has not reached any of its peers" in listed.stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
-    assert "the answer may be incomplete" in pod.ask("members").stderr
+    for command in ("members", "summary", "kv status", "zones"):
+        assert "the answer may be incomplete" in pod.ask(*command.split(), check=False).stderr, command
+    for command in ("why server", "members --as-seen-by server", "force-leave server", "rtt server"):
+        assert "may exist" in pod.ask(*command.split(), check=False).stderr, command
+    assert pod.ask("services", "web", check=False).returncode == 1
     with pytest.raises(urllib.error.HTTPError, match="503"):
         urllib.request.urlopen(f"http://{pod.http}/v1/members/server", timeout=30)
     assert "it was not found here, but may exist" in pod.ask("kv", "delete", "app/limit", check=False).stderr
@@ -245,6 +249,19 @@ def test_an_agent_without_room_for_all_keys_does_not_deny_them(cluster):
     server.ask("kv", "delete", "large")
     wait_until("it is complete", lambda: pod.ask("wait").stderr == "", 60)
     assert "may exist" not in pod.ask("kv", "get", "large", check=False).stderr
+
+
+def test_a_full_agent_logs_that_it_is_full_and_fetches_the_rest_when_it_gets_room(cluster):
+    server = cluster.hearsay("server").start()
+    server.ask("kv", "put", "large", "x" * 100_000)
+    config = cluster.directory / "pod.toml"
+    config.write_text('[kv]\nbytes_max = "64KiB"\n')
+    pod = job(cluster, "pod", server, "--config", config, "--set", "state.sync_interval=1h")
+    wait_until("it warns", lambda: "has no room for a write of another" in pod.log_text(), 60)
+    config.write_text('[kv]\nbytes_max = "1MiB"\n')
+    pod.ask("reload")
+    wait_until("it is complete", lambda: pod.ask("wait").stderr == "", 60)
+    assert len(pod.ask("kv", "get", "large").stdout) == 100_000
 
 
 def test_an_agent_without_room_is_no_complete_source_also_after_its_restart(cluster):

@@ -99,25 +99,10 @@ Result<Filter> read_filter(const api::MemberFilter& request) {
   return filter;
 }
 
-// An agent that has not reached its peers lists only itself. Then the answer says that it is incomplete.
-void with_members(Cluster& cluster, const AnyReply& reply, std::function<void(Cluster::Members, Now)> answer) {
-  cluster.members([&cluster, reply, answer = std::move(answer)](const Cluster::Members& members, Now now) {
-    if (members->size() > 1) return answer(members, now);
-    cluster.info([reply, answer, members, now](const NodeInfo& info, const SocketCounters&, Now) {
-      if (info.is_seeking) {
-        const std::string why = "this agent has not reached any of its peers";
-        reply->add_field(std::string(api::kIncompleteField), why);
-        reply.never_deny(why, "ask another member, or start a peer");
-      }
-      answer(members, now);
-    });
-  });
-}
-
 void list_members(Cluster& cluster, const api::MemberFilter& request, const ReplyWith<api::MemberList>& reply) {
   const auto filter = read_filter(request);
   if (!filter) return reply.fail(filter.error());
-  with_members(cluster, reply, [reply, filter = *filter](const Cluster::Members& members, Now now) {
+  cluster.members([reply, filter = *filter](const Cluster::Members& members, Now now) {
     reply.send_slices([filter, members, now] {
       const auto view = [filter, now](const Member& member) {
         const bool is_listed = filter.takes_status(member) && filter.takes_facts(member);
@@ -129,7 +114,7 @@ void list_members(Cluster& cluster, const api::MemberFilter& request, const Repl
 }
 
 void get_member(Cluster& cluster, const api::MemberName& request, const ReplyWith<api::Member>& reply) {
-  with_members(cluster, reply, [reply, request](const Cluster::Members& members, Now now) {
+  cluster.members([reply, request](const Cluster::Members& members, Now now) {
     const auto found = std::ranges::find(*members, request.name, &Member::name);
     found != members->end() ? reply.send(member_view(*found, now)) : reply.fail(unknown_member(request.name));
   });

@@ -37,6 +37,21 @@ SharedData data_behind(api::Resource resource) {
   }
 }
 
+SharedData data_behind(api::Shows shows) {
+  if (shows == api::Shows::members) return SharedData::members;
+  return shows == api::Shows::keys ? SharedData::keys : SharedData::both;
+}
+
+void mark_if_incomplete(const api::AnyRoute& route, const Completeness& copy, const Reply& reply) {
+  if (copy.level == Completeness::Level::whole) return;
+  if (route.permission.mode == Mode::read)
+    reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
+  const char* fix = copy.level == Completeness::Level::overflowing
+                        ? "ask another member, or raise that limit and reload"
+                        : "ask another member, or start a peer; the first member of a cluster needs no `join`";
+  AnyReply(reply).never_deny(copy.why, fix);
+}
+
 }  // namespace
 
 void Router::serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target)) {
@@ -94,22 +109,19 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
     return false;
   }
   reply->set_guard(std::move(guard));
-  return !route.options.needs_copy || !completeness_ || admit_by_completeness(route, request, reply);
+  if (route.options.needs_copy) return admit_by_completeness(route, request, reply);
+  if (route.options.shows != api::Shows::this_agent)
+    mark_if_incomplete(route, completeness(data_behind(route.options.shows)), reply);
+  return true;
 }
 
 bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply) {
-  const auto [level, why] = completeness_(data_behind(route.permission.resource));
-  if (level == Completeness::Level::whole) return true;
-  const bool is_read = route.permission.mode == Mode::read;
-  if (level != Completeness::Level::awaited) {
-    if (is_read) reply->add_field(std::string(api::kIncompleteField), std::string(why));
-    const char* fix = level == Completeness::Level::overflowing
-                          ? "ask another member, or raise that limit and reload"
-                          : "ask another member, or start a peer; the first member of a cluster needs no `join`";
-    AnyReply(reply).never_deny(why, fix);
+  const Completeness copy = completeness(data_behind(route.permission.resource));
+  if (copy.level != Completeness::Level::awaited) {
+    mark_if_incomplete(route, copy, reply);
     return true;
   }
-  if (is_read) {
+  if (route.permission.mode == Mode::read) {
     handle_later(request, reply);
     return false;
   }

@@ -148,7 +148,7 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
     if (info.defunct) return done("it is defunct");
     if (info.has_left) return done("it has left");
     if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
-    if (info.is_seeking) return done("none of the peers to join has answered yet");
+    if (info.is_seeking) return done("none of the peers to join has answered yet; its log says why");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
     const bool is_awaited =
         self.completeness && self.completeness(SharedData::neither).level == Completeness::Level::awaited;

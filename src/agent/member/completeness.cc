@@ -1,16 +1,33 @@
 #include "agent/member/completeness.h"
 
+#include <numeric>
+
 #include "hearsay/readiness.h"
 
 namespace hearsay::agent {
 
 using Level = Completeness::Level;
 
+namespace {
+
+constexpr std::string_view kNoPeer = "this agent has not reached any of its peers";
+
+// The members come with the join, before the first copy. Until then, the agent lists only itself.
+Completeness of_members(const Host& host) {
+  const NodeInfo info = host.info();
+  const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
+  return info.is_seeking && !knows_others ? Completeness{Level::partial, kNoPeer} : Completeness{};
+}
+
+}  // namespace
+
 Completeness FirstCopy::completeness(const Host& host, SharedData data) {
+  if (data == SharedData::members) return of_members(host);
   if (const Completeness copy = of_first_copy(host); copy.level != Level::whole) return copy;
   if ((data == SharedData::keys || data == SharedData::both) && host.read(ReadKvOverflow{}))
     return {Level::overflowing,
-            "this agent, or the one that it has copied, has no room for all keys of the cluster (kv.bytes_max)"};
+            "this agent, or the one that it has copied, has no room for all keys of the cluster (kv.bytes_max); "
+            "its log says which"};
   if ((data == SharedData::published || data == SharedData::both) && host.read(ReadStateOverflow{}))
     return {Level::overflowing,
             "this agent has no room for the services and values of all members (state.total_bytes_max)"};
@@ -35,7 +52,7 @@ Completeness FirstCopy::of_first_copy(const Host& host) {
   // If it was a member before and its peers are down, its disk has all that there is.
   knows_its_cluster_ = knows_its_cluster_ || (was_complete_ && !host.info().is_seeking);
   if (knows_its_cluster_) return {};
-  return {Level::partial, "this agent has not reached any of its peers"};
+  return {Level::partial, kNoPeer};
 }
 
 }  // namespace hearsay::agent

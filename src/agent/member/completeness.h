@@ -19,8 +19,8 @@ struct Completeness {
   std::string_view why{};  // empty if it is whole
 };
 
-// What an answer is made from. Keys and published values have a limit each.
-enum class SharedData { keys, published, both, neither };
+// What an answer is made from. Keys and published values have a limit each. All but `members` need the first copy.
+enum class SharedData { keys, published, both, neither, members };
 using FindCompleteness = std::function<Completeness(SharedData)>;
 
 class FirstCopy {

@@ -4,6 +4,7 @@
 
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
+#include "cli/client/incomplete.h"
 #include "cli/command.h"
 #include "cli/options.h"
 #include "cli/service/text.h"
@@ -116,7 +117,8 @@ int list_found(const ApiClient& client, const ServicesOptions& options, Terminal
     if (const std::string hint = where_output_is(instances) + where_verdict_is(instances); !hint.empty())
       terminal.err(hint);
   }
-  return instances.empty() ? kUnmet : kDone;
+  if (!instances.empty()) return kDone;
+  return was_incomplete() ? kFailed : kUnmet;  // such an agent cannot say that there is none
 }
 
 int watch_services(const ServicesOptions& options, Terminal& terminal) {
