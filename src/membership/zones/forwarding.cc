@@ -94,7 +94,9 @@ void Forwarding::relay_datagrams(Context& context) {
 void Forwarding::pass_on(Context& context, MemberId to, const wire::ZoneRelay& relay) {
   const MemberId next =
       context.members.is_far(to) ? topology_->next_hop(context, context.members.zones().of(to)->name) : to;
-  if (!next.valid() || !fits_a_packet(context, relay)) return context.counters.add(Count::dropped_zone_relays);
+  // A member that is gone may have had this node's address. Its messages would come back, again and again.
+  const bool is_deliverable = next.valid() && !same_place(context.members.address(next), context.config.advertise);
+  if (!is_deliverable || !fits_a_packet(context, relay)) return context.counters.add(Count::dropped_zone_relays);
   context.counters.add(Count::zone_relays);
   context.out.send_bare(component::direct_peer(context.members, next), relay);
 }
