@@ -280,6 +280,14 @@ TEST_F(PastWriters, are_forgotten_by_all_members_alike) {
   }
 }
 
+TEST_F(PastWriters, a_late_rumor_of_one_that_is_forgotten_is_not_passed_on) {
+  begin(3, 1);
+  const wire::KvRecord late{"last_job", "old", false, false, 0, "first", 1, now_ms() << 16};
+  meet_writers(200, 8);
+  std::vector<std::string> changed;
+  EXPECT_EQ(store(1).take({&late, 1}, 0, now_ms(), changed), Store::Taken::dead);
+}
+
 TEST_F(PastWriters, a_key_of_long_ago_that_is_deleted_today_stays_deleted) {
   begin(3, 1);
   write(2, {"old"}, false, 1);

@@ -250,7 +250,9 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     known.add(writer, first.time);
   }
   if (!news.empty()) return Taken::news;
-  return has_ended ? Taken::dead : is_held ? Taken::held : Taken::older;
+  if (has_ended || is_held) return has_ended ? Taken::dead : Taken::held;
+  // A writer behind the horizon is forgotten at once. Its rumor would be new each time, and circulate for ever.
+  return known.has(writer, first.time) ? Taken::older : Taken::dead;
 }
 
 void Store::put(std::string_view key, Entry next, From from) {
