@@ -186,6 +186,14 @@ inline bool is_still_joining(const component::Context& context) {
          });
 }
 
+// Whether this node is in its first run, and none of its seeds has answered. Others may have joined it, but
+// together they are no new cluster: the seeds lead to one that exists.
+inline bool lacks_seed(const component::Context& context) {
+  const table::Arrival& arrival = context.members.arrival();
+  return !context.config.contact.seeds.empty() && arrival.joined_at == kNever && !arrival.is_own_seed &&
+         context.config.first_incarnation <= Config{}.first_incarnation;
+}
+
 using component::readable;
 using component::sender_of;
 

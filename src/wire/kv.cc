@@ -17,6 +17,7 @@ constexpr std::uint8_t kKnownIsExact = 2;
 constexpr std::uint8_t kIsCatchingUp = 4;
 constexpr std::uint8_t kIsEnding = 8;
 constexpr std::uint8_t kOverflows = 16;
+constexpr std::uint8_t kLacksSeed = 32;
 constexpr std::uint8_t kHandsOver = 2;
 constexpr std::size_t kRecordBytesMin = 1 + 2 + 1 + 1 + 1 + 4 + 8;
 constexpr std::size_t kKnownKvBytesMin = 1 + 1 + 4 + 8 + 4;
@@ -179,10 +180,10 @@ void encode(ByteWriter& out, const KvAsk& message) {
 
 void encode(ByteWriter& out, const KvAnswer& message) {
   begin_hearsay(out, HearsayType::kv_answer);
-  out.u8(static_cast<std::uint8_t>((message.tells_known ? kTellsKnown : 0) |
-                                   (message.known_is_exact ? kKnownIsExact : 0) |
-                                   (message.is_catching_up ? kIsCatchingUp : 0) |
-                                   (message.is_ending ? kIsEnding : 0) | (message.overflows ? kOverflows : 0)));
+  out.u8(static_cast<std::uint8_t>(
+      (message.tells_known ? kTellsKnown : 0) | (message.known_is_exact ? kKnownIsExact : 0) |
+      (message.is_catching_up ? kIsCatchingUp : 0) | (message.is_ending ? kIsEnding : 0) |
+      (message.overflows ? kOverflows : 0) | (message.lacks_seed ? kLacksSeed : 0)));
   if (message.tells_known) {
     out.u32(static_cast<std::uint32_t>(message.known.size()));
     for (const KnownKv& known : message.known) write(out, known);
@@ -283,6 +284,7 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
   message.tells_known = (flags & kTellsKnown) != 0;
   message.is_ending = (flags & kIsEnding) != 0;
   message.overflows = (flags & kOverflows) != 0;
+  message.lacks_seed = (flags & kLacksSeed) != 0;
   message.known_is_exact = (flags & kKnownIsExact) != 0;
   message.is_catching_up = (flags & kIsCatchingUp) != 0;
   if (message.tells_known) {

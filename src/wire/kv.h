@@ -137,7 +137,8 @@ struct KvAnswer {
   bool known_is_exact = false;
   bool is_catching_up = false;
   bool is_ending = false;
-  bool overflows = false;  // the sender lacks entries for which there was no room
+  bool overflows = false;   // the sender lacks entries for which there was no room
+  bool lacks_seed = false;  // the sender is new, and none of its seeds has answered
   std::vector<KnownKv> known;
   std::vector<std::array<std::uint64_t, kKvChildren>> ranges;
   std::vector<List> lists;

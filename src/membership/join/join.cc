@@ -98,6 +98,7 @@ void Join::exchange(Context& context, Asked asked) {
   Running& running = running_.at(asked.join);
   if (is_self(context.config, asked.address)) {
     running.self = asked.what;
+    context.members.arrival().is_own_seed = true;
     return one_done(context, asked.join);
   }
   if (running.quiet && !is_missing(context, asked.node, asked.address)) return one_done(context, asked.join);
@@ -169,9 +170,10 @@ void Join::on_reply(Context& context, CallId call, const Resolved& resolved) {
     one_done(context, asked.join, "the name " + asked.what + " does not resolve: " + resolved.why);
     return;
   }
+  const auto is_this_node = [&](const Address& address) { return is_self(context.config, address); };
+  if (std::ranges::any_of(resolved.addresses, is_this_node)) context.members.arrival().is_own_seed = true;
   only_us_.erase(asked.what);
-  if (only_us_.size() < kSeedsMax &&
-      std::ranges::all_of(resolved.addresses, [&](const Address& one) { return is_self(context.config, one); }))
+  if (only_us_.size() < kSeedsMax && std::ranges::all_of(resolved.addresses, is_this_node))
     only_us_.insert(asked.what);
   // An attempt of our own asks one missing peer; one of the application asks as many as possible.
   const bool quiet = running_.at(asked.join).quiet;
@@ -196,6 +198,8 @@ bool Join::on_answer(Context& context, StreamId stream) {
   running.answered.insert(found->second.peer);
   if (!running.quiet) keep(context.config, running.peers[found->second.peer]);
   has_joined_ = true;
+  Time& joined_at = context.members.arrival().joined_at;
+  joined_at = std::min(joined_at, context.now.steady);
   refused_by_.clear();
   complaint_pause_ = {};
   complains_at_ = {};

@@ -31,6 +31,12 @@ namespace hearsay::table {
 
 inline constexpr std::size_t kAccusersMax = 16;
 
+// How this node has come into its cluster.
+struct Arrival {
+  Time joined_at = kNever;   // when a peer first answered its join
+  bool is_own_seed = false;  // one of its seeds is this node itself, so it may be the first member
+};
+
 class MemberTable {
  public:
   // `ours` are the versions that we advertise. Claims about members that cannot speak with us are refused.
@@ -142,6 +148,8 @@ class MemberTable {
 
   const Prunes& prunes() const { return prunes_; }
   Prunes& prunes() { return prunes_; }
+  const Arrival& arrival() const { return arrival_; }
+  Arrival& arrival() { return arrival_; }
 
   const ZoneTable& zones() const { return zones_; }
   ZoneTable& zones() { return zones_; }
@@ -186,6 +194,7 @@ class MemberTable {
       Time excused = excused_until(id);
       archive(speaks_hearsay, tells_evidence, keeps_state, is_plain, refuses, accused_by, excused);
     }
+    archive(arrival_.joined_at, arrival_.is_own_seed);
   }
 
  private:
@@ -234,6 +243,7 @@ class MemberTable {
 
   ZoneTable zones_;
   Prunes prunes_;
+  Arrival arrival_;
   std::vector<Row> rows_;
   std::vector<std::uint32_t> free_;
   std::vector<MemberId> order_;

@@ -200,7 +200,8 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   if (type == HearsayType::kv_ask) {
     auto ask = wire::decode_kv_ask(body);
     if (ask) keep_permitted(context, origin, ask->records);
-    const Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady)};
+    const Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady),
+                            lacks_seed(context) && !has_first_copy(context)};
     if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, standing, keys))
       return false;
     if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);
@@ -244,11 +245,12 @@ void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t b
   if (!keys.empty()) on_changed(context, keys);
   if (!was_last) return;
   const Repair& repair = spreading_.repair();
-  last_copy_.set(repair.address(), repair.copy());
+  // Such a peer must be asked again, when it has reached the cluster.
+  last_copy_.set(repair.address(), answer.lacks_seed ? Copy::failed : repair.copy());
   Overflow& overflow = replica_.store.overflow;
   if (answer.overflows && !has_first_copy(context)) {
     if (!overflow.lasts()) {
-      context.out.notify({context.now, Warning{"this member has copied its keys from " + repair.peer() +
+      context.out.notify({context.now, Warning{"this member has copied its keys from " + repair.found().peer +
                                                ", which has no room for all of them (kv.bytes_max)"}});
     }
     overflow.begin(replica_.now_ms(context));

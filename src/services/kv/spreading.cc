@@ -175,8 +175,9 @@ MemberId Spreading::pick_to_ask(const Context& context) const {
 void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& theirs) {
   if (theirs.asks) replica_->tell_view(context, sender, false);
   const std::uint64_t ours = replica_->store.tree().all().hash;
+  unsigned& passed_over = context.members.is_far(sender) ? passed_over_far_ : passed_over_near_;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
-    passed_over_ = 0;
+    passed_over = 0;
     review_overflow(context, *replica_);
     // Only the answer to a question says whether that member lacks nothing.
     if (replica_->store.overflow.lasts() && !repair_.runs()) begin_repair(context, sender, {});
@@ -186,12 +187,11 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
   // The peer has no entries, so it should ask us.
   if (theirs.hash == 0 && theirs.known == 0 && ours != 0) return replica_->tell_view(context, sender, true);
   const bool rumors_run = context.now.steady - changed_at_ < kRumorIntervals * context.config.swim.gossip_interval;
-  if (!theirs.hurry && !replica_->newcomer.is_behind() && rumors_run && passed_over_ < kPassedOverMax &&
-      ours != 0) {
-    ++passed_over_;
+  if (!theirs.hurry && !replica_->newcomer.is_behind() && rumors_run && passed_over < kPassedOverMax && ours != 0) {
+    ++passed_over;
     return wake(context);
   }
-  passed_over_ = 0;
+  passed_over = 0;
   if (!is_full_writer(context, sender)) {
     // What it has from other writers must come from a full writer, and so must what it lacks.
     if (prefer_full_writer(context)) replica_->tell_view(context, picked_.front(), false, true);
@@ -224,6 +224,7 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
   wire::KvAnswer answer = answer_to(replica_->store, ask, also);
   answer.is_catching_up = standing.is_catching_up;
   answer.is_ending = standing.is_ending;
+  answer.lacks_seed = standing.lacks_seed;
   answer.overflows = replica_->store.overflow.lasts();
   Bytes message;
   base::ByteWriter writer(message);

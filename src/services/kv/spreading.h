@@ -22,6 +22,7 @@ inline constexpr unsigned kAnswersPerSecond = 256;
 struct Standing {
   bool is_catching_up = false;
   bool is_ending = false;
+  bool lacks_seed = false;
 };
 
 class Spreading {
@@ -75,7 +76,7 @@ class Spreading {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_, answers_);
+    archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_near_, passed_over_far_, answers_);
   }
   void distrust_peer() { repair_.distrust_peer(); }
   void miss_answer() { repair_.miss_answer(); }
@@ -93,7 +94,10 @@ class Spreading {
   ComparePauses pauses_;
   unsigned hurries_ = 0;  // how many of the next comparisons are quick ones
   Time changed_at_{};
-  unsigned passed_over_ = 0;  // differences that were ignored while rumors were on their way
+  // Differences that were ignored while rumors were on their way. An equal member of this zone says nothing about
+  // other zones, so they count apart.
+  unsigned passed_over_near_ = 0;
+  unsigned passed_over_far_ = 0;
   Repair repair_;
   bool repairs_with_newcomer_ = false;
   std::string silent_;  // the peer of the last comparison, if it gave no answer

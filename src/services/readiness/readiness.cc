@@ -90,7 +90,7 @@ void Readiness::continue_copy(Context& context) {
   if (!peer_.valid()) {
     // Peers that went down before they sent anything have not made this node complete.
     const bool has_lost_peer = partial_.empty() && (has_failed_ || context.members.up() == 1);
-    if (!has_lost_peer && !has_only_ephemeral_sources(context)) return on_all_asked(context);
+    if (!has_lost_peer && !awaits_older_members(context)) return on_all_asked(context);
     return on_no_copy(context);
   }
   switch (component::speaks_hearsay(context, peer_) ? registry_->copy_from(context, peer_) : probe_peer(context)) {
@@ -143,9 +143,13 @@ bool Readiness::has_only_ephemeral_sources(const Context& context) const {
          });
 }
 
+bool Readiness::awaits_older_members(const Context& context) const {
+  return has_only_ephemeral_sources(context) || (!partial_.empty() && lacks_seed(context));
+}
+
 void Readiness::on_no_copy(Context& context) {
   // These peers may be complete by the next try.
-  if (has_only_ephemeral_sources(context)) {
+  if (awaits_older_members(context)) {
     partial_.clear();
     has_failed_ = true;
     due_ = context.after(kPauseAfterFailure);

@@ -44,6 +44,8 @@ class Readiness final : public Service {
   Copy probe_peer(const Context& context);
   bool may_give(const Context& context, MemberId id) const;
   bool has_only_ephemeral_sources(const Context& context) const;
+  // All copies were partial, and there is a sign that the cluster is older than the members that gave them.
+  bool awaits_older_members(const Context& context) const;
   // Invalid: there is none now.
   MemberId pick_peer(const Context& context);
 

@@ -95,6 +95,27 @@ TEST_P(FirstCopy, new_members_wait_while_one_of_them_tries_its_seed_again) {
   EXPECT_TRUE(become_ready_with_all(1));
 }
 
+TEST_P(FirstCopy, new_members_are_no_new_cluster_while_one_of_them_has_reached_no_seed) {
+  link.cut(0);
+  for (int i = 1; i <= 3; ++i) start("10.0.0." + std::to_string(i));
+  link.pass(std::chrono::seconds(30));
+  for (std::size_t number = 1; number <= 3; ++number) {
+    EXPECT_TRUE(has_ended(number));
+    EXPECT_EQ(state_of(number), CopyState::failing) << number;
+  }
+  link.mend(0);
+  link.join(1, 1);
+  EXPECT_TRUE(become_ready_with_all(1));
+}
+
+TEST_P(FirstCopy, new_members_that_are_each_others_seeds_are_a_new_cluster) {
+  start("10.0.0.3");
+  start("10.0.0.2");
+  link.pass(std::chrono::seconds(10));
+  EXPECT_TRUE(is_ready(1));
+  EXPECT_TRUE(is_ready(2));
+}
+
 TEST_P(FirstCopy, a_member_whose_seed_is_down_stops_waiting_and_catches_up_when_it_is_back) {
   link.cut(0);
   start("10.0.0.1");
