@@ -167,6 +167,8 @@ void Confirmations::declare_dead(Context& context, const Case& one) {
   const auto& row = context.members.row(one.subject);
   // It has sent something since.
   if (row.incarnation != one.incarnation.value || row.last_contact >= one.began) return;
+  // A prober has told us why it is silent.
+  if (!one.closed && context.members.is_excused(context.now.steady, one.subject)) return;
   table::Claim claim{table::DeadClaim{context.members.name(one.subject), one.incarnation, context.config.name}, {}};
   const auto found = [](Finding finding) {
     return [finding](const Prober& prober) { return prober.found == finding; };

@@ -127,6 +127,10 @@ void Detector::answer(Context& context, const TcpProbes::Asker& asker, MemberId 
   // process.
   if (finding == Finding::refused && lifelines_.is_open(subject)) finding = Finding::silent;
   if (asker.number == 0) return take_own_finding(context, subject, finding);
+  // The asker has missed the farewell, for example because it is new.
+  for (const Excused& excused : excused_) {
+    if (excused.member == subject && excused.restarts) send_excuse(context, asker.member, excused);
+  }
   context.out.send_bare(component::direct_peer(context.members, asker.member),
                         wire::TcpProbeAnswer{asker.number, context.config.name, finding});
 }
@@ -214,6 +218,12 @@ void Detector::excuse(Context& context, MemberId subject, Evidence::Source why) 
   remind_ = std::min(remind_, context.after(context.config.swim.probe_interval));
 }
 
+void Detector::send_excuse(Context& context, MemberId to, const Excused& excused) {
+  context.out.send_bare(component::direct_peer(context.members, to),
+                        wire::Excuse{context.config.name, context.members.name(excused.member), excused.incarnation,
+                                     excused.restarts});
+}
+
 void Detector::remind_excused(Context& context) {
   const auto& members = context.members;
   std::erase_if(excused_, [&](const Excused& excused) {
@@ -227,9 +237,7 @@ void Detector::remind_excused(Context& context) {
     if (members.row(excused.member).verdict != table::Verdict::alive ||
         !component::speaks_hearsay(context, excused.member))
       continue;
-    context.out.send_bare(
-        component::direct_peer(members, excused.member),
-        wire::Excuse{context.config.name, members.name(excused.member), excused.incarnation, excused.restarts});
+    send_excuse(context, excused.member, excused);
   }
   remind_ = excused_.empty() ? kNever : context.after(context.config.swim.probe_interval);
 }

@@ -83,6 +83,17 @@ class Detector {
   }
 
  private:
+  struct Excused {
+    MemberId member;
+    Incarnation incarnation;
+    Time since{};
+    bool restarts = false;  // otherwise it was found paused
+    template <class Archive>
+    void fields(Archive& archive) {
+      archive(member, incarnation, since, restarts);
+    }
+  };
+
   // Decides whom this node watches now.
   void review(component::Context& context);
   void plan_review(const component::Context& context, Duration after);
@@ -92,6 +103,7 @@ class Detector {
   // Applies what this node has found at the address of a silent member.
   void take_own_finding(component::Context& context, MemberId subject, wire::Finding finding);
   void excuse(component::Context& context, MemberId subject, Evidence::Source why);
+  static void send_excuse(component::Context& context, MemberId to, const Excused& excused);
   // Tells the members that this node has excused, because gossip may miss them. One that runs refutes, which ends
   // its excuse on all nodes.
   void remind_excused(component::Context& context);
@@ -122,17 +134,7 @@ class Detector {
       archive(member, at);
     }
   };
-  std::vector<Return> returns_;  // heartbeat protocol: members that failed and returned in one generation
-  struct Excused {
-    MemberId member;
-    Incarnation incarnation;
-    Time since{};
-    bool restarts = false;  // otherwise it was found paused
-    template <class Archive>
-    void fields(Archive& archive) {
-      archive(member, incarnation, since, restarts);
-    }
-  };
+  std::vector<Return> returns_;   // heartbeat protocol: members that failed and returned in one generation
   std::vector<Excused> excused_;  // by this node
   Time remind_ = kNever;
   Time review_ = kNever;

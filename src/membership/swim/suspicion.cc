@@ -23,6 +23,19 @@ SuspicionBounds suspicion_bounds(const SwimConfig& config, std::uint32_t nodes) 
   return bounds;
 }
 
+namespace {
+
+// A member that has been silent since before this node joined may have an excuse, which this node has missed. Then
+// the verdict is left to the others, for as long as that excuse can last.
+Duration time_for_missed_excuse(const component::Context& context, MemberId suspect) {
+  const Time joined_at = context.members.arrival().joined_at;
+  if (!context.config.crash.watch || joined_at == kNever || context.members.row(suspect).last_contact != Time{})
+    return {};
+  return std::max(Duration{}, context.config.crash.pause_max - (context.now.steady - joined_at));
+}
+
+}  // namespace
+
 Duration suspicion_timeout(const SuspicionBounds& bounds, unsigned confirmed) {
   if (bounds.confirmations == 0) return bounds.least;
   const double share = base::natural_log(confirmed + 1.0) / base::natural_log(bounds.confirmations + 1.0);
@@ -49,11 +62,8 @@ void Suspicion::on_outcome(component::Context& context, const Outcome& outcome) 
   if (outcome.verdict == Verdict::suspect && !started_.contains(outcome.member)) {
     context.counters.add(Count::suspicions);
     auto bounds = suspicion_bounds(context.config.swim, context.members.near_up());
-    // A new member has missed any excuse of the suspects that it finds, so it waits as if they had one.
-    if (outcome.claim->kind == table::Claim::Kind::known) {
-      bounds.least = std::max(bounds.least, context.config.crash.pause_max);
-      bounds.most = std::max(bounds.most, bounds.least);
-    }
+    bounds.least = std::max(bounds.least, time_for_missed_excuse(context, outcome.member));
+    bounds.most = std::max(bounds.most, bounds.least);
     started_.emplace(outcome.member, Started{context.now.steady, bounds});
     expiry_.set(outcome.member, context.after(suspicion_timeout(bounds, 0)));
   } else if (outcome.verdict != Verdict::suspect) {

@@ -390,6 +390,15 @@ TEST_P(ServicesOfARestartingMember, belong_to_a_member_that_a_newcomer_lists_and
   }
 }
 
+TEST_P(ServicesOfARestartingMember, belong_to_a_member_that_no_newcomer_declares_failed_for_all) {
+  stop();
+  for (int second = 0; second < 25; ++second) {
+    cluster.run_for(1s);
+    if (second < 6) add();
+    ASSERT_NE(cluster.node(0).member(sim::name_of(kOwner))->status, Status::failed) << second;
+  }
+}
+
 TEST_P(ServicesOfARestartingMember, do_not_return_before_a_pause_is_over) {
   for (const Duration longer : {1s, 15s}) {
     cluster.pause(kOwner);
