@@ -34,7 +34,7 @@ ROUTE(GetVersion, "GET", "/v1/version", read, anything, Nothing, Version,
 ROUTE(GetInfo, "GET", "/v1/info", read, agent, Nothing, Info,
       "Show the agent's health, queues, faulty links and counters.", .lenient = true)
 ROUTE(Monitor, "GET", "/v1/monitor", read, everything, MonitorQuery, Nothing,
-      "Follow everything that happens.", .events = kMonitorEvents)
+      "Follow everything that happens.", .shows = Shows::members, .events = kMonitorEvents)
 ROUTE(GetMetrics, "GET", "/metrics", read, agent, Nothing, PlainText,
       "Return the metrics in Prometheus' text format.", .lenient = true)
 ROUTE(GetOpenApi, "GET", "/v1/openapi.json", read, anything, Nothing, Object,
@@ -100,11 +100,11 @@ ROUTE(GetSpread, "GET", "/v1/spread", read, everything, SpreadQuery, Spread,
 
 // ---- Events and queries ----
 ROUTE(SendEvent, "POST", "/v1/events", write, event, EventRequest, EventSent,
-      "Send an event to all members.", .lenient = true)
+      "Send an event to all members.", .lenient = true, .shows = Shows::members)
 ROUTE(ListEvents, "GET", "/v1/events", read, event, Nothing, EventList,
       "List the recent user events.", .lenient = true)
 ROUTE(SendQuery, "POST", "/v1/queries", write, query, QueryRequest, QueryResult,
-      "Ask members, and collect their answers.", .lenient = true, .events = kQueryEvents)
+      "Ask members, and collect their answers.", .lenient = true, .shows = Shows::members, .events = kQueryEvents)
 
 // ---- What members publish ----
 ROUTE(ListStates, "GET", "/v1/state", read, state, StateQuery, StateList,
@@ -112,7 +112,7 @@ ROUTE(ListStates, "GET", "/v1/state", read, state, StateQuery, StateList,
 ROUTE(GetState, "GET", "/v1/state/{name}", read, state, MemberName, State,
       "Show what one member publishes.", .lenient = true, .needs_copy = true)
 ROUTE(ChangeState, "PATCH", "/v1/state", write, state, StateChange, StateWritten,
-      "Change what this member publishes, atomically.", .lenient = true)
+      "Change what this member publishes, atomically.", .lenient = true, .shows = Shows::members)
 ROUTE(GetAggregate, "GET", "/v1/aggregates/{key}", read, state, AggregateQuery, Aggregate,
       "Aggregate a value that members publish.", .needs_copy = true)
 
@@ -121,7 +121,7 @@ ROUTE(GetKv, "GET", "/v1/kv/{key}", read, kv, KvRead, Binary,
       "Read the value of a key, as it is stored.", .needs_copy = true,
       .other_type = &kShape<PlainText>, .headers = &kShape<KvHeaders>)
 ROUTE(PutKv, "PUT", "/v1/kv/{key}", write, kv, KvPut, KvWritten,
-      "Write a key.")
+      "Write a key.", .shows = Shows::members)
 ROUTE(DeleteKv, "DELETE", "/v1/kv/{key}", write, kv, KvTarget, KvWritten,
       "Delete a key.", .needs_copy = true)
 ROUTE(ListKv, "GET", "/v1/kv", read, kv, KvQuery, KvEntries,
@@ -138,7 +138,7 @@ ROUTE(GetKvSiblings, "GET", "/v1/kv-siblings/{key}", read, kv, KvKey, KvSiblings
 ROUTE(GetKvStatus, "GET", "/v1/kv-status", read, kv, KvStatusQuery, KvStatus,
       "Check whether all members have the same entries.", .shows = Shows::keys)
 ROUTE(RepairKv, "POST", "/v1/kv-repair", write, agent, KvRepairRequest, KvRepaired,
-      "Compare all entries with another member now.", .lenient = true)
+      "Compare all entries with another member now.", .lenient = true, .shows = Shows::members)
 
 // ---- Files ----
 ROUTE(ListFiles, "GET", "/v1/files", read, file, FileQuery, FileList,
@@ -146,7 +146,7 @@ ROUTE(ListFiles, "GET", "/v1/files", read, file, FileQuery, FileList,
 ROUTE(GetFile, "GET", "/v1/files/{name}", read, file, FileName, FileStatus,
       "Show who has a file.", .lenient = true, .needs_copy = true)
 ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
-      "Store a small file.", .body_bytes_max = kFilePartBytes)
+      "Store a small file.", .shows = Shows::members, .body_bytes_max = kFilePartBytes)
 ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
       "Delete a file on all members.", .lenient = true, .needs_copy = true)
 ROUTE(GetFileHistory, "GET", "/v1/file-history/{name}", read, file, FileName, FileHistory,

@@ -104,10 +104,9 @@ TEST(Routes, a_read_says_what_it_needs_of_the_cluster_unless_it_shows_only_this_
         route->options.shows == Shows::this_agent)
       local += std::string(route->name) + " ";
   }
-  EXPECT_EQ(
-      local,
-      "GetHealth GetReadiness GetVersion GetInfo Monitor GetMetrics GetOpenApi GetAccess GetTags ListSettings "
-      "ListTokens ListEvents GetFileContents ListInstances ListElections ");
+  EXPECT_EQ(local,
+            "GetHealth GetReadiness GetVersion GetInfo GetMetrics GetOpenApi GetAccess GetTags ListSettings "
+            "ListTokens ListEvents GetFileContents ListInstances ListElections ");
 }
 
 TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {

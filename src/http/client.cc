@@ -155,8 +155,8 @@ Result<Response> Client::call(const Call& call) const try {
 }
 
 Result<void> Client::events(const Call& call, std::chrono::milliseconds silence_max, int cancel_fd,
-                            const std::function<void()>& on_open,
-                            const std::function<bool(const Event&)>& on_event) const try {
+                            const std::function<void()>& on_open, const std::function<bool(const Event&)>& on_event,
+                            const std::function<void(const Response&)>& on_head) const try {
   BlockingRoundTrip trip(endpoint_, call, encode(call, "text/event-stream"), 0);
   if (cancel_fd >= 0) trip.cancel_on(cancel_fd);
   ResponseParser& parser = trip.response();
@@ -166,6 +166,7 @@ Result<void> Client::events(const Call& call, std::chrono::milliseconds silence_
     auto more = trip.wait();
     if (trip.cancelled()) return {};
     if (parser.head_done() && parser.head().status == 200 && (open || more)) {
+      if (!open && on_head) on_head(parser.head());
       if (!open) on_open();
       open = true;
       reader.put(parser.take_body(), on_event);

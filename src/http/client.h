@@ -55,8 +55,8 @@ class Client {
   // unreachable (the stream has ended), timed_out (nothing came for `silence_max`), or the server's own error. The
   // stream must begin within the call's timeout; then `on_open` is called once.
   Result<void> events(const Call& call, std::chrono::milliseconds silence_max, int cancel_fd,
-                      const std::function<void()>& on_open,
-                      const std::function<bool(const Event&)>& on_event) const;
+                      const std::function<void()>& on_open, const std::function<bool(const Event&)>& on_event,
+                      const std::function<void(const Response&)>& on_head = nullptr) const;
 
  private:
   std::string encode(const Call& call, std::string_view accept) const;

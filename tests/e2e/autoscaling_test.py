@@ -143,9 +143,14 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
     for command in ("members", "summary", "kv status", "zones"):
         assert "the answer may be incomplete" in pod.ask(*command.split(), check=False).stderr, command
-    for command in ("why server", "members --as-seen-by server", "force-leave server", "rtt server"):
+    for command in ("why server", "members --as-seen-by server", "force-leave server", "rtt server", "kv repair server",
+                    "query ping --node server"):
         assert "may exist" in pod.ask(*command.split(), check=False).stderr, command
     assert pod.ask("services", "web", check=False).returncode == 1
+    for command in ("kv put own 1", "event deploy", "state set load 1"):
+        waited = pod.ask(*command.split(), "--wait", "all", check=False)
+        assert waited.returncode == 1 and "only this agent has it" in waited.stderr, command
+    pod.ask("kv", "put", "own", "1", "--wait", "1")
     with pytest.raises(urllib.error.HTTPError, match="503"):
         urllib.request.urlopen(f"http://{pod.http}/v1/members/server", timeout=30)
     assert "it was not found here, but may exist" in pod.ask("kv", "delete", "app/limit", check=False).stderr
@@ -274,6 +279,7 @@ def test_an_agent_without_room_is_no_complete_source_also_after_its_restart(clus
     newcomer = job(cluster, "newcomer", pod)
     for agent in (pod, newcomer):
         assert "may exist" in agent.ask("kv", "get", "large", check=False).stderr
+    assert "has copied its keys from pod," in newcomer.log_text()
     server.process.send_signal(signal.SIGCONT)
     wait_until("it is complete", lambda: newcomer.ask("wait").stderr == "", 90)
     assert len(newcomer.ask("kv", "get", "large").stdout) == 100_000

@@ -42,10 +42,9 @@ SharedData data_behind(api::Shows shows) {
   return shows == api::Shows::keys ? SharedData::keys : SharedData::both;
 }
 
-void mark_if_incomplete(const api::AnyRoute& route, const Completeness& copy, const Reply& reply) {
+void mark_if_incomplete(const Completeness& copy, const Reply& reply) {
   if (copy.level == Completeness::Level::whole) return;
-  if (route.permission.mode == Mode::read)
-    reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
+  reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
   const char* fix = copy.level == Completeness::Level::overflowing
                         ? "ask another member, or raise that limit and reload"
                         : "ask another member, or start a peer; the first member of a cluster needs no `join`";
@@ -111,20 +110,21 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
   reply->set_guard(std::move(guard));
   if (route.options.needs_copy) return admit_by_completeness(route, request, reply);
   if (route.options.shows != api::Shows::this_agent)
-    mark_if_incomplete(route, completeness(data_behind(route.options.shows)), reply);
+    mark_if_incomplete(completeness(data_behind(route.options.shows)), reply);
   return true;
 }
 
 bool Router::admit_by_completeness(const api::AnyRoute& route, const http::Request& request, const Reply& reply) {
   const Completeness copy = completeness(data_behind(route.permission.resource));
   if (copy.level != Completeness::Level::awaited) {
-    mark_if_incomplete(route, copy, reply);
+    mark_if_incomplete(copy, reply);
     return true;
   }
   if (route.permission.mode == Mode::read) {
     handle_later(request, reply);
     return false;
   }
+  mark_if_incomplete(completeness(SharedData::members), reply);  // it may wait for all members
   // A write that has not found its subject has changed nothing, so it can be tried again. The reply owns this
   // function, so the function must not own it.
   reply->on_not_found([this, request, weak = std::weak_ptr(reply)] { handle_later(request, weak.lock()); });

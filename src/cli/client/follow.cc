@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "cli/client/api_client.h"
+#include "cli/client/incomplete.h"
 #include "cli/client/trace.h"
 
 namespace hearsay::cli {
@@ -37,7 +38,8 @@ int follow(const ClientOptions& options, const Stream& stream, Terminal& termina
           trace_answer(call, 200, event.name, event.data);
           if (event.name == "bye") say("the agent stops");
           return event.name == "bye" || stream.take(event);
-        });
+        },
+        &warn_if_incomplete);
     if (ended || interrupts.wait(0)) return kDone;
     if (!ever_open && !stream.patient) return report(terminal, stream.command, ApiClient::with_cure(ended.error()));
     const bool is_refused = ended.error().code == Errc::refused;

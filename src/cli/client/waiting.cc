@@ -4,6 +4,7 @@
 
 #include "agent/text.h"
 #include "cli/client/api_client.h"
+#include "cli/client/incomplete.h"
 #include "hearsay/queries.h"
 
 namespace hearsay::cli {
@@ -51,6 +52,17 @@ void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& res
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result) {
   if (!result || !result->error) return kDone;
   return report(terminal, command, {Errc::timed_out, result->error->cause, result->error->cure});
+}
+
+int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
+                   const WaitingOptions& options) {
+  const bool is_alone = result && !result->error && result->counts && result->counts->members == 1;
+  const auto wanted = parse_holders(options.wait.value_or("1"));
+  if (!is_alone || !was_incomplete() || !wanted || !wanted->percent)
+    return report_waiting(terminal, command, result);
+  return report(terminal, command,
+                {Errc::unreachable, "only this agent has it, and its cluster may have more members",
+                 "keep the agent running until `hearsay wait` succeeds"});
 }
 
 }  // namespace hearsay::cli

@@ -29,5 +29,9 @@ struct WaitingText {
 void print_waiting(Terminal& terminal, const std::optional<api::WaitResult>& result, const WaitingText& options);
 // Returns the exit status. If the wait failed, prints the reason.
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result);
+// The same, but a share of the members is not reached if the agent has only itself, and says that it may lack
+// others.
+int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
+                   const WaitingOptions& options);
 
 }  // namespace hearsay::cli

@@ -38,9 +38,6 @@ void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
 }
 
 int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
-  // The client warns if this answer is incomplete, which it cannot do for a stream. The stream reports errors.
-  if (const auto client = ApiClient::create(options))
-    (void)client->call(api::kListKv, {.prefix = options.what, .most = 1, .values = false});
   std::map<std::string, std::string> lines;  // by key
   bool is_current = false;
   const auto target = [&](bool) {
