@@ -60,7 +60,7 @@ ByteView ViewRepair::extension(const table::MemberTable& members) {
 
 void ViewRepair::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted() || outcome.claim->is_from_last_run() || !context.members.contains(outcome.member)) return;
-  if (std::holds_alternative<table::IntentClaim>(outcome.claim->body)) return;
+  if (std::holds_alternative<table::IntentClaim>(outcome.claim->body) || outcome.claim->unheard) return;
   recent_.push_back({context.now.steady, outcome.member});
   doubted_at_ = {};
   forget_old(context);
@@ -167,6 +167,7 @@ void ViewRepair::tell(Context& context, MemberId peer, MemberId subject) {
   const Incarnation incarnation{row.incarnation};
   switch (row.verdict) {
     case Verdict::alive:
+      if (context.members.is_unreachable(subject)) break;  // it may be long gone, and forgotten by the peer
       context.out.send_bare(to, wire::Alive{incarnation, name, context.members.addr(subject), row.port,
                                             context.members.meta(subject), row.versions});
       break;
