@@ -186,12 +186,19 @@ inline bool is_still_joining(const component::Context& context) {
          });
 }
 
-// Whether this node is in its first run, and none of its seeds has answered. Others may have joined it, but
+// Whether this node is in its first run, and has met none of its seeds. Others may have joined it, but
 // together they are no new cluster: the seeds lead to one that exists.
 inline bool lacks_seed(const component::Context& context) {
   const table::Arrival& arrival = context.members.arrival();
-  return !context.config.contact.seeds.empty() && arrival.joined_at == kNever && !arrival.is_own_seed &&
-         context.config.first_incarnation <= Config{}.first_incarnation;
+  const std::vector<std::string>& seeds = context.config.contact.seeds;
+  if (seeds.empty() || arrival.joined_at != kNever || arrival.is_with_seed) return false;
+  const auto is_member = [&](const std::string& seed) {
+    bool found = false;
+    if (const auto address = parse_address(seed))
+      context.members.for_each_at(*address, [&](MemberId) { found = true; });
+    return found;
+  };
+  return context.config.first_incarnation <= Config{}.first_incarnation && std::ranges::none_of(seeds, is_member);
 }
 
 using component::readable;

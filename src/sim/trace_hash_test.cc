@@ -38,8 +38,8 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
-  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 2125190095636589888u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 15396261809650434829u);
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 12830195194599134451u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 4256432539099799252u);
 }
 
 }  // namespace

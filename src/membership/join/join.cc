@@ -98,9 +98,10 @@ void Join::exchange(Context& context, Asked asked) {
   Running& running = running_.at(asked.join);
   if (is_self(context.config, asked.address)) {
     running.self = asked.what;
-    context.members.arrival().is_own_seed = true;
+    context.members.arrival().is_with_seed = true;
     return one_done(context, asked.join);
   }
+  if (asked.node.empty() && is_there(context, asked.address)) context.members.arrival().is_with_seed = true;
   if (running.quiet && !is_missing(context, asked.node, asked.address)) return one_done(context, asked.join);
   StreamId stream = introduction_->greet(context, asked.address, asked.node);
   asked.greeted = stream.value != 0;
@@ -171,7 +172,7 @@ void Join::on_reply(Context& context, CallId call, const Resolved& resolved) {
     return;
   }
   const auto is_this_node = [&](const Address& address) { return is_self(context.config, address); };
-  if (std::ranges::any_of(resolved.addresses, is_this_node)) context.members.arrival().is_own_seed = true;
+  if (std::ranges::any_of(resolved.addresses, is_this_node)) context.members.arrival().is_with_seed = true;
   only_us_.erase(asked.what);
   if (only_us_.size() < kSeedsMax && std::ranges::all_of(resolved.addresses, is_this_node))
     only_us_.insert(asked.what);

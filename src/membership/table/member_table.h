@@ -33,8 +33,8 @@ inline constexpr std::size_t kAccusersMax = 16;
 
 // How this node has come into its cluster.
 struct Arrival {
-  Time joined_at = kNever;   // when a peer first answered its join
-  bool is_own_seed = false;  // one of its seeds is this node itself, so it may be the first member
+  Time joined_at = kNever;    // when a peer first answered its join
+  bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
 };
 
 class MemberTable {
@@ -194,7 +194,7 @@ class MemberTable {
       Time excused = excused_until(id);
       archive(speaks_hearsay, tells_evidence, keeps_state, is_plain, refuses, accused_by, excused);
     }
-    archive(arrival_.joined_at, arrival_.is_own_seed);
+    archive(arrival_.joined_at, arrival_.is_with_seed);
   }
 
  private:
