@@ -181,7 +181,7 @@ ROUTE(ListServices, "GET", "/v1/services", read, service, InstanceFilter, Servic
 ROUTE(GetService, "GET", "/v1/services/{name}", read, service, ServiceQuery, InstanceList,
       "List the instances of a service.", .needs_copy = true, .events = kServiceEvents)
 ROUTE(ListInstances, "GET", "/v1/instances", read, service, LocalInstancesQuery, LocalInstances,
-      "List the instances of one agent, with the output of their checks.", .lenient = true)
+      "List the instances of one agent, with the output of their checks.", .lenient = true, .shows = Shows::members)
 ROUTE(SetMemberMaintenance, "PATCH", "/v1/instances", write, agent, Maintenance, LocalInstances,
       "Begin or end the maintenance of all instances of this member.", .lenient = true)
 // Checks may contain passwords, so reading them needs write permission.

@@ -141,10 +141,10 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert "own" in listed.stdout.split()
     assert "the answer may be incomplete: this agent has not reached any of its peers" in listed.stderr
     assert "it was not found here, but may exist" in pod.ask("kv", "get", "app/limit", check=False).stderr
-    for command in ("members", "summary", "kv status", "zones"):
+    for command in ("members", "summary", "kv status", "zones", "query ping --timeout 100ms"):
         assert "the answer may be incomplete" in pod.ask(*command.split(), check=False).stderr, command
     for command in ("why server", "members --as-seen-by server", "force-leave server", "rtt server", "kv repair server",
-                    "query ping --node server"):
+                    "query ping --node server", "service list --member server"):
         assert "may exist" in pod.ask(*command.split(), check=False).stderr, command
     assert pod.ask("services", "web", check=False).returncode == 1
     for command in ("kv put own 1", "event deploy", "state set load 1"):

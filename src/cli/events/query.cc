@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/client/api_client.h"
+#include "cli/client/incomplete.h"
 #include "cli/client/trace.h"
 #include "cli/command.h"
 #include "cli/console/interrupts.h"
@@ -94,7 +95,8 @@ int run_query(const ApiClient& client, const QueryOptions& options, Terminal& te
           terminal.err(printable(end.line) + "\n");
         }
         return event.name != "end";
-      });
+      },
+      &warn_if_incomplete);
   if (!ended) return report(terminal, "query", ApiClient::with_cure(ended.error()));
   return answered > 0 ? kDone : kFailed;
 }
