@@ -3,6 +3,9 @@
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "libFuzzer comes with clang: use the preset `fuzz`")
 endif()
+# Undefined behaviour stops the program with an illegal instruction, and the report shows only where. Calls that print the
+# reason would keep small functions from being inlined, which makes the tests much slower. The preset asan prints it.
+target_compile_options(hearsay_flags INTERFACE -fsanitize-trap=undefined -fno-sanitize-trap=vptr)
 # Only code that reads input reports to the fuzzer. The simulator and the unit tests of this build are faster without.
 foreach(library IN ITEMS core host agent)
   target_compile_options(hearsay_${library} PRIVATE -fsanitize=fuzzer-no-link)

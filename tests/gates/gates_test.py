@@ -63,7 +63,7 @@ def checkout(tmp_path):
 @pytest.mark.parametrize("mistake, report", [
     ("int* volatile numbers = new int[4](); const int found = numbers[four]; delete[] numbers; return found;",
      "AddressSanitizer: heap-buffer-overflow"),
-    ("return 2147483647 + four;", "runtime error: signed integer overflow"),
+    ("return 2147483647 + four;", "AddressSanitizer: ILL"),
     ("int* volatile lost = nullptr; for (int i = 0; i < 25 * four; ++i) lost = new int[4](); return *lost;",
      "LeakSanitizer: detected memory leaks"),
 ], ids=["address", "undefined", "leak"])
@@ -75,7 +75,8 @@ def test_the_sanitizers_find_a_mistake_in_each_library(checkout, mistake, report
         checkout.write(f"src/{folder}/planted_test.cc", f"int planted_in_{library}(int);\nint result = planted_in_{library}(4);\n")
     output = checkout.failure_of("script/test", "sanitized")
     for library in SANITIZED:
-        assert report in (checkout.root / f"build/results/fuzz-{library}_tests-0.log").read_text(), output
+        log = (checkout.root / f"build/results/fuzz-{library}_tests-0.log").read_text()
+        assert report in log and f"planted_in_{library}" in log, output
         assert f"FAILED: {library}_tests (fuzz): ended with status 1" in output, output
 
 
