@@ -1,7 +1,7 @@
 #include "membership/engine/notices.h"
 
 #include "membership/component/subject.h"
-#include "membership/swim/suspicion.h"
+#include "membership/component/suspicion_bounds.h"
 #include "wire/serf.h"
 
 namespace hearsay::engine {
@@ -40,7 +40,8 @@ void Notices::on_outcome(Context& context, const Outcome& outcome) {
   // Accusers beyond those that shorten the suspicion change nothing.
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
-      outcome.accusers - 1u <= swim::suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
+      outcome.accusers - 1u <=
+          component::suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
   if (!confirms && (!outcome.accepted() || !outcome.what)) return;
   MemberChange change;
   change.what = confirms ? MemberChange::What::confirmed : *outcome.what;

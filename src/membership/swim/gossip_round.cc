@@ -5,7 +5,7 @@
 
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/subject.h"
-#include "membership/swim/suspicion.h"
+#include "membership/component/suspicion_bounds.h"
 
 namespace hearsay::swim {
 
@@ -67,7 +67,8 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
   if (component::is_overtaken(context, outcome)) return;
   const bool confirms =
       outcome.kind == Outcome::Kind::confirmed &&
-      outcome.accusers - 1u <= suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
+      outcome.accusers - 1u <=
+          component::suspicion_bounds(context.config.swim, context.members.near_up()).confirmations;
   const bool is_untold = outcome.claim->kind == table::Claim::Kind::known || outcome.claim->is_from_last_run();
   if ((!outcome.accepted() && !confirms) || is_untold) return;
   const auto& claim = *outcome.claim;

@@ -9,20 +9,6 @@ namespace hearsay::swim {
 using table::Outcome;
 using table::Verdict;
 
-SuspicionBounds suspicion_bounds(const SwimConfig& config, std::uint32_t nodes) {
-  const double scale = std::max(1.0, base::decimal_log(std::max<double>(1.0, nodes)));
-  // The small addend makes log10(1000) come out as 3, not as 2.999.
-  const auto thousandths = static_cast<std::int64_t>(scale * 1000 + 1e-9);
-  SuspicionBounds bounds;
-  bounds.least = config.probe_interval * config.suspicion_mult * thousandths / 1000;
-  bounds.most = bounds.least * config.suspicion_max_mult;
-  // The first accuser does not count as a confirmation.
-  const unsigned wanted =
-      std::min<unsigned>(config.suspicion_mult > 2 ? config.suspicion_mult - 2u : 0u, table::kAccusersMax - 1);
-  bounds.confirmations = nodes >= wanted + 2 ? wanted : 0;
-  return bounds;
-}
-
 namespace {
 
 // A member that has been silent since before this node joined may have an excuse, which this node has missed. Then
@@ -36,7 +22,7 @@ Duration time_for_missed_excuse(const component::Context& context, MemberId susp
 
 }  // namespace
 
-Duration suspicion_timeout(const SuspicionBounds& bounds, unsigned confirmed) {
+Duration suspicion_timeout(const component::SuspicionBounds& bounds, unsigned confirmed) {
   if (bounds.confirmations == 0) return bounds.least;
   const double share = base::natural_log(confirmed + 1.0) / base::natural_log(bounds.confirmations + 1.0);
   const double milliseconds = static_cast<double>((bounds.most - bounds.least).count()) * share / 1e6;
@@ -61,7 +47,7 @@ void Suspicion::on_outcome(component::Context& context, const Outcome& outcome) 
   if (!outcome.accepted()) return;
   if (outcome.verdict == Verdict::suspect && !started_.contains(outcome.member)) {
     context.counters.add(Count::suspicions);
-    auto bounds = suspicion_bounds(context.config.swim, context.members.near_up());
+    auto bounds = component::suspicion_bounds(context.config.swim, context.members.near_up());
     bounds.least = std::max(bounds.least, time_for_missed_excuse(context, outcome.member));
     bounds.most = std::max(bounds.most, bounds.least);
     started_.emplace(outcome.member, Started{context.now.steady, bounds});

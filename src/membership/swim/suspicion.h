@@ -9,22 +9,13 @@
 #include "base/timers.h"
 #include "hearsay/config.h"
 #include "membership/component/context.h"
+#include "membership/component/suspicion_bounds.h"
 #include "membership/swim/local_health.h"
 
 namespace hearsay::swim {
 
-// least = suspicion_mult * max(1, log10 N) * probe_interval, with the logarithm cut to three decimals. most =
-// suspicion_max_mult * least. `confirmations` further accusers shorten the timeout from most to least:
-// suspicion_mult - 2, or none in clusters that are too small for them.
-struct SuspicionBounds {
-  Duration least{};
-  Duration most{};
-  unsigned confirmations = 0;
-};
-SuspicionBounds suspicion_bounds(const SwimConfig& config, std::uint32_t nodes);
-
 // max(least, most - (most - least) * ln(confirmed + 1) / ln(confirmations + 1)), in whole milliseconds.
-Duration suspicion_timeout(const SuspicionBounds& bounds, unsigned confirmed);
+Duration suspicion_timeout(const component::SuspicionBounds& bounds, unsigned confirmed);
 
 class Suspicion {
  public:
@@ -47,7 +38,7 @@ class Suspicion {
 
   struct Started {
     Time at{};
-    SuspicionBounds bounds;
+    component::SuspicionBounds bounds;
     bool prolonged = false;
     template <class Archive>
     void fields(Archive& archive) {

@@ -5,6 +5,7 @@
 namespace hearsay::swim {
 namespace {
 
+using component::suspicion_bounds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 

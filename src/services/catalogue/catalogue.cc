@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "hearsay/coordinates.h"
+#include "membership/component/suspicion_bounds.h"
 #include "membership/component/zone_rules.h"
 #include "services/catalogue/codec.h"
 #include "wire/crash.h"
@@ -296,8 +297,11 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   if (doubt.cause != Doubt::Cause::refused) return false;
   // Heartbeats may take longer than kUnconfirmedMax to suspect it. Any sign of life clears the refusal.
   if (context.config.family == Family::heartbeat) return row.refuses;
-  // Nobody confirms a crash in a cluster of two, or if the whole zone has gone.
-  return now - doubt.since < kUnconfirmedMax && (row.refuses || members.is_far(id));
+  // Nobody confirms a crash in a cluster of two.
+  if (!members.is_far(id)) return row.refuses && now - doubt.since < kUnconfirmedMax;
+  // In a zone of two, the verdict takes the longest time. A member that runs refutes the doubt, unless it is of an
+  // earlier release.
+  return now - doubt.since < kUnconfirmedMax + component::suspicion_bounds(context.config.swim, members.up()).most;
 }
 
 void Catalogue::on_zone_changed(Context& context) {
