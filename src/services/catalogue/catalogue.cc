@@ -239,7 +239,8 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
 catalogue::Standing Catalogue::standing_of(const Context& context, MemberId id, MemberFacts facts) const {
   const table::MemberTable& members = context.members;
   const table::Row& row = members.row(id);
-  const bool is_up = table::is_up(row.verdict) && !doubts_.contains(members.name(id)) &&
+  const bool is_replaced = !members.is_self(id) && same_place(members.address(id), members.address(members.self()));
+  const bool is_up = table::is_up(row.verdict) && !is_replaced && !doubts_.contains(members.name(id)) &&
                      !absences_.is_out(members.name(id)) && !members.is_unreachable(id);
   return {members.address(id), table::status_of(row) != Status::left, is_up,
           component::zone_tags_in(members.meta(id)).zone, std::move(facts)};

@@ -50,5 +50,18 @@ TEST_F(CatalogueTest, a_node_finds_its_own_instance_first_without_knowing_its_na
   EXPECT_EQ(members("self"), "n3 n2 n4 ");
 }
 
+TEST_F(CatalogueTest, the_instances_of_a_former_owner_of_the_own_address_are_out) {
+  Catalogue catalogue(config, base::Rng(1));
+  PublishedWeb published;
+  catalogue.meet(published);
+  add(2);
+  submit(alive("former", 1, 1));
+  auto now_context = context();
+  for (const char* member : {"n2", "former"}) catalogue.on_published(now_context, member, {"service:web"});
+  const auto found = catalogue.read(FindInstances{"web", Health::passing}, steady);
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_EQ(found[0].member, "n2");
+}
+
 }  // namespace
 }  // namespace hearsay::services
