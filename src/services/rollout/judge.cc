@@ -122,12 +122,22 @@ class Judge {
     }
   }
 
+  // A node that has started since a member went down never gets that member's report.
+  bool is_said_to_be_lost(const Rollout::Member& row) const {
+    if (row.stage == 0 || facts_.members.contains(row.name)) return false;
+    return std::ranges::any_of(facts_.members, [&](const auto& witness) {
+      const Report& report = witness.second.report;
+      return witness.second.is_up() && report.trial == trial_ && report.lost == row.name;
+    });
+  }
+
   std::string find_failure() {
     if (facts_.end && facts_.end->attempt == facts_.orders.attempt && !facts_.end->failure.empty()) {
       out_.stage = facts_.end->stage;
       return facts_.end->failure;
     }
     // A member that seems dead may only be cut off. So that is not recorded, and counts only as long as it lasts.
+    // A leave is certain, and is recorded: the member may return without its disk, and without its report.
     std::string death;
     for (const Rollout::Member& row : out_.members) {
       const Participant& one = member(row.name);
@@ -139,7 +149,10 @@ class Judge {
       }
       const bool is_gone =
           one.presence == Presence::down || (one.presence == Presence::left && phase != Phase::passed);
-      if (!is_trying(phase) || !is_gone || !death.empty()) continue;
+      const bool is_lost = is_trying(phase) && is_gone;
+      if (!death.empty() || !(is_lost || is_said_to_be_lost(row))) continue;
+      if (is_lost) verdict_.lost = row.name;
+      if (is_lost && one.presence == Presence::left) verdict_.due = Verdict::Due::halt;
       out_.stage = row.stage;
       death = row.name + " went down after it had applied the version";
     }

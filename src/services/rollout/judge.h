@@ -43,6 +43,7 @@ struct Verdict {
   // What is true, and not yet in the store.
   enum class Due : std::uint8_t { nothing, plan, halt, good };
   Due due = Due::nothing;
+  std::string lost{};  // the member whose death halts it, if this node has that member's report
 
   bool is_taken_back() const {
     return rollout.state == Rollout::State::halted || rollout.state == Rollout::State::aborted;

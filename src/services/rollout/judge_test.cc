@@ -66,6 +66,25 @@ TEST_F(RolloutJudge, nobody_takes_the_turn_of_a_member_that_may_have_returned_ju
   EXPECT_TRUE(judge(facts).may_apply("b"));
 }
 
+TEST_F(RolloutJudge, a_member_that_has_missed_a_death_hears_of_it_from_those_that_saw_it) {
+  set("b", Phase::soaking);
+  lose("b", 1s);
+  Session witness("c", step);
+  witness.step(now, step, facts, judge(facts), false);
+  facts.members.erase("b");
+  EXPECT_EQ(allowed(), "a");
+  facts.members.at("c").report = witness.report();
+  EXPECT_EQ(allowed(), "");
+  EXPECT_EQ(judge(facts).rollout.reason, "b went down after it had applied the version");
+  EXPECT_EQ(judge(facts).lost, "") << "two members would tell each other for ever";
+}
+
+TEST_F(RolloutJudge, the_halt_by_a_member_that_has_left_during_its_trial_is_recorded) {
+  set("a", Phase::soaking);
+  facts.members.at("a").presence = Presence::left;
+  EXPECT_EQ(judge(facts).due, Verdict::Due::halt);
+}
+
 TEST_F(RolloutJudge, a_stage_waits_for_all_of_the_one_before) {
   EXPECT_EQ(allowed(), "a");
   set("ab", Phase::passed);

@@ -28,6 +28,7 @@ struct Report {
   Phase phase = Phase::waiting;
   std::string note{};
   bool is_stopped = false;  // its program does not run
+  std::string lost{};       // a member that it has seen go down during this trial
   bool operator==(const Report&) const = default;
   void each(auto field) {
     field("prefix", prefix);
@@ -37,6 +38,7 @@ struct Report {
     field("phase", phase);
     field("note", note);
     field("stopped", is_stopped);
+    field("lost", lost);
   }
 };
 

@@ -30,6 +30,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   holder_ = step.holder;
   report_.stages = normal_stages(step.stages);
   report_.is_stopped = false;
+  report_.lost = verdict.lost;
   const bool is_done = !task_.id.empty() && step.done == task_.id;
   if (is_done) report_.has = step.fault.empty() ? task_.version : "";
   constexpr const char* kNotBack = "going back has failed, too; ";
