@@ -140,6 +140,9 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {215, "the instance of a member that was still silent came back after two seconds"},
       {3495, "with heartbeats, a farewell that a partition had delayed took the instances of the next run out"},
       {3897, "the same"},
+      {501740, "a rollout's halt was lost with the report of the member that had left during its trial"},
+      {520661, "an old table undid the forced leave of a member that was only remembered"},
+      {505252, "an instance of another zone came back after 12 s, and a zone of two needs 30 s for its verdict"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -179,6 +179,15 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
     if (ruling == AddressRuling::same && !supersedes(family_, {Verdict::alive, alive.incarnation}, held)) {
       return outcome(Kind::stale, claim, known);
     }
+    // It was forced to leave while we only remembered it, so that leave is about the run that we now hear of. If
+    // the member runs, it refutes the leave.
+    if (ruling == AddressRuling::same && family_ == Family::swim && row.verdict == Verdict::left &&
+        row.incarnation == 0) {
+      view_hash_ -= view_share(row);
+      row.incarnation = alive.incarnation.value;
+      view_hash_ += view_share(row);
+      return outcome(Kind::stale, claim, known);
+    }
   }
 
   Outcome result = outcome(Kind::accepted, claim, known);

@@ -92,6 +92,14 @@ TEST_F(MemberTableTest, a_first_alive_makes_a_member) {
   EXPECT_FALSE(member.is_self);
 }
 
+TEST_F(MemberTableTest, an_old_table_does_not_undo_the_forced_leave_of_a_member_that_was_only_remembered) {
+  apply(Claim{alive("n1", 0), {}, Claim::Kind::remembered});
+  say(dead("n1", 0, "n1"));
+  EXPECT_EQ(say(alive("n1", 7)).kind, Kind::stale);
+  EXPECT_EQ(status("n1"), Status::left);
+  EXPECT_EQ(say(alive("n1", 8)).what, What::joined) << "it has refuted the leave";
+}
+
 TEST_F(MemberTableTest, a_claim_that_is_not_valid_is_refused) {
   const std::string long_name(kNameBytesMax + 1, 'n');
   const Bytes long_meta(kMetaBytesMax + 1);
