@@ -164,6 +164,17 @@ def test_an_agent_that_has_reached_no_peer_does_not_deny_what_it_cannot_know(clu
     assert (answer.stdout, answer.stderr) == ("250", "")
 
 
+def test_new_agents_that_have_only_met_each_other_do_not_take_themselves_for_the_cluster(cluster):
+    server = cluster.hearsay("server").start()
+    server.process.send_signal(signal.SIGSTOP)
+    first = cluster.hearsay("first", "--join", server.address).start()
+    second = cluster.hearsay("second", "--join", first.address).start()
+    second.ask("wait", "--timeout", "90s")
+    for command in ("members", "event deploy --wait all"):
+        assert "may not know the whole cluster" in second.ask(*command.split()).stderr, command
+    server.process.send_signal(signal.SIGCONT)
+
+
 def test_an_agent_that_never_had_a_copy_is_not_complete_after_its_restart(cluster):
     server = cluster.hearsay("server").start()
     pod = cluster.hearsay("pod", "--join", server.address, "--data-dir", cluster.directory / "pod")

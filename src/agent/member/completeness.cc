@@ -12,13 +12,6 @@ namespace {
 
 constexpr std::string_view kNoPeer = "this agent has not reached any of its peers";
 
-// The members come with the join, before the first copy. Until then, the agent lists only itself.
-Completeness of_members(const Host& host) {
-  const NodeInfo info = host.info();
-  const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
-  return info.is_seeking && !knows_others ? Completeness{Level::partial, kNoPeer} : Completeness{};
-}
-
 }  // namespace
 
 Completeness FirstCopy::completeness(const Host& host, SharedData data) {
@@ -32,6 +25,17 @@ Completeness FirstCopy::completeness(const Host& host, SharedData data) {
     return {Level::overflowing,
             "this agent has no room for the services and values of all members (state.total_bytes_max)"};
   return {};
+}
+
+// The members come with the join, before the first copy. Until then, the agent lists only itself, or other new
+// ones.
+Completeness FirstCopy::of_members(const Host& host) {
+  if (of_first_copy(host).level == Level::whole) return {};  // the usual case, without the cost of info()
+  if (host.read(ReadCopyState{}) == CopyState::failing)
+    return {Level::partial, "this agent has only met members that may not know the whole cluster"};
+  const NodeInfo info = host.info();
+  const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
+  return info.is_seeking && !knows_others ? Completeness{Level::partial, kNoPeer} : Completeness{};
 }
 
 Completeness FirstCopy::of_first_copy(const Host& host) {

@@ -33,6 +33,7 @@ class FirstCopy {
   Completeness completeness(const Host& host, SharedData data);
 
  private:
+  Completeness of_members(const Host& host);
   Completeness of_first_copy(const Host& host);
 
   bool is_awaited_ = true;
