@@ -10,6 +10,7 @@
 #include "hearsay/state.h"
 #include "sim/agents.h"
 #include "sim/features/calm.h"
+#include "sim/features/large_key.h"
 
 namespace hearsay::sim {
 namespace {
@@ -50,7 +51,7 @@ class OldAge final : public Feature {
     if (new_leader_ == place) new_leader_.reset();
     // Members with a small store refuse it. The checker "kept_writes_stay" notices if others then drop it.
     if (has_small_stores_ && place == 0 && !std::exchange(has_written_, true))
-      agents_.ask(place, WriteKv{{{"large", std::string(kSmallLimit, 'v')}}});
+      agents_.ask(place, WriteKv{{{kLargeKey, std::string(kSmallLimit, 'v')}}});
   }
 
   void on_ready(Place place) override {

@@ -9,12 +9,14 @@
 #include "hearsay/readiness.h"
 #include "hearsay/state.h"
 #include "sim/agents.h"
+#include "sim/features/large_key.h"
 
 namespace hearsay::sim {
 namespace {
 
 // Written once, and never changed.
 constexpr const char* kSettledKey = "settled";
+constexpr const char* kUnchangedKeys[] = {kSettledKey, kLargeKey};
 constexpr const char* kVisitPrefix = "visits/";
 // Members that are down must be forgotten within this time for a check to wait for it.
 constexpr Duration kForgettingAwaitedMax = std::chrono::minutes(2);
@@ -30,20 +32,23 @@ class Visits final : public Feature {
   void on_started(Place place) override {
     if (!is_used_) return;
     if (place == 0 && !std::exchange(has_settled_, true)) agents_.ask(place, WriteKv{{{kSettledKey, "yes"}}});
-    runs_[place] = {.may_lack_key = !do_all_ready_have_key()};
+    runs_[place] = {};
+    for (const char* key : kUnchangedKeys) {
+      if (!do_all_ready_have(key)) runs_[place].may_lack.insert(key);
+    }
   }
 
   void on_ready(Place place) override {
     if (!is_used_) return;
     Run& run = runs_[place];
     run.is_ready = true;
-    if (!has(place, kSettledKey)) {
+    for (const char* key : kUnchangedKeys) {
+      if (has(place, key) || says_it_has_no_room(place, key)) continue;
       // A member that is alone, or has said that it lacks something, promises nothing.
       const bool is_complete = agents_.node(place).read(ReadCopyState{}) == CopyState::complete;
-      if (is_complete && !run.may_lack_key && knows_founder(place))
-        agents_.found(place, "a member that is ready has the cluster's keys",
-                      std::string("it lacks ") + kSettledKey);
-      for (auto& [other, its] : runs_) its.may_lack_key = true;  // they may copy from this one
+      if (is_complete && !run.may_lack.contains(key) && knows_founder(place))
+        agents_.found(place, "a member that is ready has the cluster's keys", std::string("it lacks ") + key);
+      for (auto& [other, its] : runs_) its.may_lack.insert(key);  // they may copy from this one
     }
     if (agents_.is_visitor(place) && !run.is_ending) work(place);
   }
@@ -72,7 +77,7 @@ class Visits final : public Feature {
 
  private:
   struct Run {
-    bool may_lack_key = false;  // since its start, some member was ready without kSettledKey
+    std::set<std::string> may_lack{};  // since its start, some member was ready without these keys
     bool is_ready = false;
     bool is_ending = false;
     std::string written{};
@@ -80,11 +85,15 @@ class Visits final : public Feature {
 
   bool has(Place place, const std::string& key) const { return agents_.node(place).read(ReadKv{key}).has_value(); }
 
-  bool do_all_ready_have_key() const {
+  bool says_it_has_no_room(Place place, const std::string& key) const {
+    return key == kLargeKey && agents_.node(place).read(ReadKvOverflow{});
+  }
+
+  bool do_all_ready_have(const std::string& key) const {
     bool has_any = false;
     for (const auto& [place, run] : runs_) {
-      if (!run.is_ready || !agents_.cluster().is_up(place)) continue;
-      if (!has(place, kSettledKey)) return false;
+      if (!run.is_ready || !agents_.cluster().is_up(place) || says_it_has_no_room(place, key)) continue;
+      if (!has(place, key)) return false;
       has_any = true;
     }
     return has_any;
