@@ -186,7 +186,17 @@ void Catalogue::on_first_values(Context& context, std::string_view member, Membe
     context.out.send_bare(component::peer_of(members, peer), wire::Doubt{self_, member, incarnation, true});
   } else if (doubts_.contains(member) && members.is_paused(context.now.steady, id)) {
     context.out.send_bare(component::peer_of(members, peer), wire::Excuse{self_, member, incarnation, false});
+  } else if (const auto doubt = doubts_.find(member);
+             doubt != doubts_.end() && is_worth_telling(context, id, doubt->second)) {
+    context.out.send_bare(component::peer_of(members, peer), wire::Doubt{self_, member, incarnation, false});
   }
+}
+
+// The newcomer gossips the doubt, which renews it everywhere. So it must be one that a running member ends.
+bool Catalogue::is_worth_telling(const Context& context, MemberId id, const Doubt& doubt) {
+  const table::Row& row = context.members.row(id);
+  return doubt.cause == Doubt::Cause::refused &&
+         (context.members.is_far(id) || row.refuses || row.verdict == table::Verdict::suspect);
 }
 
 void Catalogue::update(Context& context, const std::string& member, const std::vector<std::string>& keys) {
@@ -260,10 +270,16 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   }
   if (!context.members.contains(outcome.member)) return;
   const std::string_view member = context.members.name(outcome.member);
-  if (!index_.has_instances(member)) return;
-  const auto& body = outcome.claim->body;
+  const bool is_doubt = std::holds_alternative<table::DoubtClaim>(outcome.claim->body);
   const bool is_alive = catalogue::is_sign_of_life(outcome);
-  if (std::holds_alternative<table::DoubtClaim>(body)) {
+  if (outcome.what == MemberChange::What::joined) doubt_former_owners(context, outcome);
+  if (!index_.has_instances(member)) {
+    // A newcomer may hear the doubt before it has the instances.
+    if (is_doubt) begin_doubt(context, member, Doubt::Cause::refused);
+    if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) doubts_.erase(doubt);
+    return;
+  }
+  if (is_doubt) {
     begin_doubt(context, member, Doubt::Cause::refused);
   } else if (shows_pause(context, outcome)) {
     begin_doubt(context, member, Doubt::Cause::paused);
@@ -277,6 +293,22 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
     if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
   }
   review(context, outcome.member);
+}
+
+// A member that ends before anybody watches it is only missed by probes, and its address refuses nothing once it
+// has a new owner.
+void Catalogue::doubt_former_owners(Context& context, const Outcome& joined) {
+  const table::MemberTable& members = context.members;
+  if (members.is_far(joined.member)) return;
+  members.for_each_at(members.address(joined.member), [&](MemberId id) {
+    const std::string_view former = members.name(id);
+    if (id == joined.member || members.is_self(id) || members.is_far(id) ||
+        !table::is_up(members.row(id).verdict) || !index_.has_instances(former) || doubts_.contains(former))
+      return;
+    begin_doubt(context, former, Doubt::Cause::replaced);
+    registry_->request_probe(id);
+    review(context, id);
+  });
 }
 
 void Catalogue::begin_doubt(const Context& context, std::string_view member, Doubt::Cause cause) {
@@ -295,6 +327,8 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   // With probes, it may come a little later than kDoubted. A member that runs again refutes the excuse.
   if (doubt.cause == Doubt::Cause::paused && members.is_paused(now, id) && row.last_contact < doubt.since)
     return now - doubt.since < kUnconfirmedMax;
+  if (doubt.cause == Doubt::Cause::replaced)
+    return row.last_contact < doubt.since && now - doubt.since < kUnconfirmedMax;
   if (doubt.cause != Doubt::Cause::refused) return false;
   // Heartbeats may take longer than kUnconfirmedMax to suspect it. Any sign of life clears the refusal.
   if (context.config.family == Family::heartbeat) return row.refuses;

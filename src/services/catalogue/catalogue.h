@@ -6,7 +6,7 @@
 // for a moment, although the membership still waits for a quick restart. A member that returns after a failure
 // may no longer have its instances, so they stay out until its values arrive, at most for the same moment.
 // catalogue/absences decides about the instances of a member that restarts in order. A node that
-// hands a member's values to a newcomer also tells it if that member is paused or has stopped.
+// hands a member's values to a newcomer also tells it if that member is paused, has stopped, or refuses.
 #pragma once
 
 #include <map>
@@ -73,7 +73,7 @@ class Catalogue final : public Service {
  private:
   // Why the instances of a member are left out although it has not failed.
   struct Doubt {
-    enum class Cause : std::uint8_t { refused, paused, returned };
+    enum class Cause : std::uint8_t { refused, paused, returned, replaced };
     Cause cause = Cause::refused;
     Time since{};
     Time review{};
@@ -86,6 +86,8 @@ class Catalogue final : public Service {
   void begin_doubt(const Context& context, std::string_view member, Doubt::Cause cause);
   // Whether the member is still silent, so that its instances stay out after Doubt::review.
   static bool lasts(const Context& context, MemberId id, const Doubt& doubt);
+  static bool is_worth_telling(const Context& context, MemberId id, const Doubt& doubt);
+  void doubt_former_owners(Context& context, const component::Outcome& joined);
   void on_accepted(Context& context, const component::Outcome& outcome);
   // Reads these keys again, of a member in the table.
   void update(Context& context, const std::string& member, const std::vector<std::string>& keys);

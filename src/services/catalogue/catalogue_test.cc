@@ -63,5 +63,19 @@ TEST_F(CatalogueTest, the_instances_of_a_former_owner_of_the_own_address_are_out
   EXPECT_EQ(found[0].member, "n2");
 }
 
+TEST_F(CatalogueTest, the_instances_of_a_member_are_out_when_another_one_joins_at_its_address) {
+  Catalogue catalogue(config, base::Rng(1));
+  PublishedWeb published;
+  catalogue.meet(published);
+  add(2);
+  auto now_context = context();
+  catalogue.on_published(now_context, "n2", {"service:web"});
+  ASSERT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 1u);
+  table::Claim join{alive("later", 1, 2), {}};
+  join.evidence.source = Evidence::Source::push_pull;
+  catalogue.on_outcome(now_context, table->apply(now(), join));
+  EXPECT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 0u);
+}
+
 }  // namespace
 }  // namespace hearsay::services

@@ -195,6 +195,22 @@ TEST(ServicesOfASuspect, are_in_the_first_copy_of_a_new_member) {
   EXPECT_THAT(members_of(cluster["new"].read(FindInstances{"web"})), ElementsAre("owner"));
 }
 
+TEST(ServicesOfACrashedMember, are_out_at_a_new_member_of_another_zone) {
+  VirtualCluster cluster({});
+  for (const char* name : {"seed", "other"}) cluster.start_in("here", name);
+  for (const char* name : {"owner", "neighbour"}) cluster.start_in("there", name);
+  cluster.run_for(10s);
+  cluster["owner"].ask(web());
+  cluster.run_for(5s);
+  cluster.crash("owner");
+  cluster.run_for(1s);
+  cluster.start_in("here", "new");
+  cluster.run_for(1s);
+  ASSERT_EQ(cluster["new"].member("owner")->status, Status::alive) << "a zone of two needs seconds for its verdict";
+  EXPECT_EQ(cluster["new"].read(ReadInstances{"owner"}).size(), 1u);
+  EXPECT_THAT(members_of(cluster["new"].read(FindInstances{"web"})), ElementsAre());
+}
+
 TEST(ServicesOfAFullMember, bad_health_is_published_and_new_instances_are_refused) {
   VirtualCluster cluster{names(2)};
   cluster.run_for(5s);
