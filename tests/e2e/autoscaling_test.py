@@ -169,6 +169,7 @@ def test_new_agents_that_have_only_met_each_other_do_not_take_themselves_for_the
     server.process.send_signal(signal.SIGSTOP)
     first = cluster.hearsay("first", "--join", server.address).start()
     second = cluster.hearsay("second", "--join", first.address).start()
+    assert "the answer may be incomplete" in second.ask("members").stderr
     second.ask("wait", "--timeout", "90s")
     for command in ("members", "event deploy --wait all"):
         assert "may not know the whole cluster" in second.ask(*command.split()).stderr, command

@@ -31,7 +31,8 @@ Completeness FirstCopy::completeness(const Host& host, SharedData data) {
 // ones.
 Completeness FirstCopy::of_members(const Host& host) {
   if (of_first_copy(host).level == Level::whole) return {};  // the usual case, without the cost of info()
-  if (host.read(ReadCopyState{}) == CopyState::failing)
+  const CopyState copy = host.read(ReadCopyState{});
+  if (copy == CopyState::running || copy == CopyState::failing)
     return {Level::partial, "this agent has only met members that may not know the whole cluster"};
   const NodeInfo info = host.info();
   const bool knows_others = std::accumulate(std::begin(info.members), std::end(info.members), 0u) > 1;
