@@ -47,6 +47,7 @@ class Churn:
         self.start_servers("old")
         self.servers[0].ask("kv", "put", "app/limit", "250", "--wait", "all")
         self.servers[0].ask("service", "register", "web", "--port", "80")
+        wait_until("all servers have the service", lambda: all(one.api("GET", "/v1/services/web")["instances"] for one in self.servers))
         with ThreadPoolExecutor(VISITORS_AT_ONCE) as pool:
             for done, _ in enumerate(pool.map(self.visit, range(self.visitors)), 1):
                 if done % 250 == 0:
