@@ -38,7 +38,7 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
-  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 12830195194599134451u);
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 13026554987226485791u);
   EXPECT_EQ(hash_of(all_swarm_plan(447801)), 4256432539099799252u);
 }
 

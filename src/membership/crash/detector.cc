@@ -267,9 +267,10 @@ void Detector::doubt_services(Context& context, MemberId subject) {
 void Detector::on_message(Context& context, const Origin& origin, const wire::Doubt& doubt) {
   if (!component::vouches(context, origin)) return context.counters.add(Count::dropped_unexpected);
   table::Claim claim{table::DoubtClaim{doubt.subject, doubt.incarnation}, {}};
-  // This node runs. Other zones cannot probe it, and leave its instances out until they hear so.
-  if (doubt.subject == context.config.name && !doubt.restarts && !context.config.zone.empty() &&
-      context.now.steady >= ends_until_)
+  // This node runs. Its instances stay out until it says so, at members that wait for its restart and in other
+  // zones, which cannot probe it.
+  const bool awaits_refutation = doubt.restarts || !context.config.zone.empty();
+  if (doubt.subject == context.config.name && awaits_refutation && context.now.steady >= ends_until_)
     claim.body = table::SuspectClaim{doubt.subject, doubt.incarnation, doubt.prober};
   claim.evidence.source = doubt.restarts ? Evidence::Source::restarts : Evidence::Source::refused;
   claim.evidence.accuser = doubt.prober;

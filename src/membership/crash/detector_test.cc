@@ -117,6 +117,19 @@ TEST(Doubts, a_member_of_a_zone_that_runs_refutes_a_doubt) {
   EXPECT_GT(link.node(2).member("n2")->incarnation, before.incarnation);
 }
 
+TEST(Doubts, a_member_that_runs_refutes_that_it_is_overdue_from_a_restart) {
+  tests::Link link;
+  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(Config::of(Profile::local), last), 1);
+  link.pass(seconds(10));
+  const Member before = link.node(1).info().self;
+  Bytes doubt;
+  base::ByteWriter writer(doubt);
+  wire::encode(writer, wire::Doubt{"n3", "n2", before.incarnation, true});
+  link.feed(1, [&](Node& node) { node.on_datagram(link.now(), tests::ip(3), doubt); });
+  link.pass(seconds(1));
+  EXPECT_GT(link.node(2).member("n2")->incarnation, before.incarnation);
+}
+
 TEST_F(DetectorTest, a_member_that_is_refused_calls_witnesses) {
   ASSERT_TRUE(answer(2));
   steady += kOpenAtLeast;

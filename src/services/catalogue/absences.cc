@@ -24,11 +24,22 @@ Time out_time(const component::Context& context) {
 }
 
 // Only a sign of life may bring instances back. A member that still counts as alive is no such sign: a detector may
-// take longer than crash.pause_max, and the verdict of another zone may get lost.
+// take longer than crash.pause_max, and the verdict of another zone may get lost. Values of another run must do for
+// a far member, which cannot be asked.
 bool is_silent(const component::Context& context, MemberId id, bool has_published) {
   const table::Row& row = context.members.row(id);
   const bool was_heard = row.last_contact != Time{} && context.now.steady - row.last_contact < kValuesWait;
-  return row.verdict == table::Verdict::suspect || (!has_published && !was_heard);
+  const bool shows_life = was_heard || (has_published && context.members.is_far(id));
+  return row.verdict == table::Verdict::suspect || !shows_life;
+}
+
+// A member that runs refutes the doubt. It may have lost its disk, and have the incarnation of the run that has
+// ended.
+void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation) {
+  const table::MemberTable& members = context.members;
+  if (members.is_far(id)) return;
+  context.out.send_bare(component::peer_of(members, id),
+                        wire::Doubt{context.config.name, members.name(id), incarnation, true});
 }
 
 void submit_doubt(component::Context& context, MemberId id, Incarnation incarnation) {
@@ -135,7 +146,7 @@ void Absences::on_back(const Context& context, Entry& entry) {
   Absence& absence = entry.second;
   if (std::exchange(absence.is_back, true)) return;
   absence.watches = false;
-  absence.connect_at = absence.doubt_at = kNever;
+  absence.connect_at = absence.doubt_at = absence.ask_at = kNever;
   if (absence.has_published) return put_back(context, entry);
   // The values of a very quick restart may have arrived before the excuse. Then no others will come.
   absence.expires = context.after(absence.is_out || !absence.refused.empty() ? kValuesWait : kRecheckInterval);
@@ -149,7 +160,9 @@ void Absences::on_published(const Context& context, std::string_view member) {
   // A node that has just started hears of the absence first, and then gets the values of the run that has ended.
   if (before == run || (before == 0 && !entry->second.is_back)) return;
   entry->second.has_published = true;
-  put_back(context, *entry);
+  if (entry->second.is_back) return put_back(context, *entry);
+  // Until the member is back, these may be late values of the run that has just ended.
+  entry->second.ask_at = context.now.steady;
 }
 
 void Absences::put_back(const Context& context, Entry& entry) {
@@ -157,10 +170,8 @@ void Absences::put_back(const Context& context, Entry& entry) {
   if (absence.is_out || !absence.refused.empty()) changed_.insert(entry.first);
   absence.is_out = false;
   absence.refused.clear();
-  absence.doubt_at = kNever;
-  // Until the member is back, these may be late values of the run that has just ended.
-  absence.out_at = absence.is_back ? kNever : out_time(context);
-  if (absence.is_back) absence.expires = context.after(kValuesWait);
+  absence.doubt_at = absence.out_at = kNever;
+  absence.expires = context.after(kValuesWait);
 }
 
 void Absences::take_out(Entry& entry) {
@@ -266,6 +277,10 @@ void Absences::on_time(Context& context) {
       absence.doubt_at = kNever;
       if (absence.is_out) submit_doubt(context, id, absence.incarnation);
     }
+    if (now >= absence.ask_at) {
+      absence.ask_at = context.after(kRecheckInterval);
+      ask_for_sign_of_life(context, id, absence.incarnation);
+    }
     if (now >= absence.connect_at) connect_round(context, *entry, id);
     ++entry;
   }
@@ -274,7 +289,7 @@ void Absences::on_time(Context& context) {
 Time Absences::next_deadline() const {
   Time next = kNever;
   for (const auto& [member, absence] : absences_)
-    next = first_of(next, absence.out_at, absence.expires, absence.connect_at, absence.doubt_at);
+    next = first_of(next, absence.out_at, absence.expires, absence.ask_at, absence.connect_at, absence.doubt_at);
   return next;
 }
 

@@ -77,6 +77,7 @@ class Absences {
     std::set<std::uint16_t> refused{};
     bool is_back = false;        // the membership has heard of it again
     bool has_published = false;  // values of another run have arrived
+    Time ask_at = kNever;        // set while it has published, and is not back
     // The rest is for watchers.
     bool watches = false;
     Time connect_at = kNever;
@@ -86,8 +87,8 @@ class Absences {
     unsigned unanswered = 0;
     template <class Archive>
     void fields(Archive& archive) {
-      archive(incarnation, run, out_at, expires, is_out, refused, is_back, has_published, watches, connect_at,
-              doubt_at, ports, rounds, unanswered);
+      archive(incarnation, run, out_at, expires, is_out, refused, is_back, has_published, ask_at, watches,
+              connect_at, doubt_at, ports, rounds, unanswered);
     }
   };
   using Map = std::map<std::string, Absence, std::less<>>;

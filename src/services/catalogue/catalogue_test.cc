@@ -22,9 +22,12 @@ class PublishedWeb final : public ServiceRegistry {
     if (state == nullptr) return ReadNearest::Answer{};
     NodeState web;
     web.member = state->member;
+    web.generation = generation;
     web.items = {{"health:web", "passing", 1, {}, {}}, {"service:web", "service web", 1, {}, {}}};
     return std::optional(web);
   }
+
+  std::uint32_t generation = 1;
 };
 
 class CatalogueTest : public tests::ComponentFixture {};
@@ -75,6 +78,53 @@ TEST_F(CatalogueTest, the_instances_of_a_member_are_out_when_another_one_joins_a
   join.evidence.source = Evidence::Source::push_pull;
   catalogue.on_outcome(now_context, table->apply(now(), join));
   EXPECT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 0u);
+}
+
+// n2 has an instance, and has said that it restarts.
+class RestartingMemberTest : public tests::ComponentFixture {
+ protected:
+  RestartingMemberTest() {
+    catalogue.meet(published);
+    add(2);
+    publish(1);
+    tell(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
+  }
+
+  void publish(std::uint32_t generation) {
+    published.generation = generation;
+    auto now_context = context();
+    catalogue.on_published(now_context, "n2", {"service:web"});
+  }
+  template <class Body>
+  void tell(const Body& body, Evidence::Source source) {
+    table::Claim claim{body, {}};
+    claim.evidence.source = source;
+    claim.evidence.heard_from = tests::ip(3);
+    auto now_context = context();
+    catalogue.on_outcome(now_context, table->apply(now(), claim));
+  }
+  bool is_handed_out() const { return !catalogue.read(FindInstances{"web", Health::passing}, steady).empty(); }
+
+  Catalogue catalogue{config, base::Rng(1)};
+  PublishedWeb published;
+};
+
+TEST_F(RestartingMemberTest, late_values_do_not_keep_its_instance_in) {
+  pass(catalogue, catalogue::kUncheckedMax - std::chrono::seconds(1));
+  publish(2);
+  ASSERT_TRUE(is_handed_out());
+  pass(catalogue, std::chrono::seconds(1));
+  EXPECT_FALSE(is_handed_out());
+}
+
+TEST_F(RestartingMemberTest, new_values_bring_its_instance_back_only_with_a_sign_of_life) {
+  pass(catalogue, catalogue::kUncheckedMax);
+  publish(2);
+  pass(catalogue, 2 * config.crash.pause_max);
+  EXPECT_FALSE(is_handed_out());
+  EXPECT_THAT(sent(), testing::Contains(testing::StartsWith("10.0.0.2:7946 doubt")));
+  tell(alive("n2", 2, 2), Evidence::Source::gossip);
+  EXPECT_TRUE(is_handed_out());
 }
 
 }  // namespace
