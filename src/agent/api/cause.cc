@@ -58,12 +58,13 @@ struct MemberHistory {
 };
 
 // Follows "it is alive".
-std::string recent_trouble(const MemberHistory& story) {
+std::string recent_trouble(const MemberHistory& story, Incarnation present) {
   std::string before;
   std::string text;
   unsigned restarts = 0;
   for (const Notice* notice : story.changes) {
-    const What what = MemberHistory::change_in(*notice).what;
+    const MemberChange& change = MemberHistory::change_in(*notice);
+    const What what = change.what;
     const std::string at = time_text(notice->at.wall);
     if (what == What::refuted) text = ": it was suspected, and objected at " + at;
     if (what == What::joined)
@@ -72,6 +73,9 @@ std::string recent_trouble(const MemberHistory& story) {
       ++restarts;
       text = ": it restarted at " + at + (restarts == 1 ? "" : ", " + std::to_string(restarts) + " times lately");
     }
+    // With heartbeats, the suspicion follows only after many seconds.
+    if (what == What::excused && change.evidence.source == Reason::restarts && change.member.incarnation == present)
+      text = ", but it said at " + at + " that it restarts, and is not back yet";
     if (what == What::failed) before = "had failed";
     if (what == What::left) before = "had left";
   }
@@ -143,7 +147,8 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
   }
   if (row->is_self) return name + " is this agent itself, and alive";
   if (!told.links.empty()) return name + " is alive, but " + describe(told.links.front());
-  return name + " is alive" + (row->zone.empty() ? "" : " in zone " + row->zone) + recent_trouble(story);
+  return name + " is alive" + (row->zone.empty() ? "" : " in zone " + row->zone) +
+         recent_trouble(story, row->incarnation);
 }
 
 }  // namespace hearsay::agent

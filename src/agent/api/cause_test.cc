@@ -46,6 +46,14 @@ TEST_F(Cause, a_failure_is_told_with_what_its_machine_said) {
             "n7 has failed: its machine refuses connections to port 7946: the process is gone, say n1, n2 and n3");
 }
 
+TEST_F(Cause, a_member_that_has_stopped_and_is_not_suspected_yet_is_not_called_well) {
+  is(Status::alive);
+  happened(What::excused, Evidence::Source::restarts, {"n1"});
+  EXPECT_EQ(said(), "n7 is alive, but it said at 2001-09-09T01:46:40.000Z that it restarts, and is not back yet");
+  ++row_.incarnation.value;
+  EXPECT_EQ(said(), "n7 is alive, and nobody doubts it");
+}
+
 TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
   is(Status::failed);
   happened(What::failed, Evidence::Source::gossip, {"n2"});
