@@ -32,14 +32,14 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
   EXPECT_EQ(hash_of(swarm_plan(2)), 7405898892372112835u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 13899829816567527258u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 5493073456856608034u);
   EXPECT_EQ(hash_of(swarm_plan(27)), 13697546291578388773u);
 }
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
-  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 13026554987226485791u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 4256432539099799252u);
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 55678268652924904u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 11471666028535847455u);
 }
 
 }  // namespace

@@ -45,6 +45,14 @@ Change change_in(const Context& context, const Outcome& outcome) {
 
 bool takes_part(MemberId /*id*/, const table::Row& row) { return table::is_up(row.verdict) && !row.is_plain; }
 
+// Whether a member of this zone says itself that its present run ends.
+bool is_farewell(const Context& context, const Origin& origin, MemberId member, const wire::Excuse& excuse) {
+  const auto& members = context.members;
+  return excuse.restarts && excuse.prober == excuse.subject && member.valid() && !members.is_far(member) &&
+         same_place(origin.from, members.address(member)) &&
+         members.row(member).incarnation == excuse.incarnation.value;
+}
+
 }  // namespace
 
 void Detector::start(const Context& context) {
@@ -93,15 +101,24 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::Fa
 }
 
 void Detector::say_goodbye(Context& context) {
+  const auto& members = context.members;
+  const bool has_all_watchers = lifelines_.inbound() >= kWatchers;
   lifelines_.say_goodbye(context, true);
   ends_until_ = context.after(context.config.crash.pause_max);
-  // Watchers are members of the same zone. The last one of a zone has none, so it tells the other zones itself.
-  const auto& members = context.members;
-  if (members.near_up() > 1 || members.up() <= 1 || !context.config.crash.watch) return;
+  if (has_all_watchers || members.up() <= 1 || !context.config.crash.watch) return;
+  const std::string& self = context.config.name;
+  const wire::Excuse farewell{self, self, Incarnation{members.self_row().incarnation}, true};
+  // Nobody watches a member in its first second, so it tells some others itself.
+  const auto understands = [&](MemberId id, const table::Row& row) {
+    return table::is_up(row.verdict) && !row.refuses && component::speaks_hearsay(context, id);
+  };
+  broadcast::pick_peers(members, rng_, kToldAtOnce, understands, picked_);
+  for (const MemberId peer : picked_) context.out.send_bare(component::peer_of(members, peer), farewell);
+  // The last member of a zone has nobody to tell there. Its rumors go to other zones.
+  if (members.near_up() > 1) return;
   encoded_.clear();
   base::ByteWriter writer(encoded_);
-  const std::string& self = context.config.name;
-  wire::encode(writer, wire::Excuse{self, self, Incarnation{members.self_row().incarnation}, true});
+  wire::encode(writer, farewell);
   context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay, "excuse " + self, encoded_);
 }
 
@@ -244,6 +261,8 @@ void Detector::remind_excused(Context& context) {
 
 void Detector::on_message(Context& context, const Origin& origin, const wire::Excuse& excuse) {
   if (!component::vouches(context, origin)) return context.counters.add(Count::dropped_unexpected);
+  if (const MemberId member = context.members.find(excuse.subject); is_farewell(context, origin, member, excuse))
+    return this->excuse(context, member, Evidence::Source::restarts);
   table::Claim claim{table::ExcuseClaim{excuse.subject, excuse.incarnation}, {}};
   // This node runs, so it refutes an excuse like a suspicion, unless it has said itself that it restarts.
   if (excuse.subject == context.config.name && context.now.steady >= ends_until_)

@@ -331,6 +331,27 @@ TEST_P(CrashTest, a_member_that_said_goodbye_may_take_its_time_to_end_and_to_ret
   EXPECT_EQ(link.status(0, "n6"), "failed") << "it never came";
 }
 
+TEST_P(CrashTest, a_member_that_ends_before_anybody_watches_it_is_not_taken_for_crashed) {
+  // It learns from its first probe who runs hearsay.
+  config.swim.probe_interval = milliseconds(50);
+  config.swim.probe_timeout = milliseconds(20);
+  cluster(5);
+  link.command(4, Goodbye{CommandId{7}});
+  link.kill(4);
+  link.pass(seconds(1));
+  Config next_run = config;
+  next_run.first_incarnation = Incarnation{17};
+  link.revive(4, next_run);
+  link.join(4, 2);
+  link.pass(milliseconds(100));
+  ASSERT_EQ(link.node(4).info().watchers, 0u);
+  link.command(4, Goodbye{CommandId{7}});
+  link.kill(4);
+  link.pass(config.crash.pause_max - seconds(2));
+  for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(changes(i, MemberChange::What::excused).size(), 2u) << i;
+  expect_no_verdict(4);
+}
+
 TEST_P(CrashTest, a_member_that_said_goodbye_and_stays_is_watched_again) {
   cluster(5);
   link.command(4, Goodbye{CommandId{7}});
