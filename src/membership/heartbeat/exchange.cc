@@ -47,7 +47,7 @@ void Exchange::round(Context& context) {
     opinions_->forget_old(context, *heartbeats_);
     opinions_->say_own(context, *heartbeats_);
   }
-  cycle_.pick(context.members, rng_, config.fanout, picked_);
+  cycle_.pick(context.members, context.now.steady, rng_, config.fanout, picked_);
   for (const MemberId id : picked_) contact(context, context.members.address(id));
   const std::uint32_t failed = context.members.count(Status::failed);
   if (context.members.up() < context.members.size()) maybe_ask_for_failed(context);

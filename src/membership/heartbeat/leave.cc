@@ -20,8 +20,8 @@ void Leave::on_command(Context& context, CommandId command) {
 
 void Leave::on_time(Context& context) {
   if (context.now.steady < next_) return;
-  cycle_.pick(context.members, rng_, std::max<std::size_t>(kLeaveFanoutMin, context.config.heartbeat.fanout),
-              picked_);
+  cycle_.pick(context.members, context.now.steady, rng_,
+              std::max<std::size_t>(kLeaveFanoutMin, context.config.heartbeat.fanout), picked_);
   for (const MemberId id : picked_) {
     wire::Heartbeat& last = heartbeats_->begin(context, wire::HearsayType::echo);
     last.entries.push_back(heartbeats_->entry(context, context.members.self(), false));

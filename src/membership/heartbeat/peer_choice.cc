@@ -13,10 +13,11 @@ double seed_chance(std::size_t seeds, std::uint32_t live, std::uint32_t failed) 
   return std::min(1.0, static_cast<double>(seeds) / (static_cast<double>(live) + failed));
 }
 
-void PeerCycle::pick(const table::MemberTable& members, base::Rng& rng, std::size_t count,
+void PeerCycle::pick(const table::MemberTable& members, Time now, base::Rng& rng, std::size_t count,
                      std::vector<MemberId>& out) {
   out.clear();
-  for (int cycles = 0; out.size() < count;) {
+  std::size_t absent = 0;
+  for (int cycles = 0; out.size() - absent < count;) {
     if (next_ == cycle_.size()) {
       if (++cycles > 2) return;  // fewer peers than wanted
       cycle_.clear();
@@ -28,9 +29,13 @@ void PeerCycle::pick(const table::MemberTable& members, base::Rng& rng, std::siz
       if (cycle_.empty()) return;
     }
     const MemberId id = cycle_[next_++];
-    if (members.contains(id) && table::is_up(members.row(id).verdict) && std::ranges::find(out, id) == out.end()) {
-      out.push_back(id);
+    if (!members.contains(id) || !table::is_up(members.row(id).verdict) || std::ranges::find(out, id) != out.end())
+      continue;
+    if (members.row(id).refuses || members.is_excused(now, id)) {
+      if (absent == count) continue;
+      ++absent;
     }
+    out.push_back(id);
   }
 }
 

@@ -19,8 +19,10 @@ double seed_chance(std::size_t seeds, std::uint32_t live, std::uint32_t failed);
 class PeerCycle {
  public:
   // Replaces `out` by up to `count` distinct members that are up, never ourselves. At the end of a cycle, the next
-  // one begins in a new order, with all members that are up by then.
-  void pick(const table::MemberTable& members, base::Rng& rng, std::size_t count, std::vector<MemberId>& out);
+  // one begins in a new order, with all members that are up by then. Members that are excused or refuse do not
+  // count, or many of them would keep the living from hearing each other. Up to `count` of those come in addition.
+  void pick(const table::MemberTable& members, Time now, base::Rng& rng, std::size_t count,
+            std::vector<MemberId>& out);
   // Gives a newcomer a turn in the present cycle, or it would wait for the next if members only answer.
   void add(base::Rng& rng, MemberId newcomer);
 

@@ -362,7 +362,8 @@ TEST_P(ServicesOfARestartingMember, lose_only_the_one_whose_port_refuses_until_i
   EXPECT_TRUE(stays("batch db", 2s));
   start();
   offer();
-  cluster.run_for(2s);
+  // With heartbeats, values that were published before the join spread in rounds of a second.
+  cluster.run_for(GetParam().family == Family::heartbeat ? 4s : 2s);
   EXPECT_TRUE(stays("batch db web", 20s));
 }
 
