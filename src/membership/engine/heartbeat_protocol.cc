@@ -242,6 +242,13 @@ void HeartbeatProtocol::on_outcome(Context& context, const component::Outcome& o
   if (outcome.kind == component::Outcome::Kind::about_self &&
       outcome.claim->evidence.source == Evidence::Source::restarts)
     heartbeats_.refute_stop(context);
+  // A member waits for this node's restart. By gossip, the new generation would reach it only after some rounds.
+  if (outcome.kind == component::Outcome::Kind::stale && outcome.member == context.members.self() &&
+      outcome.claim->evidence.source == Evidence::Source::restarts && outcome.claim->evidence.heard_from.valid()) {
+    wire::Heartbeat& own = heartbeats_.begin(context, HearsayType::beats);
+    own.entries.push_back(heartbeats_.entry(context, outcome.member, true));
+    context.out.send_bare({outcome.claim->evidence.heard_from, true, broadcast::Audience::hearsay}, own);
+  }
   // A verdict from silence is only our own opinion.
   if (outcome.accepted() && outcome.verdict == table::Verdict::dead &&
       std::holds_alternative<table::DeadClaim>(outcome.claim->body) &&
