@@ -1,6 +1,8 @@
 #include "membership/crash/detector.h"
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
 #include <utility>
 
 #include "membership/broadcast/peer_picker.h"
@@ -44,6 +46,23 @@ Change change_in(const Context& context, const Outcome& outcome) {
 }
 
 bool takes_part(MemberId /*id*/, const table::Row& row) { return table::is_up(row.verdict) && !row.is_plain; }
+
+enum class Reach : std::uint8_t { own_zone, other_zones };
+
+// The members that were heard last. Where members live for seconds, most that count as up have already ended.
+std::vector<MemberId> likeliest_listeners(const Context& context, Reach reach) {
+  const auto& members = context.members;
+  std::vector<MemberId> listeners;
+  std::ranges::copy_if(members.order(), std::back_inserter(listeners), [&](MemberId id) {
+    const table::Row& row = members.row(id);
+    if (members.is_self(id) || members.is_far(id) != (reach == Reach::other_zones)) return false;
+    return table::is_up(row.verdict) && !row.refuses && !members.is_excused(context.now.steady, id) &&
+           component::speaks_hearsay(context, id);
+  });
+  std::ranges::stable_sort(listeners, std::greater(), [&](MemberId id) { return members.row(id).last_contact; });
+  listeners.resize(std::min(listeners.size(), kToldAtOnce));
+  return listeners;
+}
 
 // Whether a member of this zone says itself that its present run ends.
 bool is_farewell(const Context& context, const Origin& origin, MemberId member, const wire::Excuse& excuse) {
@@ -109,17 +128,12 @@ void Detector::say_goodbye(Context& context) {
   const std::string& self = context.config.name;
   const wire::Excuse farewell{self, self, Incarnation{members.self_row().incarnation}, true};
   // Nobody watches a member in its first second, so it tells some others itself.
-  const auto understands = [&](MemberId id, const table::Row& row) {
-    return table::is_up(row.verdict) && !row.refuses && component::speaks_hearsay(context, id);
-  };
-  broadcast::pick_peers(members, rng_, kToldAtOnce, understands, picked_);
-  for (const MemberId peer : picked_) context.out.send_bare(component::peer_of(members, peer), farewell);
-  // The last member of a zone has nobody to tell there. Its rumors go to other zones.
-  if (members.near_up() > 1) return;
-  encoded_.clear();
-  base::ByteWriter writer(encoded_);
-  wire::encode(writer, farewell);
-  context.rumors.push(broadcast::RumorClass::membership, broadcast::Audience::hearsay, "excuse " + self, encoded_);
+  const std::vector<MemberId> near = likeliest_listeners(context, Reach::own_zone);
+  for (const MemberId peer : near) context.out.send_bare(component::direct_peer(members, peer), farewell);
+  if (!near.empty() && members.row(near.front()).last_contact != Time{}) return;
+  // It may be the last one of its zone, which nobody watches either.
+  for (const MemberId peer : likeliest_listeners(context, Reach::other_zones))
+    context.out.send_bare(component::direct_peer(members, peer), farewell);
 }
 
 void Detector::on_message(Context& context, MemberId sender, const wire::TcpProbeRequest& call) {
@@ -184,7 +198,9 @@ void Detector::on_refused_line(Context& context, const Lifelines::Refused& refus
     if (refused.lost) doubt_services(context, refused.member);
     return;
   }
-  if (!refused.lost && !is_heir(context, refused.member)) return;
+  // A farewell went to the former watchers, so a refusal is no news to their heir.
+  const bool is_excused = context.members.is_excused(context.now.steady, refused.member);
+  if (!refused.lost && (is_excused || !is_heir(context, refused.member))) return;
   const auto watchers = WatchRing(context.members, refused.member, takes_part).watchers();
   confirmations_.begin(context, refused.member, true, watchers);
 }
@@ -335,6 +351,10 @@ void Detector::on_outcome(Context& context, const Outcome& outcome) {
       if (outcome.claim->evidence.source == Evidence::Source::own_probe) tell_watchers(context, member);
       return doubt(context, member);
     case Change::updated:
+      // This node had missed the farewell, and a witness has told it.
+      if (outcome.what == MemberChange::What::excused &&
+          outcome.claim->evidence.source == Evidence::Source::restarts)
+        confirmations_.end(member);
       // It may have been down for a restart while we connected at growing intervals.
       if (std::holds_alternative<table::AliveClaim>(outcome.claim->body)) lifelines_.hurry(context, member);
       if (lifelines_.leads_elsewhere(context, member)) plan_review(context, Duration{});

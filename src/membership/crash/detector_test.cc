@@ -130,6 +130,27 @@ TEST(Doubts, a_member_that_runs_refutes_that_it_is_overdue_from_a_restart) {
   EXPECT_GT(link.node(2).member("n2")->incarnation, before.incarnation);
 }
 
+TEST(Doubts, with_heartbeats_a_member_that_has_restarted_tells_whoever_still_waits_for_it) {
+  tests::Link link;
+  Config config;
+  config.family = Family::heartbeat;
+  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(config, last), 1);
+  link.pass(seconds(10));
+  link.kill(1);
+  config.first_incarnation = Incarnation{17};
+  link.revive(1, config);
+  link.join(1, 1);
+  link.pass(milliseconds(10));
+  const Incarnation former = link.node(2).member("n2")->incarnation;
+  ASSERT_LT(former, config.first_incarnation);
+  Bytes doubt;
+  base::ByteWriter writer(doubt);
+  wire::encode(writer, wire::Doubt{"n3", "n2", former, true});
+  link.feed(1, [&](Node& node) { node.on_datagram(link.now(), tests::ip(3), doubt); });
+  link.pass(milliseconds(10));
+  EXPECT_EQ(link.node(2).member("n2")->incarnation, config.first_incarnation);
+}
+
 TEST_F(DetectorTest, a_member_that_is_refused_calls_witnesses) {
   ASSERT_TRUE(answer(2));
   steady += kOpenAtLeast;
@@ -350,6 +371,33 @@ TEST_P(CrashTest, a_member_that_ends_before_anybody_watches_it_is_not_taken_for_
   link.pass(config.crash.pause_max - seconds(2));
   for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(changes(i, MemberChange::What::excused).size(), 2u) << i;
   expect_no_verdict(4);
+}
+
+// Most members that a job knows have ended, and the watchers of a job are jobs that fail in their turn.
+TEST_P(CrashTest, none_of_many_short_jobs_is_taken_for_crashed) {
+  config.swim.probe_interval = milliseconds(50);
+  config.swim.probe_timeout = milliseconds(20);
+  config.crash.pause_max = seconds(10);
+  cluster(3);
+  std::map<std::string, Time> ended;
+  for (std::uint8_t last = 10; last < 50; ++last) {
+    const std::size_t job = link.add(config, last);
+    link.join(job, 2);
+    link.pass(milliseconds(400));
+    link.command(job, Goodbye{CommandId{7}});
+    link.kill(job);
+    ended["n" + std::to_string(last)] = link.steady;
+  }
+  link.pass(seconds(60));
+  std::size_t failed = 0;
+  for (const Notice& notice : link.notices(0)) {
+    const auto* change = notice.as<MemberChange>();
+    if (change == nullptr || change->what != MemberChange::What::failed) continue;
+    ++failed;
+    ASSERT_TRUE(ended.contains(change->member.name)) << describe(notice);
+    EXPECT_GE(notice.at.steady - ended.at(change->member.name), config.crash.pause_max) << describe(notice);
+  }
+  EXPECT_EQ(failed, ended.size());
 }
 
 TEST_P(CrashTest, a_member_that_said_goodbye_and_stays_is_watched_again) {
