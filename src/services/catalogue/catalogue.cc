@@ -322,6 +322,9 @@ bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   if (!table::is_up(row.verdict)) return false;
   // A suspect stays out until it is heard again, or has failed. Only its own zone suspects it.
   if (members.is_far(id) ? members.is_excused(now, id) : row.verdict == table::Verdict::suspect) return true;
+  // Its zone's verdict is due when the excuse ends, and takes time to get here.
+  if (members.is_far(id) && doubt.cause == Doubt::Cause::paused)
+    return now - doubt.since < context.config.crash.pause_max + kUnconfirmedMax;
   // With heartbeats, the suspicion comes seconds after the excuse.
   if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
   // With probes, it may come a little later than kDoubted. A member that runs again refutes the excuse.
