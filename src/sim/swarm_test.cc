@@ -144,6 +144,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {520661, "an old table undid the forced leave of a member that was only remembered"},
       {505252, "an instance of another zone came back after 12 s, and a zone of two needs 30 s for its verdict"},
       {674291, "a paused member's instance came back in other zones just before its zone's verdict got there"},
+      {674919, "an old table brought back an earlier run of an ephemeral member of another zone"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

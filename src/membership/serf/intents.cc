@@ -74,11 +74,17 @@ void end_prune(Context& context, std::string_view name, LamportTime joined) {
 }
 
 // A member with a short life may be forgotten before its join intent arrives, which then looks like that of a new
-// run. So its prune ends only when it has answered. Members of other zones cannot be asked.
-bool must_answer_first(const Context& context, std::string_view name) {
+// run. So its prune ends only when it has answered.
+bool must_answer_first(const Context& context, const Origin& origin, std::string_view name) {
   const auto& prunes = context.members.prunes();
-  return context.config.zone.empty() && prunes.time_of(name) && !context.members.find(name).valid() &&
-         prunes.until(std::string(name)) <= context.after(kEarlyPruneKept);
+  if (!prunes.time_of(name) || context.members.find(name).valid()) return false;
+  const Time until = prunes.until(std::string(name));
+  if (until > context.after(kEarlyPruneKept)) return false;
+  if (context.config.zone.empty()) return true;
+  // A member of another zone may be unable to answer. So a new run's rumor is believed at once, and a table, which
+  // may tell of an earlier run, after a while.
+  constexpr Duration kTablesDistrusted = std::chrono::minutes(1);
+  return origin.is_stream() && until > context.after(kEarlyPruneKept - kTablesDistrusted);
 }
 
 Evidence evidence_from(const Origin& origin) {
@@ -186,7 +192,7 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     context.counters.add(Count::dropped_malformed);
     return false;
   }
-  if (intent.intent == Intent::joining && !must_answer_first(context, intent.name))
+  if (intent.intent == Intent::joining && !must_answer_first(context, origin, intent.name))
     end_prune(context, intent.name, intent.time);
   const Outcome outcome = context.submit({intent, evidence_from(origin)});
   switch (outcome.kind) {
