@@ -145,6 +145,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {505252, "an instance of another zone came back after 12 s, and a zone of two needs 30 s for its verdict"},
       {674291, "a paused member's instance came back in other zones just before its zone's verdict got there"},
       {674919, "an old table brought back an earlier run of an ephemeral member of another zone"},
+      {685940, "two members had joined one that was cut off, and that was pruned during a rotation of the keys"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

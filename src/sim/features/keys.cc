@@ -65,10 +65,7 @@ class KeyChanges final : public Feature {
 
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* named = notice.as<MembersLeftOut>()) {
-      for (const LeftOutMember& one : named->members) {
-        protected_.erase(one.name);
-        named_.insert(one.name);
-      }
+      for (const LeftOutMember& one : named->members) leave_out(place, one.name);
     }
     const auto* member = std::get_if<MemberChange>(&notice.body);
     if (member != nullptr && member->member.is_self) {
@@ -129,6 +126,27 @@ class KeyChanges final : public Feature {
       if (!member.is_self && member.status != Status::left) names.insert(member.name);
     }
     for (const FormerMember& member : agents_.node(place).info().missed) names.insert(member.name);
+  }
+  // This member, those that it knows, those that they know, and so on.
+  Names known_through(const std::string& member) {
+    Names names{member};
+    for (std::size_t before = 0; before != names.size();) {
+      before = names.size();
+      for (Place place = 0; place < agents_.cluster().size(); ++place) {
+        if (is_up(place) && names.contains(name_of(place))) add_known(place, names);
+      }
+    }
+    return names;
+  }
+  // If the named member was pruned while it was cut off, others may have joined it meanwhile. No design could name
+  // those: no message from them or about them has reached anybody whom the command can ask.
+  void leave_out(Place commander, const std::string& member) {
+    protected_.erase(member);
+    named_.insert(member);
+    const Names in_reach = known_through(name_of(commander));
+    for (const std::string& behind : known_through(member)) {
+      if (!in_reach.contains(behind)) protected_.erase(behind);
+    }
   }
   void protect_only(const Names& names) {
     std::erase_if(protected_, [&](const std::string& name) { return !names.contains(name); });
