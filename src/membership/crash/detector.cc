@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/stopped.h"
 
 namespace hearsay::crash {
 
@@ -56,7 +57,7 @@ std::vector<MemberId> likeliest_listeners(const Context& context, Reach reach) {
   std::ranges::copy_if(members.order(), std::back_inserter(listeners), [&](MemberId id) {
     const table::Row& row = members.row(id);
     if (members.is_self(id) || members.is_far(id) != (reach == Reach::other_zones)) return false;
-    return table::is_up(row.verdict) && !row.refuses && !members.is_excused(context.now.steady, id) &&
+    return table::is_up(row.verdict) && !component::seems_stopped(members, context.now.steady, id) &&
            component::speaks_hearsay(context, id);
   });
   std::ranges::stable_sort(listeners, std::greater(), [&](MemberId id) { return members.row(id).last_contact; });

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "membership/component/stopped.h"
+
 namespace hearsay::heartbeat {
 
 double failed_chance(std::uint32_t failed, std::uint32_t live) {
@@ -31,7 +33,7 @@ void PeerCycle::pick(const table::MemberTable& members, Time now, base::Rng& rng
     const MemberId id = cycle_[next_++];
     if (!members.contains(id) || !table::is_up(members.row(id).verdict) || std::ranges::find(out, id) != out.end())
       continue;
-    if (members.row(id).refuses || members.is_excused(now, id)) {
+    if (component::seems_stopped(members, now, id)) {
       if (absent == count) continue;
       ++absent;
     }

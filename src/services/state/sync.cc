@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/stopped.h"
 #include "services/service.h"
 #include "services/state/proof.h"
 #include "wire/state.h"
@@ -34,7 +35,7 @@ bool is_withheld(const Context& context, std::string_view owner, const wire::Sta
   const table::MemberTable& members = context.members;
   const MemberId id = theirs.version == 0 ? members.find(owner) : MemberId{};
   return id.valid() && members.row(id).verdict == table::Verdict::suspect &&
-         (members.is_excused(context.now.steady, id) || members.row(id).refuses);
+         component::seems_stopped(members, context.now.steady, id);
 }
 
 }  // namespace
