@@ -102,32 +102,51 @@ TEST(Excuses, a_member_that_runs_refutes_an_excuse) {
   }
 }
 
-TEST(Doubts, a_member_of_a_zone_that_runs_refutes_a_doubt) {
+bool refutes_a_doubt(const Config& config, bool restarts) {
   tests::Link link;
-  Config zoned = Config::of(Profile::local);
-  zoned.zone = "a";
-  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(zoned, last), 1);
+  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(config, last), 1);
   link.pass(seconds(10));
   const Member before = link.node(1).info().self;
   Bytes doubt;
   base::ByteWriter writer(doubt);
-  wire::encode(writer, wire::Doubt{"n3", "n2", before.incarnation, false});
+  wire::encode(writer, wire::Doubt{"n3", "n2", before.incarnation, restarts});
   link.feed(1, [&](Node& node) { node.on_datagram(link.now(), tests::ip(3), doubt); });
   link.pass(seconds(1));
-  EXPECT_GT(link.node(2).member("n2")->incarnation, before.incarnation);
+  return link.node(2).member("n2")->incarnation > before.incarnation;
+}
+
+TEST(Doubts, a_member_of_a_zone_that_runs_refutes_a_doubt) {
+  Config zoned = Config::of(Profile::local);
+  zoned.zone = "a";
+  EXPECT_TRUE(refutes_a_doubt(zoned, false));
 }
 
 TEST(Doubts, a_member_that_runs_refutes_that_it_is_overdue_from_a_restart) {
+  EXPECT_TRUE(refutes_a_doubt(Config::of(Profile::local), true));
+}
+
+TEST(Farewells, reach_other_zones_if_all_other_members_of_the_zone_are_ended_jobs) {
   tests::Link link;
-  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(Config::of(Profile::local), last), 1);
+  Config config;
+  config.swim.probe_interval = milliseconds(50);
+  config.swim.probe_timeout = milliseconds(20);
+  config.zone = "servers";
+  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(config, last), 1);
   link.pass(seconds(10));
-  const Member before = link.node(1).info().self;
-  Bytes doubt;
-  base::ByteWriter writer(doubt);
-  wire::encode(writer, wire::Doubt{"n3", "n2", before.incarnation, true});
-  link.feed(1, [&](Node& node) { node.on_datagram(link.now(), tests::ip(3), doubt); });
-  link.pass(seconds(1));
-  EXPECT_GT(link.node(2).member("n2")->incarnation, before.incarnation);
+  config.zone = "jobs";
+  for (std::uint8_t last = 10; last < 16; ++last) {
+    const std::size_t job = link.add(config, last);
+    link.join(job, 1);
+    link.pass(milliseconds(400));
+    link.command(job, Goodbye{CommandId{7}});
+    link.silence(job);  // so the next job is not refused, and cannot tell that this one has ended
+    link.pass(milliseconds(100));
+    const auto is_farewell = [name = "n" + std::to_string(last)](const Notice& notice) {
+      const auto* change = notice.as<MemberChange>();
+      return change != nullptr && change->what == MemberChange::What::excused && change->member.name == name;
+    };
+    EXPECT_TRUE(std::ranges::any_of(link.notices(0), is_farewell)) << int{last};
+  }
 }
 
 TEST(Doubts, with_heartbeats_a_member_that_has_restarted_tells_whoever_still_waits_for_it) {
