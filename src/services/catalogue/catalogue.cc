@@ -316,29 +316,39 @@ void Catalogue::begin_doubt(const Context& context, std::string_view member, Dou
 }
 
 bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
+  const table::Row& row = context.members.row(id);
+  if (!table::is_up(row.verdict)) return false;
+  if (doubt.cause == Doubt::Cause::replaced && row.last_contact < doubt.since &&
+      context.now.steady - doubt.since < kUnconfirmedMax)
+    return true;
+  return context.members.is_far(id) ? lasts_in_other_zone(context, id, doubt)
+                                    : lasts_in_own_zone(context, id, doubt);
+}
+
+bool Catalogue::lasts_in_own_zone(const Context& context, MemberId id, const Doubt& doubt) {
+  const table::Row& row = context.members.row(id);
+  // A suspect stays out until it is heard again, or has failed.
+  if (row.verdict == table::Verdict::suspect) return true;
+  const bool is_paused = context.members.is_paused(context.now.steady, id);
+  const bool refuses = doubt.cause == Doubt::Cause::refused && row.refuses;  // any sign of life clears it
+  // Heartbeats may take longer than kUnconfirmedMax to suspect it.
+  if (context.config.family == Family::heartbeat) return is_paused || refuses;
+  // With probes, the suspicion may come a little later than kDoubted, and nobody confirms a crash in a cluster of
+  // two.
+  const bool stands_still = doubt.cause == Doubt::Cause::paused && is_paused && row.last_contact < doubt.since;
+  return (stands_still || refuses) && context.now.steady - doubt.since < kUnconfirmedMax;
+}
+
+// Only its own zone suspects it, so the doubt lasts until that zone's verdict is due here. A member that runs
+// refutes the doubt earlier, unless it is of an earlier release.
+bool Catalogue::lasts_in_other_zone(const Context& context, MemberId id, const Doubt& doubt) {
   const table::MemberTable& members = context.members;
   const Time now = context.now.steady;
-  const table::Row& row = members.row(id);
-  if (!table::is_up(row.verdict)) return false;
-  // A suspect stays out until it is heard again, or has failed. Only its own zone suspects it.
-  if (members.is_far(id) ? members.is_excused(now, id) : row.verdict == table::Verdict::suspect) return true;
-  // Its zone's verdict is due when the excuse ends, and takes time to get here.
-  if (members.is_far(id) && doubt.cause == Doubt::Cause::paused)
+  if (members.is_excused(now, id)) return true;
+  if (doubt.cause == Doubt::Cause::paused)
     return now - doubt.since < context.config.crash.pause_max + kUnconfirmedMax;
-  // With heartbeats, the suspicion comes seconds after the excuse.
-  if (context.config.family == Family::heartbeat && members.is_paused(now, id)) return true;
-  // With probes, it may come a little later than kDoubted. A member that runs again refutes the excuse.
-  if (doubt.cause == Doubt::Cause::paused && members.is_paused(now, id) && row.last_contact < doubt.since)
-    return now - doubt.since < kUnconfirmedMax;
-  if (doubt.cause == Doubt::Cause::replaced)
-    return row.last_contact < doubt.since && now - doubt.since < kUnconfirmedMax;
   if (doubt.cause != Doubt::Cause::refused) return false;
-  // Heartbeats may take longer than kUnconfirmedMax to suspect it. Any sign of life clears the refusal.
-  if (context.config.family == Family::heartbeat) return row.refuses;
-  // Nobody confirms a crash in a cluster of two.
-  if (!members.is_far(id)) return row.refuses && now - doubt.since < kUnconfirmedMax;
-  // In a zone of two, the verdict takes the longest time. A member that runs refutes the doubt, unless it is of an
-  // earlier release.
+  // In a zone of two, the verdict takes the longest time.
   return now - doubt.since < kUnconfirmedMax + component::suspicion_bounds(context.config.swim, members.up()).most;
 }
 

@@ -86,6 +86,8 @@ class Catalogue final : public Service {
   void begin_doubt(const Context& context, std::string_view member, Doubt::Cause cause);
   // Whether the member is still silent, so that its instances stay out after Doubt::review.
   static bool lasts(const Context& context, MemberId id, const Doubt& doubt);
+  static bool lasts_in_own_zone(const Context& context, MemberId id, const Doubt& doubt);
+  static bool lasts_in_other_zone(const Context& context, MemberId id, const Doubt& doubt);
   static bool is_worth_telling(const Context& context, MemberId id, const Doubt& doubt);
   void doubt_former_owners(Context& context, const component::Outcome& joined);
   void on_accepted(Context& context, const component::Outcome& outcome);
