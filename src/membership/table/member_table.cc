@@ -345,6 +345,11 @@ bool MemberTable::is_paused(Time now, MemberId id) const {
   return !excuse.restarts && (!excuse.counter_rose || rows_[id.index].verdict == Verdict::suspect);
 }
 
+bool MemberTable::has_said_farewell(MemberId id) const {
+  const auto found = contains(id) ? excuses_.find(id.index) : excuses_.end();
+  return found != excuses_.end() && found->second.restarts;
+}
+
 void MemberTable::counter_rose(MemberId id, Time sent_after) {
   const auto found = excuses_.find(id.index);
   if (found != excuses_.end() && sent_after >= found->second.heard) found->second.counter_rose = true;

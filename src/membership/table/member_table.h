@@ -126,6 +126,8 @@ class MemberTable {
   bool is_excused(Time now, MemberId id) const;
   // It was found paused, and has given no sign of life since.
   bool is_paused(Time now, MemberId id) const;
+  // It has said that its present run ends. That outlasts its excuse.
+  bool has_said_farewell(MemberId id) const;
   // In the heartbeat protocol, that is a sign of life, if the counter is from after the excuse. `sent_after`: it is
   // no older than this. The excuse stays.
   void counter_rose(MemberId id, Time sent_after);
