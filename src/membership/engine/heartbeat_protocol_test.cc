@@ -329,6 +329,17 @@ TEST_P(HeartbeatProtocolTest, with_majority_a_member_fails_when_more_than_half_s
   for (const char* name : {"n1", "n2", "n3"}) EXPECT_EQ(link.status(3, name), "suspect");
 }
 
+TEST_P(HeartbeatProtocolTest, members_that_stop_in_order_fail_without_a_majority) {
+  Config voting = config();
+  voting.heartbeat.verdict = VerdictRule::majority;
+  start(5, voting);
+  link.pass(seconds(10));
+  for (std::size_t node = 2; node < 5; ++node) link.command(node, Goodbye{CommandId{7}});
+  for (std::size_t node = 2; node < 5; ++node) link.kill(node);
+  link.pass(seconds(120));
+  for (const char* name : {"n3", "n4", "n5"}) EXPECT_EQ(link.status(0, name), "failed");
+}
+
 TEST_P(HeartbeatProtocolTest, without_a_majority_the_instances_of_a_silent_member_are_out_until_it_is_heard) {
   Config voting = config();
   voting.heartbeat.verdict = VerdictRule::majority;

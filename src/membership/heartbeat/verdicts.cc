@@ -68,7 +68,10 @@ void Verdicts::judge_one(Context& context, MemberId id, Duration silent, Level l
     return;
   }
   if (context.members.excused_until(id) > context.now.steady) return;
-  if (context.config.heartbeat.verdict == VerdictRule::majority) {
+  // A member that has said farewell is not silent because of a partition. If most members stop, a majority for
+  // their failure would never come.
+  const bool has_stopped = level == Level::failed && context.members.has_said_farewell(id);
+  if (context.config.heartbeat.verdict == VerdictRule::majority && !has_stopped) {
     auto agree = opinions_->suspecting(context, *heartbeats_, id);
     // After a scale-in there may never be a majority again, and suspects must not pile up.
     const bool is_long_gone = silent >= context.config.serf.forget_after;
