@@ -40,6 +40,12 @@ std::uint64_t hash_of(ByteView message) {
   return hasher.value();
 }
 
+// The ended name with the least is forgotten first. Once a later epoch is forgotten, an old entry could take its
+// place. That cannot happen to the first epoch.
+std::pair<bool, std::uint64_t> worth_of_keeping(std::uint64_t epoch, std::uint64_t ended_ms) {
+  return {epoch > 1, ended_ms};
+}
+
 // A leaving member no longer counts as present.
 bool is_present(const component::Context& context, MemberId member) {
   if (!member.valid() || !context.members.contains(member) || context.members.is_unreachable(member)) return false;
@@ -181,15 +187,16 @@ void Leaders::lapse(Context& context) {
 
 // ---- entries of all nodes ----
 
-bool Leaders::make_room(std::uint64_t ended_ms) {
+bool Leaders::make_room(std::uint64_t epoch, std::uint64_t ended_ms) {
   if (known_.size() < kLeaderNamesKept) return true;
+  const auto worth = [](const Line& line) { return worth_of_keeping(line.second.epoch, line.second.ended_ms); };
   auto oldest = known_.end();
   for (auto line = known_.begin(); line != known_.end(); ++line) {
     if (line->second.ended_ms == 0 || own_.contains(line->first)) continue;
-    if (oldest == known_.end() || line->second.ended_ms < oldest->second.ended_ms) oldest = line;
+    if (oldest == known_.end() || worth(*line) < worth(*oldest)) oldest = line;
   }
   if (oldest == known_.end()) return ended_ms == 0 && known_.size() < wire::LeaderNews::kLeadsMax;
-  if (ended_ms != 0 && ended_ms <= oldest->second.ended_ms) return false;
+  if (ended_ms != 0 && worth_of_keeping(epoch, ended_ms) <= worth(*oldest)) return false;
   hash_ -= hash_of(message_of(lead_of(oldest->first, oldest->second)));
   known_.erase(oldest);
   return true;
@@ -204,7 +211,7 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
     const bool leads = !news.resigned && news.state == Lead::State::leads &&
                        is_present(context, context.members.find(news.member));
     if (rumor && !leads && news.member != self_ && known_.size() >= kLeaderNamesKept) return;
-    if (!make_room(ended_ms)) {
+    if (!make_room(news.epoch, ended_ms)) {
       if (ended_ms == 0) context.counters.add(Count::dropped_leaders);
       return;
     }

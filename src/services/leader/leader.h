@@ -9,7 +9,8 @@
 // its entries to a random peer, and new or returned members get it at once. If the hashes differ, both nodes
 // exchange all entries on a stream. Until a name has had a leader, nothing is sent.
 //
-// Beyond kLeaderNamesKept names, those are forgotten that have been without a leader for the longest time. Nodes
+// Beyond kLeaderNamesKept names, those are forgotten that have been without a leader for the longest time, and
+// first those that had only one epoch. Nodes
 // exchange these times and keep the later one, so that all forget the same names.
 //
 // Within an epoch, the reporting member may change. If it fails, or its time is over, another member with the same
@@ -96,8 +97,8 @@ class Leaders final : public Service {
   std::optional<Error> fault_of(const Context& context, const TakeLead& lead) const;
   // Handles an entry from any node. `rumor`: others may not have received it. `ended_ms`: as the sender says.
   void take(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms = 0);
-  // Makes room for a new name. False: it has ended before all others, or all others have leaders.
-  bool make_room(std::uint64_t ended_ms);
+  // Makes room for a new name. False: it would be the first to be forgotten, or all others have leaders.
+  bool make_room(std::uint64_t epoch, std::uint64_t ended_ms);
   // False: the cluster has identities, and the entry is not signed by a member that may lead this name.
   bool is_permitted(Context& context, wire::Lead news) const;
   // Sends the next entry of this epoch in our own name.

@@ -221,6 +221,16 @@ TEST_F(LeadersTest, names_that_have_ended_first_make_room_for_new_ones) {
   EXPECT_EQ(info.of<LeaderFigures>().lost, 0u);
 }
 
+TEST_F(LeadersTest, names_with_one_epoch_do_not_displace_the_epoch_of_a_repeated_election) {
+  ask(TakeLead{"scheduler", 4, "a:1", seconds(1)});
+  for (std::size_t i = 0; i < 2 * kLeaderNamesKept; ++i) {
+    pass(seconds(2));
+    ask(TakeLead{"job" + std::to_string(i), 1, "a:1", seconds(1)});
+  }
+  ask(TakeLead{"scheduler", 1, "a:1"});
+  EXPECT_NE(error(), "");
+}
+
 TEST_F(LeadersTest, a_rumor_of_an_ended_name_displaces_no_other) {
   for (std::size_t i = 0; i < kLeaderNamesKept; ++i) {
     ask(TakeLead{"job" + std::to_string(i), 1, "a:1", seconds(1)});
