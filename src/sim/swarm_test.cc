@@ -146,6 +146,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {674291, "a paused member's instance came back in other zones just before its zone's verdict got there"},
       {674919, "an old table brought back an earlier run of an ephemeral member of another zone"},
       {685940, "two members had joined one that was cut off, and that was pruned during a rotation of the keys"},
+      {702407, "most members had stopped in order, so they never failed by a majority, and kept their leaderships"},
+      {711235, "the names of short-lived leaders displaced an election's epoch, and an older one took its place"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

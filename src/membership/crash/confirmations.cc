@@ -34,7 +34,7 @@ Confirmations::Found Confirmations::find(MemberId subject) {
 }
 
 std::optional<Duration> Confirmations::begin(Context& context, MemberId subject, bool closed,
-                                             std::span<const MemberId> watchers) {
+                                             std::span<const MemberId> witnesses) {
   if (const auto running = find(subject); running != cases_.end()) {
     if (running->closed || !closed) return std::nullopt;
     cases_.erase(running);  // a lifeline that ended says more than silence
@@ -53,14 +53,15 @@ std::optional<Duration> Confirmations::begin(Context& context, MemberId subject,
   one.probers.push_back({context.members.self(), false, closed ? std::optional(Finding::refused) : std::nullopt});
   call(context, one, subject);
   std::size_t called = 0;
-  for (const MemberId watcher : watchers) {
-    if (context.members.is_self(watcher) || !component::speaks_hearsay(context, watcher)) continue;
-    call(context, one, watcher);
-    ++called;
+  for (const MemberId witness : witnesses) {
+    if (context.members.is_self(witness) || !component::speaks_hearsay(context, witness)) continue;
+    call(context, one, witness);
+    if (!context.members.is_far(witness)) ++called;
   }
   call_others(context, one, kCalledAtOnce - std::min(called, kCalledAtOnce));
   for (const MemberId helper : context.members.zones().helpers) {
-    if (!closed && context.members.contains(helper)) call(context, one, helper);
+    const bool is_called = std::ranges::find(one.probers, helper, &Prober::member) != one.probers.end();
+    if (!closed && !is_called && context.members.contains(helper)) call(context, one, helper);
   }
   one.settles = context.after((closed ? Duration{} : one.patience) + answer_time(context));
   return one.patience;

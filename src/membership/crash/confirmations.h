@@ -46,7 +46,7 @@ class Confirmations {
   // `closed`: its machine has refused us twice. Otherwise the member is silent, and the caller must start a TCP
   // probe with the returned patience. None: nothing has begun, because one is running already, or too many are.
   std::optional<Duration> begin(component::Context& context, MemberId subject, bool closed,
-                                std::span<const MemberId> watchers);
+                                std::span<const MemberId> witnesses);
   void on_finding(component::Context& context, MemberId subject, wire::Finding finding);
   void on_answer(component::Context& context, MemberId prober, const wire::TcpProbeAnswer& answer);
   // Nobody listens there: the prober is gone itself.

@@ -65,6 +65,14 @@ std::vector<MemberId> likeliest_listeners(const Context& context, Reach reach) {
   return listeners;
 }
 
+// Its watchers. If it has ended before this node came, and all of this zone are as new, only other zones know how.
+std::vector<MemberId> witnesses_for(const Context& context, MemberId subject) {
+  std::vector<MemberId> witnesses = WatchRing(context.members, subject, takes_part).watchers();
+  if (context.members.row(subject).last_contact == Time{})
+    std::ranges::copy(likeliest_listeners(context, Reach::other_zones), std::back_inserter(witnesses));
+  return witnesses;
+}
+
 // Whether a member of this zone says itself that its present run ends.
 bool is_farewell(const Context& context, const Origin& origin, MemberId member, const wire::Excuse& excuse) {
   const auto& members = context.members;
@@ -122,17 +130,17 @@ void Detector::on_message(Context& context, const Origin& origin, const wire::Fa
 
 void Detector::say_goodbye(Context& context) {
   const auto& members = context.members;
-  const bool has_all_watchers = lifelines_.inbound() >= kWatchers;
+  const std::size_t watchers = lifelines_.inbound();
   lifelines_.say_goodbye(context, true);
   ends_until_ = context.after(context.config.crash.pause_max);
-  if (has_all_watchers || members.up() <= 1 || !context.config.crash.watch) return;
+  if (watchers >= kWatchers || members.up() <= 1 || !context.config.crash.watch) return;
   const std::string& self = context.config.name;
   const wire::Excuse farewell{self, self, Incarnation{members.self_row().incarnation}, true};
   // Nobody watches a member in its first second, so it tells some others itself.
-  const std::vector<MemberId> near = likeliest_listeners(context, Reach::own_zone);
-  for (const MemberId peer : near) context.out.send_bare(component::direct_peer(members, peer), farewell);
-  if (!near.empty() && members.row(near.front()).last_contact != Time{}) return;
-  // It may be the last one of its zone, which nobody watches either.
+  for (const MemberId peer : likeliest_listeners(context, Reach::own_zone))
+    context.out.send_bare(component::direct_peer(members, peer), farewell);
+  if (watchers > 0) return;
+  // It may be the last one of its zone, or the others there may be too new to know a gateway that runs.
   for (const MemberId peer : likeliest_listeners(context, Reach::other_zones))
     context.out.send_bare(component::direct_peer(members, peer), farewell);
 }
@@ -142,6 +150,9 @@ void Detector::on_message(Context& context, MemberId sender, const wire::TcpProb
   if (!subject.valid()) return;
   const TcpProbes::Asker asker{sender, call.number};
   if (context.members.is_self(subject)) return answer(context, asker, subject, Finding::answers);
+  // The asker has missed the farewell, for example because it is new.
+  if (context.members.has_said_farewell(subject) && context.members.is_excused(context.now.steady, subject))
+    send_excuse(context, sender, {subject, Incarnation{context.members.row(subject).incarnation}, {}, true});
   // Anybody can invent a member at a loopback address, and could reach local services through us.
   if (context.members.address(subject).is_loopback() && !context.config.advertise.is_loopback())
     return context.counters.add(Count::dropped_visits);
@@ -159,10 +170,6 @@ void Detector::answer(Context& context, const TcpProbes::Asker& asker, MemberId 
   // process.
   if (finding == Finding::refused && lifelines_.is_open(subject)) finding = Finding::silent;
   if (asker.number == 0) return take_own_finding(context, subject, finding);
-  // The asker has missed the farewell, for example because it is new.
-  for (const Excused& excused : excused_) {
-    if (excused.member == subject && excused.restarts) send_excuse(context, asker.member, excused);
-  }
   context.out.send_bare(component::direct_peer(context.members, asker.member),
                         wire::TcpProbeAnswer{asker.number, context.config.name, finding});
 }
@@ -174,8 +181,7 @@ void Detector::take_own_finding(Context& context, MemberId subject, Finding find
   if (lives || confirmations_.runs(subject)) return confirmations_.on_finding(context, subject, finding);
   if (!table::is_up(context.members.row(subject).verdict)) return;
   if (context.members.is_excused(context.now.steady, subject)) return;
-  const auto watchers = WatchRing(context.members, subject, takes_part).watchers();
-  if (const auto patience = confirmations_.begin(context, subject, false, watchers))
+  if (const auto patience = confirmations_.begin(context, subject, false, witnesses_for(context, subject)))
     tcp_probe(context, subject, *patience);
 }
 
@@ -202,8 +208,7 @@ void Detector::on_refused_line(Context& context, const Lifelines::Refused& refus
   // A farewell went to the former watchers, so a refusal is no news to their heir.
   const bool is_excused = context.members.is_excused(context.now.steady, refused.member);
   if (!refused.lost && (is_excused || !is_heir(context, refused.member))) return;
-  const auto watchers = WatchRing(context.members, refused.member, takes_part).watchers();
-  confirmations_.begin(context, refused.member, true, watchers);
+  confirmations_.begin(context, refused.member, true, witnesses_for(context, refused.member));
 }
 
 bool Detector::is_heir(const Context& context, MemberId subject) {

@@ -125,30 +125,6 @@ TEST(Doubts, a_member_that_runs_refutes_that_it_is_overdue_from_a_restart) {
   EXPECT_TRUE(refutes_a_doubt(Config::of(Profile::local), true));
 }
 
-TEST(Farewells, reach_other_zones_if_all_other_members_of_the_zone_are_ended_jobs) {
-  tests::Link link;
-  Config config;
-  config.swim.probe_interval = milliseconds(50);
-  config.swim.probe_timeout = milliseconds(20);
-  config.zone = "servers";
-  for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(config, last), 1);
-  link.pass(seconds(10));
-  config.zone = "jobs";
-  for (std::uint8_t last = 10; last < 16; ++last) {
-    const std::size_t job = link.add(config, last);
-    link.join(job, 1);
-    link.pass(milliseconds(400));
-    link.command(job, Goodbye{CommandId{7}});
-    link.silence(job);  // so the next job is not refused, and cannot tell that this one has ended
-    link.pass(milliseconds(100));
-    const auto is_farewell = [name = "n" + std::to_string(last)](const Notice& notice) {
-      const auto* change = notice.as<MemberChange>();
-      return change != nullptr && change->what == MemberChange::What::excused && change->member.name == name;
-    };
-    EXPECT_TRUE(std::ranges::any_of(link.notices(0), is_farewell)) << int{last};
-  }
-}
-
 TEST(Doubts, with_heartbeats_a_member_that_has_restarted_tells_whoever_still_waits_for_it) {
   tests::Link link;
   Config config;

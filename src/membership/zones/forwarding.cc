@@ -42,7 +42,11 @@ void send_packed(Context& context, const component::Peer& peer, std::span<const 
 }  // namespace
 
 void Forwarding::on_input_end(Context& context, const Address& from) {
-  if (topology_->is_gateway() && !rumors_.empty()) forward_rumors(context, from);
+  // A gateway that leaves loses its role in that moment, and may have no successor to pass the news on.
+  if (topology_->is_gateway() || !table::is_up(context.members.self_row().verdict)) {
+    if (!rumors_.empty()) forward_rumors(context, from);
+    drop_rumors_if_alone(context);
+  }
   rumors_.clear();
   context.rumors.copy_to(&rumors_);  // the next input may make this node a gateway
   relay_datagrams(context);
@@ -53,15 +57,19 @@ void Forwarding::on_input_end(Context& context, const Address& from) {
 void Forwarding::forward_rumors(Context& context, const Address& from) {
   std::vector<Bytes> rumors = std::exchange(rumors_, {});
   std::erase_if(rumors, [&](const Bytes& rumor) { return stays_at_home(context.members, rumor); });
-  const auto neighbours = topology_->neighbours(context);
-  for (const MemberId peer : neighbours) {
+  for (const MemberId peer : topology_->neighbours(context)) {
     if (context.members.address(peer) == from) continue;
     send_packed(context, component::direct_peer(context.members, peer), rumors);
     context.counters.add(Count::zone_rumors, rumors.size());
   }
-  // A node that is alone in its zone has told everybody now. Its queue would never drain.
-  const bool is_alone = context.members.near_up() == (table::is_up(context.members.self_row().verdict) ? 1 : 0);
-  if (is_alone && !neighbours.empty()) context.rumors.clear();
+}
+
+// The last node of a zone has nobody to gossip with. Its queue would never drain, and its leave would wait for
+// that.
+void Forwarding::drop_rumors_if_alone(Context& context) const {
+  const bool is_up = table::is_up(context.members.self_row().verdict);
+  if (context.members.near_up() != (is_up ? 1 : 0) || context.rumors.bytes() == 0) return;
+  if (!topology_->neighbours(context).empty()) context.rumors.clear();
 }
 
 // ---- messages for one member ----

@@ -42,6 +42,7 @@ class Forwarding {
   void refer_accusation(Context& context, const component::Outcome& outcome);
   void report_old_run(Context& context, const component::Outcome& outcome);
   void forward_rumors(Context& context, const Address& from);
+  void drop_rumors_if_alone(Context& context) const;
   void relay_datagrams(Context& context);
 
   Topology* topology_;

@@ -9,12 +9,18 @@ namespace hearsay::zones {
 
 namespace {
 
+// A new member has missed the farewells, so it goes by refusals. Between zones, those may come from a firewall.
+bool seems_to_run(const table::MemberTable& members, MemberId id) {
+  const bool refuses = members.row(id).refuses && !members.is_far(id);
+  return !members.has_said_farewell(id) && !refuses && members.excused_until(id) == Time{};
+}
+
 std::vector<MemberId> choose_gateways(const table::MemberTable& members, const std::vector<MemberId>& zone) {
   using Candidate = std::pair<std::uint64_t, MemberId>;
   std::vector<Candidate> candidates;
   std::pair best{false, table::GatewayRank::unwilling};
   for (const MemberId id : zone) {
-    const std::pair rank{members.excused_until(id) == Time{}, members.zones().rank(id)};
+    const std::pair rank{seems_to_run(members, id), members.zones().rank(id)};
     if (!table::is_up(members.row(id).verdict) || rank < best) continue;
     if (rank > best) candidates.clear();
     best = rank;

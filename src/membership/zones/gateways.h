@@ -1,8 +1,8 @@
 // Which members speak with other zones. Every node computes it from its table, without any messages.
 //
 // The gateways of a zone are up to three of its members that are up: of those with the highest rank, the ones whose
-// names have the highest hashes, on different machines first. So a gateway that fails is replaced at once. Its own
-// zone also replaces it while it stands still or restarts.
+// names have the highest hashes, on different machines first. So a gateway that fails is replaced at once, and so
+// is one that says that it stops. Its own zone also replaces it while it stands still or its port refuses.
 #pragma once
 
 #include <map>

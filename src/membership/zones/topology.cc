@@ -50,8 +50,9 @@ void Topology::on_outcome(const Context& context, const component::Outcome& outc
   const auto* zone = context.members.zones().of(outcome.member);
   const bool is_new = zone != nullptr && !rosters_.contains(zone->name);
   // The successor of one of our gateways must pass on the news of its end.
-  const bool loses_gateway = !table::is_up(outcome.verdict) &&
-                             std::ranges::count(roster(context.config.zone).gateways, outcome.member) > 0;
+  const bool has_ended = !table::is_up(outcome.verdict) || context.members.has_said_farewell(outcome.member);
+  const bool loses_gateway =
+      has_ended && std::ranges::count(roster(context.config.zone).gateways, outcome.member) > 0;
   review_ = std::min(review_, context.after(is_new || loses_gateway ? Duration{} : kRosterPause));
 }
 

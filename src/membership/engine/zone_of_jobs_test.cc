@@ -1,0 +1,91 @@
+// Three servers, and a zone whose members all live for seconds. So nobody there knows what happened before it came.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "hearsay/zones.h"
+#include "support/link.h"
+
+namespace hearsay::zone_of_jobs_test {
+
+using namespace std::chrono_literals;
+using What = MemberChange::What;
+
+struct ZoneOfJobs : testing::Test {
+  ZoneOfJobs() {
+    config.zone = "servers";
+    for (std::uint8_t last = 1; last <= 3; ++last) link.join(link.add(config, last), 1);
+    link.pass(10s);
+    config.zone = "jobs";
+  }
+
+  std::size_t start_job() {
+    const std::size_t job = link.add(config, next_address++);
+    link.join(job, 1);
+    return job;
+  }
+  void stop(std::size_t job) {
+    link.command(job, Goodbye{CommandId{7}});
+    link.kill(job);
+  }
+  std::string name_of(std::size_t job) { return link.node(job).info().self.name; }
+  std::size_t seen_by_server(What what) {
+    return static_cast<std::size_t>(std::ranges::count_if(link.notices(0), [&](const Notice& notice) {
+      const auto* change = notice.as<MemberChange>();
+      return change != nullptr && change->what == what;
+    }));
+  }
+  ZoneInfo zone_at_server() { return link.node(0).read(ReadZones{}).front(); }
+
+  tests::Link link;
+  Config config;
+  std::uint8_t next_address = 10;
+};
+
+TEST_F(ZoneOfJobs, the_servers_hear_each_farewell) {
+  for (std::size_t stopped = 1; stopped <= 6; ++stopped) {
+    const std::size_t job = start_job();
+    link.pass(400ms);
+    link.command(job, Goodbye{CommandId{7}});
+    link.silence(job);  // so the next job is not refused, and cannot tell that this one has ended
+    link.pass(100ms);
+    EXPECT_EQ(seen_by_server(What::excused), stopped);
+  }
+}
+
+TEST_F(ZoneOfJobs, the_job_that_runs_is_the_gateway_so_the_zone_is_never_cut_off) {
+  for (int i = 0; i < 30; ++i) {
+    const std::size_t job = start_job();
+    link.pass(2s);
+    ASSERT_THAT(zone_at_server().gateways, testing::ElementsAre(name_of(job)));
+    ASSERT_EQ(zone_at_server().state, ZoneInfo::State::direct);
+    stop(job);
+  }
+}
+
+TEST_F(ZoneOfJobs, later_jobs_do_not_take_a_stopped_one_for_crashed) {
+  std::deque<std::size_t> running;
+  for (const Time end = link.steady + config.crash.pause_max; link.steady < end; link.pass(300ms)) {
+    config.zone = next_address % 2 == 0 ? "jobs" : "more-jobs";  // so the nearest zone knows no better
+    running.push_back(start_job());
+    if (running.size() <= 8) continue;
+    stop(running.front());
+    running.pop_front();
+  }
+  EXPECT_EQ(seen_by_server(What::failed), 0u);
+}
+
+TEST_F(ZoneOfJobs, the_last_two_leave_together_without_waiting_for_a_timeout) {
+  const std::size_t first = start_job();
+  const std::size_t last = start_job();
+  link.pass(5s);
+  link.command(first, Leave{CommandId{8}});
+  link.pass(170ms);
+  link.command(last, Leave{CommandId{8}});
+  link.pass(config.serf.broadcast_timeout / 2);
+  EXPECT_EQ(seen_by_server(What::left), 2u);
+  EXPECT_TRUE(std::ranges::any_of(link.notices(last), [](const Notice& notice) {
+    return notice.as<CommandDone>() != nullptr && notice.as<CommandDone>()->id == CommandId{8};
+  }));
+}
+
+}  // namespace hearsay::zone_of_jobs_test
