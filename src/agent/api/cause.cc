@@ -57,6 +57,17 @@ struct MemberHistory {
   static const MemberChange& change_in(const Notice& notice) { return std::get<MemberChange>(notice.body); }
 };
 
+// When this run of the member said that it stops; none: it has not.
+std::optional<WallTime> farewell_time(const MemberHistory& story, Incarnation run) {
+  for (const Notice* notice : story.changes) {
+    const MemberChange& change = MemberHistory::change_in(*notice);
+    if (change.what == What::excused && change.evidence.source == Reason::restarts &&
+        change.member.incarnation == run)
+      return notice->at.wall;
+  }
+  return std::nullopt;
+}
+
 // Follows "it is alive".
 std::string recent_trouble(const MemberHistory& story, Incarnation present) {
   std::string before;
@@ -131,6 +142,8 @@ std::string cause_of(const Member* row, const std::vector<Notice>& history, cons
   }
   switch (row->status) {
     case Status::failed:
+      if (const auto at = farewell_time(story, row->incarnation))
+        return name + " has failed: it stopped in order at " + time_text(*at) + ", and has not come back";
       return because(" has failed", {What::failed});
     case Status::left:
       return because(" has left", {What::left, What::leaving});

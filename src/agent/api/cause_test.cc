@@ -54,6 +54,14 @@ TEST_F(Cause, a_member_that_has_stopped_and_is_not_suspected_yet_is_not_called_w
   EXPECT_EQ(said(), "n7 is alive, and nobody doubts it");
 }
 
+TEST_F(Cause, a_failure_after_an_orderly_stop_does_not_read_like_a_crash) {
+  is(Status::alive);
+  happened(What::excused, Evidence::Source::restarts, {"n1"});
+  is(Status::failed);
+  happened(What::failed, Evidence::Source::own_timer, {"n2"});
+  EXPECT_EQ(said(), "n7 has failed: it stopped in order at 2001-09-09T01:46:40.000Z, and has not come back");
+}
+
 TEST_F(Cause, the_member_that_told_of_it_may_know_better) {
   is(Status::failed);
   happened(What::failed, Evidence::Source::gossip, {"n2"});
