@@ -9,17 +9,19 @@ namespace {
 
 bool is_far(const FormerMember& one) { return !one.meta.empty(); }
 
-Duration down_for(const Context& context, const FormerMember& one) {
-  return one.down_since ? std::max(context.now.wall - *one.down_since, Duration{}) : Duration{};
+// The wall clock may be set back after the start, and that must not begin the time again.
+Duration down_for(const Context& context, const Now& started, const FormerMember& one) {
+  const WallTime now = std::max(context.now.wall, started.wall + (context.now.steady - started.steady));
+  return one.down_since ? std::max(now - *one.down_since, Duration{}) : Duration{};
 }
 
-void add_former(Context& context, const FormerMember& one, table::Claim::Kind kind) {
+void add_former(Context& context, const Now& started, const FormerMember& one, table::Claim::Kind kind) {
   if (!table::is_up(context.members.self_row().verdict)) return;  // we have left meanwhile
   table::Claim claim{table::AliveClaim{one.name, Incarnation{0}, one.address.ip_view(), one.address.port, one.meta,
                                        context.members.our_versions()},
                      {}};
   claim.kind = kind;
-  claim.down_for = down_for(context, one);
+  claim.down_for = down_for(context, started, one);
   claim.evidence.source = Evidence::Source::missed;
   context.submit(std::move(claim));
 }
@@ -27,8 +29,9 @@ void add_former(Context& context, const FormerMember& one, table::Claim::Kind ki
 }  // namespace
 
 void Former::start(const Context& context) {
+  started_ = context.now;
   std::erase_if(missed_, [&](const FormerMember& one) {
-    return one.name == context.config.name || down_for(context, one) >= context.config.serf.forget_after;
+    return one.name == context.config.name || down_for(context, started_, one) >= context.config.serf.forget_after;
   });
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
@@ -57,13 +60,13 @@ void Former::list_far_members(Context& context) {
     if (is_far(one) && !context.members.zones().has(component::zone_tags_in(one.meta).zone)) far_.push_back(one);
   }
   if (std::erase_if(missed_, is_far) == 0) return;
-  for (const FormerMember& one : far_) add_former(context, one, table::Claim::Kind::remembered);
+  for (const FormerMember& one : far_) add_former(context, started_, one, table::Claim::Kind::remembered);
 }
 
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
   failed_ = std::move(gone);
   std::erase_if(failed_, is_far);
-  for (const FormerMember& one : failed_) add_former(context, one, table::Claim::Kind::missed);
+  for (const FormerMember& one : failed_) add_former(context, started_, one, table::Claim::Kind::missed);
 }
 
 }  // namespace hearsay::join

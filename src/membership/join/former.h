@@ -73,6 +73,7 @@ class Former {
   std::vector<FormerMember> missed_;
   std::vector<FormerMember> failed_;  // claims point into these two
   std::vector<FormerMember> far_;
+  Now started_{};
   Time alone_ = kNever;
   Time due_ = kNever;
   bool is_back_ = false;
