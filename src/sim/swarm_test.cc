@@ -148,6 +148,10 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {685940, "two members had joined one that was cut off, and that was pruned during a rotation of the keys"},
       {702407, "most members had stopped in order, so they never failed by a majority, and kept their leaderships"},
       {711235, "the names of short-lived leaders displaced an election's epoch, and an older one took its place"},
+      {738995,
+       "a machine went silent just after its agent had crashed, and the instance came back after two seconds"},
+      {750881, "with heartbeats, a member crashed just after its return, and its old instance came back"},
+      {766635, "the clock was set back just after a restart, and failed members were kept that much longer"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -33,15 +33,6 @@ bool is_silent(const component::Context& context, MemberId id, bool has_publishe
   return row.verdict == table::Verdict::suspect || !shows_life;
 }
 
-// A member that runs refutes the doubt. It may have lost its disk, and have the incarnation of the run that has
-// ended.
-void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation) {
-  const table::MemberTable& members = context.members;
-  if (members.is_far(id)) return;
-  context.out.send_bare(component::peer_of(members, id),
-                        wire::Doubt{context.config.name, members.name(id), incarnation, true});
-}
-
 void submit_doubt(component::Context& context, MemberId id, Incarnation incarnation) {
   table::Claim claim{table::DoubtClaim{context.members.name(id), incarnation}, {}};
   claim.evidence.source = Evidence::Source::restarts;
@@ -50,6 +41,13 @@ void submit_doubt(component::Context& context, MemberId id, Incarnation incarnat
 }
 
 }  // namespace
+
+void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation) {
+  const table::MemberTable& members = context.members;
+  if (members.is_far(id)) return;
+  context.out.send_bare(component::peer_of(members, id),
+                        wire::Doubt{context.config.name, members.name(id), incarnation, true});
+}
 
 bool Absences::is_out(std::string_view member) const {
   const auto entry = absences_.find(member);

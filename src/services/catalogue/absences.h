@@ -31,6 +31,10 @@ inline constexpr std::size_t kPortsPerRound = 32;     // of one member; more por
 inline constexpr std::size_t kConnectionsMax = 128;   // no port of an instance is tried while this many are pending
 inline constexpr std::size_t kRefusedPortsMax = 128;  // of one member, so that they fit one rumor
 
+// Sends the member a doubt, which it refutes if it runs. It may have lost its disk, and have the incarnation of the
+// run that has ended. A far member is not asked.
+void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation);
+
 // Whether an accepted claim shows that its member runs. With heartbeats, other tags do not: they have no
 // incarnation of their own, and may arrive after the member has stopped.
 inline bool is_sign_of_life(const component::Outcome& outcome) {

@@ -315,6 +315,11 @@ void Catalogue::begin_doubt(const Context& context, std::string_view member, Dou
   doubts_[std::string(member)] = {cause, context.now.steady, context.after(kDoubted)};
 }
 
+// Its machine may have gone silent after the first refusal, so that no further one comes.
+bool Catalogue::is_unanswered(const table::Row& row, const Doubt& doubt) {
+  return doubt.cause == Doubt::Cause::refused && row.last_contact < doubt.since;
+}
+
 bool Catalogue::lasts(const Context& context, MemberId id, const Doubt& doubt) {
   const table::Row& row = context.members.row(id);
   if (!table::is_up(row.verdict)) return false;
@@ -330,13 +335,15 @@ bool Catalogue::lasts_in_own_zone(const Context& context, MemberId id, const Dou
   // A suspect stays out until it is heard again, or has failed.
   if (row.verdict == table::Verdict::suspect) return true;
   const bool is_paused = context.members.is_paused(context.now.steady, id);
-  const bool refuses = doubt.cause == Doubt::Cause::refused && row.refuses;  // any sign of life clears it
+  const Duration age = context.now.steady - doubt.since;
   // Heartbeats may take longer than kUnconfirmedMax to suspect it.
-  if (context.config.family == Family::heartbeat) return is_paused || refuses;
+  if (context.config.family == Family::heartbeat)
+    return is_paused || row.refuses ||
+           (is_unanswered(row, doubt) && age < kUnconfirmedMax + context.config.crash.pause_max);
   // With probes, the suspicion may come a little later than kDoubted, and nobody confirms a crash in a cluster of
   // two.
   const bool stands_still = doubt.cause == Doubt::Cause::paused && is_paused && row.last_contact < doubt.since;
-  return (stands_still || refuses) && context.now.steady - doubt.since < kUnconfirmedMax;
+  return (stands_still || row.refuses || is_unanswered(row, doubt)) && age < kUnconfirmedMax;
 }
 
 // Only its own zone suspects it, so the doubt lasts until that zone's verdict is due here. A member that runs
@@ -391,6 +398,9 @@ void Catalogue::on_time(Context& context) {
     }
     const MemberId id = context.members.find(doubt->first);
     if (id.valid() && lasts(context, id, doubt->second)) {
+      const table::Row& row = context.members.row(id);
+      if (row.verdict == table::Verdict::alive && is_unanswered(row, doubt->second))
+        catalogue::ask_for_sign_of_life(context, id, Incarnation{row.incarnation});
       doubt->second.review = context.after(kDoubted);
       ++doubt;
       continue;

@@ -88,6 +88,7 @@ class Catalogue final : public Service {
   static bool lasts(const Context& context, MemberId id, const Doubt& doubt);
   static bool lasts_in_own_zone(const Context& context, MemberId id, const Doubt& doubt);
   static bool lasts_in_other_zone(const Context& context, MemberId id, const Doubt& doubt);
+  static bool is_unanswered(const table::Row& row, const Doubt& doubt);
   static bool is_worth_telling(const Context& context, MemberId id, const Doubt& doubt);
   void doubt_former_owners(Context& context, const component::Outcome& joined);
   void on_accepted(Context& context, const component::Outcome& outcome);

@@ -80,14 +80,13 @@ TEST_F(CatalogueTest, the_instances_of_a_member_are_out_when_another_one_joins_a
   EXPECT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 0u);
 }
 
-// n2 has an instance, and has said that it restarts.
-class RestartingMemberTest : public tests::ComponentFixture {
+// n2 has an instance.
+class ServingMemberTest : public tests::ComponentFixture {
  protected:
-  RestartingMemberTest() {
+  ServingMemberTest() {
     catalogue.meet(published);
     add(2);
     publish(1);
-    tell(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts);
   }
 
   void publish(std::uint32_t generation) {
@@ -107,6 +106,21 @@ class RestartingMemberTest : public tests::ComponentFixture {
 
   Catalogue catalogue{config, base::Rng(1)};
   PublishedWeb published;
+};
+
+TEST_F(ServingMemberTest, after_one_refusal_its_instance_stays_out_until_it_answers) {
+  tell(table::DoubtClaim{"n2", Incarnation{1}}, Evidence::Source::refused);
+  pass(catalogue, 3 * kDoubted);
+  EXPECT_FALSE(is_handed_out());
+  EXPECT_THAT(sent(), testing::Contains(testing::StartsWith("10.0.0.2:7946 doubt")));
+  tell(alive("n2", 2, 2), Evidence::Source::gossip);
+  EXPECT_TRUE(is_handed_out());
+}
+
+// It has said that it restarts.
+class RestartingMemberTest : public ServingMemberTest {
+ protected:
+  RestartingMemberTest() { tell(table::ExcuseClaim{"n2", Incarnation{1}}, Evidence::Source::restarts); }
 };
 
 TEST_F(RestartingMemberTest, late_values_do_not_keep_its_instance_in) {
