@@ -74,6 +74,19 @@ TEST_F(ZoneOfJobs, later_jobs_do_not_take_a_stopped_one_for_crashed) {
   EXPECT_EQ(seen_by_server(What::failed), 0u);
 }
 
+TEST_F(ZoneOfJobs, an_ephemeral_job_brings_back_a_zone_that_has_long_been_silent) {
+  const std::size_t earlier = start_job();
+  link.pass(2s);
+  stop(earlier);
+  link.pass(60s);
+  ASSERT_EQ(zone_at_server().state, ZoneInfo::State::cut_off);
+  config.ephemeral = true;
+  start_job();
+  link.pass(5s);
+  EXPECT_EQ(seen_by_server(What::forgotten), 0u);
+  EXPECT_EQ(zone_at_server().state, ZoneInfo::State::direct);
+}
+
 TEST_F(ZoneOfJobs, the_last_two_leave_together_without_waiting_for_a_timeout) {
   const std::size_t first = start_job();
   const std::size_t last = start_job();

@@ -42,7 +42,10 @@ void Reap::watch_if_unreachable(Context& context, MemberId member) {
   }
   const auto cut_off_since = members.zones().of(member)->cut_off_since;
   if (cut_off_since && component::is_ephemeral(members, member)) {
-    early_.set(member, std::max(context.now.steady, later(*cut_off_since, kUnreachableEphemeralKept)));
+    // One that has joined since the cut may bring its zone back. If it were forgotten at once, each echo of its
+    // join would add it again.
+    const Time since = std::max(*cut_off_since, members.row(member).status_since);
+    early_.set(member, std::max(context.now.steady, later(since, kUnreachableEphemeralKept)));
   } else {
     early_.cancel(member);
   }
