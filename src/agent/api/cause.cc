@@ -57,13 +57,15 @@ struct MemberHistory {
   static const MemberChange& change_in(const Notice& notice) { return std::get<MemberChange>(notice.body); }
 };
 
+bool is_farewell_of(Incarnation run, const MemberChange& change) {
+  return change.what == What::excused && change.evidence.source == Reason::restarts &&
+         change.member.incarnation == run;
+}
+
 // When this run of the member said that it stops; none: it has not.
 std::optional<WallTime> farewell_time(const MemberHistory& story, Incarnation run) {
   for (const Notice* notice : story.changes) {
-    const MemberChange& change = MemberHistory::change_in(*notice);
-    if (change.what == What::excused && change.evidence.source == Reason::restarts &&
-        change.member.incarnation == run)
-      return notice->at.wall;
+    if (is_farewell_of(run, MemberHistory::change_in(*notice))) return notice->at.wall;
   }
   return std::nullopt;
 }
@@ -85,8 +87,7 @@ std::string recent_trouble(const MemberHistory& story, Incarnation present) {
       text = ": it restarted at " + at + (restarts == 1 ? "" : ", " + std::to_string(restarts) + " times lately");
     }
     // With heartbeats, the suspicion follows only after many seconds.
-    if (what == What::excused && change.evidence.source == Reason::restarts && change.member.incarnation == present)
-      text = ", but it said at " + at + " that it restarts, and is not back yet";
+    if (is_farewell_of(present, change)) text = ", but it said at " + at + " that it restarts, and is not back yet";
     if (what == What::failed) before = "had failed";
     if (what == What::left) before = "had left";
   }
