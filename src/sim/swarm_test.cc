@@ -153,6 +153,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {750881, "with heartbeats, a member crashed just after its return, and its old instance came back"},
       {766635, "the clock was set back just after a restart, and failed members were kept that much longer"},
       {779943, "an ephemeral member joined a zone that had long been cut off, and was forgotten at once"},
+      {794199, "a pruned member was known only to a restored one, which was cut off and pruned too"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -10,8 +10,8 @@
 // exchange all entries on a stream. Until a name has had a leader, nothing is sent.
 //
 // Beyond kLeaderNamesKept names, those are forgotten that have been without a leader for the longest time, and
-// first those that had only one epoch. Nodes
-// exchange these times and keep the later one, so that all forget the same names.
+// first those that had only one epoch. Nodes exchange these times and keep the later one, so that all forget the
+// same names.
 //
 // Within an epoch, the reporting member may change. If it fails, or its time is over, another member with the same
 // report (`own_`) takes its place. After a restart, a member may receive an entry that its previous run sent, and

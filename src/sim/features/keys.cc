@@ -65,7 +65,10 @@ class KeyChanges final : public Feature {
 
   void on_notice(Place place, const Notice& notice) override {
     if (const auto* named = notice.as<MembersLeftOut>()) {
-      for (const LeftOutMember& one : named->members) leave_out(place, one.name);
+      for (const LeftOutMember& one : named->members) {
+        protected_.erase(one.name);
+        named_.insert(one.name);
+      }
     }
     const auto* member = std::get_if<MemberChange>(&notice.body);
     if (member != nullptr && member->member.is_self) {
@@ -138,16 +141,6 @@ class KeyChanges final : public Feature {
     }
     return names;
   }
-  // If the named member was pruned while it was cut off, others may have joined it meanwhile. No design could name
-  // those: no message from them or about them has reached anybody whom the command can ask.
-  void leave_out(Place commander, const std::string& member) {
-    protected_.erase(member);
-    named_.insert(member);
-    const Names in_reach = known_through(name_of(commander));
-    for (const std::string& behind : known_through(member)) {
-      if (!in_reach.contains(behind)) protected_.erase(behind);
-    }
-  }
   void protect_only(const Names& names) {
     std::erase_if(protected_, [&](const std::string& name) { return !names.contains(name); });
   }
@@ -204,8 +197,10 @@ class KeyChanges final : public Feature {
       if (!can_talk(keys, keys_of(commander_))) hand_over(changed, keys_of(commander_));
       return;
     }
-    Names known = known_to_any();
-    known.insert(name_of(changed));
+    // An agent that was pruned while it was cut off may know further members. No design could name those: no
+    // message from them or about them reaches anybody whom the command can ask.
+    Names known = known_through(name_of(commander_));
+    known.merge(known_through(name_of(changed)));
     protect_only(known);
     for (Place place = 0; place < nodes_in_all(agents_.plan()); ++place) {
       if (place == changed || can_talk(keys, keys_of(place))) continue;
