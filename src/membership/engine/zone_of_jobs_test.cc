@@ -74,6 +74,31 @@ TEST_F(ZoneOfJobs, later_jobs_do_not_take_a_stopped_one_for_crashed) {
   EXPECT_EQ(seen_by_server(What::failed), 0u);
 }
 
+TEST_F(ZoneOfJobs, stopped_jobs_do_not_pile_up_as_alive) {
+  std::size_t running = start_job();
+  const std::string first = name_of(running);
+  for (int i = 0; i < 220; ++i) {
+    link.pass(1500ms);
+    stop(std::exchange(running, start_job()));
+  }
+  EXPECT_NE(link.node(0).member(first)->status, Status::alive);
+}
+
+TEST_F(ZoneOfJobs, a_job_that_leaves_a_zone_which_is_cut_off_does_not_come_back) {
+  const std::size_t earlier = start_job();
+  link.pass(2s);
+  link.kill(earlier);
+  link.pass(60s);
+  config.ephemeral = true;
+  const std::size_t job = start_job();
+  link.pass(800ms);
+  const std::size_t joins = seen_by_server(What::joined);
+  link.command(job, Leave{CommandId{8}});
+  link.pass(15s);
+  EXPECT_EQ(seen_by_server(What::joined), joins);
+  EXPECT_EQ(link.node(job).info().self.incarnation, config.first_incarnation);
+}
+
 TEST_F(ZoneOfJobs, an_ephemeral_job_brings_back_a_zone_that_has_long_been_silent) {
   const std::size_t earlier = start_job();
   link.pass(2s);

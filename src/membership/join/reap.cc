@@ -11,8 +11,21 @@ namespace hearsay::join {
 using component::Context;
 using component::Outcome;
 
+namespace {
+
+// Only its own zone can declare a member failed, so we say that it has left. If it runs after all, it refutes that.
+void declare_left(Context& context, MemberId member) {
+  const std::string_view name = context.members.name(member);
+  table::Claim left{table::DeadClaim{name, Incarnation{context.members.row(member).incarnation}, name}, {}};
+  left.evidence.source = Evidence::Source::own_timer;
+  context.submit(std::move(left));
+}
+
+}  // namespace
+
 void Reap::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted()) return;
+  watch_if_stopped(context, outcome.member);
   if (!context.members.contains(outcome.member) || table::is_up(outcome.verdict)) {
     cancel(outcome.member);
     if (context.members.contains(outcome.member)) watch_if_unreachable(context, outcome.member);
@@ -25,21 +38,29 @@ void Reap::on_outcome(Context& context, const Outcome& outcome) {
 }
 
 void Reap::on_zone_changed(Context& context) {
-  for (const MemberId id : context.members.order()) watch_if_unreachable(context, id);
+  for (const MemberId id : context.members.order()) {
+    watch_if_unreachable(context, id);
+    watch_if_stopped(context, id);
+  }
+}
+
+// If all members of a zone live for seconds, none lives long enough to declare a stopped one failed. Those would
+// pile up as alive. While a zone is cut off, we would not hear of a return.
+void Reap::watch_if_stopped(const Context& context, MemberId member) {
+  const table::MemberTable& members = context.members;
+  const bool is_awaited = members.has_said_farewell(member) && members.is_far(member) &&
+                          table::is_up(members.row(member).verdict) && !members.is_unreachable(member);
+  if (!is_awaited) return overdue_.cancel(member);
+  if (!overdue_.is_set(member))
+    overdue_.set(member, context.after(kFarewellOverdue * context.config.crash.pause_max));
 }
 
 // Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
 void Reap::watch_if_unreachable(Context& context, MemberId member) {
   const table::MemberTable& members = context.members;
   if (!members.is_far(member) || !table::is_up(members.row(member).verdict)) return;
-  if (members.is_unreachable(member) && table::status_of(members.row(member)) == Status::leaving) {
-    // It has begun to leave, or was forced to by a member without a zone. If it runs after all, it refutes.
-    const std::string_view name = members.name(member);
-    table::Claim left{table::DeadClaim{name, Incarnation{members.row(member).incarnation}, name}, {}};
-    left.evidence.source = Evidence::Source::own_timer;
-    context.submit(std::move(left));
-    return;
-  }
+  if (members.is_unreachable(member) && table::status_of(members.row(member)) == Status::leaving)
+    return declare_left(context, member);  // it has begun to leave, or was forced to by a member without a zone
   const auto cut_off_since = members.zones().of(member)->cut_off_since;
   if (cut_off_since && component::is_ephemeral(members, member)) {
     // One that has joined since the cut may bring its zone back. If it were forgotten at once, each echo of its
@@ -96,6 +117,9 @@ void Reap::make_room_for_zones(const Context& context) {
 }
 
 void Reap::on_time(Context& context) {
+  while (const auto due = overdue_.take_due(context.now.steady)) {
+    if (context.members.has_said_farewell(*due)) declare_left(context, *due);
+  }
   for (auto* timers : {&left_, &failed_, &early_}) {
     while (const auto due = timers->take_due(context.now.steady)) {
       if (!context.members.contains(*due)) continue;

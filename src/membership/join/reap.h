@@ -18,6 +18,8 @@ inline constexpr std::size_t kFailedKeptMin = 1000;
 inline constexpr Duration kEphemeralKept = std::chrono::seconds(1);
 // So long after its zone has fallen silent. Most interruptions of a line are over by then.
 inline constexpr Duration kUnreachableEphemeralKept = std::chrono::seconds(30);
+// In multiples of crash.pause_max. A zone that can judge a stopped member has done so long before.
+inline constexpr int kFarewellOverdue = 10;
 
 class Reap {
  public:
@@ -25,17 +27,19 @@ class Reap {
   void on_zone_changed(component::Context& context);
   void on_time(component::Context& context);
   Time next_deadline() const {
-    return first_of(left_.next_deadline(), failed_.next_deadline(), early_.next_deadline());
+    return first_of(left_.next_deadline(), failed_.next_deadline(), early_.next_deadline(),
+                    overdue_.next_deadline());
   }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(left_, failed_, early_, most_up_);
+    archive(left_, failed_, early_, overdue_, most_up_);
   }
 
  private:
   void cancel(MemberId member);
   void watch_if_unreachable(component::Context& context, MemberId member);
+  void watch_if_stopped(const component::Context& context, MemberId member);
   void schedule(const component::Context& context, MemberId member, Status status);
   // Moves the oldest members that are down to early_, while they are too many.
   void make_room(const component::Context& context);
@@ -46,6 +50,7 @@ class Reap {
   base::Timers<MemberId> left_;
   base::Timers<MemberId> failed_;
   base::Timers<MemberId> early_;
+  base::Timers<MemberId> overdue_;  // members of other zones that have stopped, and still count as up
   std::size_t most_up_ = 0;
 };
 

@@ -69,6 +69,9 @@ void Refute::on_outcome(Context& context, const Outcome& outcome) {
   if (!table::is_up(self.verdict)) return;
   const auto claimed = table::incarnation_in(*outcome.claim);
   if (!claimed) return;  // an intent, which the Serf layer handles
+  // Others may conclude from our intent that we have left. A refutation would bring us back for a moment.
+  const auto* dead = std::get_if<table::DeadClaim>(&outcome.claim->body);
+  if (dead != nullptr && dead->from == dead->name && table::status_of(self) == Status::leaving) return;
   Incarnation accused = *claimed;
   if (accused.value < self.incarnation) return;  // refuted already, while handling the same input
   // The accusation is higher than one refutation may go. The next exchange takes us further (swim/correct).
