@@ -120,6 +120,8 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
     node_options.former = persistence_->former();
     node_options.identity = &net::openssl_identity();
     node_options.saved_identity = persistence_->take_identity();
+    const bool needs_identity = node_options.saved_identity || !node_options.config.invitation.empty();
+    if (auto error = needs_identity ? net::check_openssl_identity() : std::nullopt) return error;
   }
   node_options.seed = options.seed != 0 ? options.seed : net::random_seed();
   if (keep_keys_) {

@@ -6,29 +6,55 @@
 #include <openssl/kdf.h>
 #include <algorithm>
 #include <bit>
-#include <memory>
 
-#include "base/check.h"
+#include "base/sha256.h"
+#include "runtime/net/own_openssl.h"
 #include "runtime/net/signature.h"
 
 namespace hearsay::net {
 namespace {
 
-template <class T>
-std::unique_ptr<T, void (*)(T*)> owned(T* made, void (*free)(T*)) {
-  CHECK(made != nullptr);  // OpenSSL has no memory, or lacks the algorithm
-  return {made, free};
+// Null if it fails. OpenSSL's functions that take such a key then fail, too.
+Owned<EVP_PKEY, EVP_PKEY_free> load_secret(const char* type, const IdentityKey& secret) {
+  return Owned<EVP_PKEY, EVP_PKEY_free>(
+      EVP_PKEY_new_raw_private_key_ex(own_openssl(), type, nullptr, secret.data(), secret.size()));
 }
 
-auto load_secret(int type, const IdentityKey& secret) {
-  return owned(EVP_PKEY_new_raw_private_key(type, nullptr, secret.data(), secret.size()), EVP_PKEY_free);
-}
-
-IdentityKey public_key_of(int type, const IdentityKey& secret) {
+// All zeros if it fails, which no certificate accepts.
+IdentityKey public_key_of(const char* type, const IdentityKey& secret) {
   IdentityKey key{};
   std::size_t bytes = key.size();
-  CHECK(EVP_PKEY_get_raw_public_key(load_secret(type, secret).get(), key.data(), &bytes) == 1);
-  return key;
+  const auto loaded = load_secret(type, secret);
+  return loaded != nullptr && EVP_PKEY_get_raw_public_key(loaded.get(), key.data(), &bytes) == 1 ? key : IdentityKey{};
+}
+
+std::optional<IdentityKey> x25519(const IdentityKey& secret, const IdentityKey& key) {
+  const auto own = load_secret("X25519", secret);
+  const Owned<EVP_PKEY, EVP_PKEY_free> peer(
+      EVP_PKEY_new_raw_public_key_ex(own_openssl(), "X25519", nullptr, key.data(), key.size()));
+  if (own == nullptr || peer == nullptr) return std::nullopt;
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> exchange(EVP_PKEY_CTX_new_from_pkey(own_openssl(), own.get(), nullptr));
+  IdentityKey shared{};
+  std::size_t bytes = shared.size();
+  const bool is_done = exchange != nullptr && EVP_PKEY_derive_init(exchange.get()) == 1 &&
+                       EVP_PKEY_derive_set_peer(exchange.get(), peer.get()) == 1 &&
+                       EVP_PKEY_derive(exchange.get(), shared.data(), &bytes) == 1;
+  return is_done ? std::optional(shared) : std::nullopt;
+}
+
+std::optional<IdentityCrypto::Agreed> hkdf(IdentityKey shared, ByteView info) {
+  const Owned<EVP_KDF, EVP_KDF_free> kind(EVP_KDF_fetch(own_openssl(), "HKDF", nullptr));
+  const Owned<EVP_KDF_CTX, EVP_KDF_CTX_free> context(kind == nullptr ? nullptr : EVP_KDF_CTX_new(kind.get()));
+  char digest[] = "SHA256";
+  Bytes text = to_bytes(info);
+  const OSSL_PARAM parameters[] = {
+      OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
+      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, shared.data(), shared.size()),
+      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, text.data(), text.size()), OSSL_PARAM_construct_end()};
+  std::array<std::uint8_t, sizeof(IdentityCrypto::Agreed)> derived{};
+  if (context == nullptr || EVP_KDF_derive(context.get(), derived.data(), derived.size(), parameters) != 1)
+    return std::nullopt;
+  return std::bit_cast<IdentityCrypto::Agreed>(derived);
 }
 
 // OpenSSL accepts these points, for which anybody can sign: y is 0, 1, p - 1 or above, or that of a point of
@@ -46,19 +72,16 @@ bool has_small_order(IdentityKey y) {
 class OpenSslIdentity final : public IdentityCrypto {
  public:
   IdentityKey signing_key(const IdentityKey& secret) const override {
-    return public_key_of(EVP_PKEY_ED25519, secret);
+    return public_key_of("ED25519", secret);
   }
   IdentityKey exchange_key(const IdentityKey& secret) const override {
-    return public_key_of(EVP_PKEY_X25519, secret);
+    return public_key_of("X25519", secret);
   }
 
+  // All zeros if it fails, which nobody accepts.
   Signature sign(const IdentityKey& secret, ByteView text) const override {
-    const auto key = load_secret(EVP_PKEY_ED25519, secret);
-    const auto context = owned(EVP_MD_CTX_new(), EVP_MD_CTX_free);
     Signature signature{};
-    std::size_t bytes = signature.size();
-    CHECK(EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) == 1 &&
-          EVP_DigestSign(context.get(), signature.data(), &bytes, text.data(), text.size()) == 1);
+    std::ranges::copy(sign_ed25519(secret, text), signature.begin());
     return signature;
   }
 
@@ -67,35 +90,17 @@ class OpenSslIdentity final : public IdentityCrypto {
   }
 
   std::optional<Agreed> agree(const IdentityKey& secret, const IdentityKey& key, ByteView info) const override {
-    const auto own = load_secret(EVP_PKEY_X25519, secret);
-    const auto peer =
-        owned(EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nullptr, key.data(), key.size()), EVP_PKEY_free);
-    const auto exchange = owned(EVP_PKEY_CTX_new(own.get(), nullptr), EVP_PKEY_CTX_free);
-    IdentityKey shared{};
-    std::size_t bytes = shared.size();
-    if (EVP_PKEY_derive_init(exchange.get()) != 1 || EVP_PKEY_derive_set_peer(exchange.get(), peer.get()) != 1 ||
-        EVP_PKEY_derive(exchange.get(), shared.data(), &bytes) != 1) {
-      ERR_clear_error();  // TLS on this thread would take it for its own
-      return std::nullopt;
-    }
-    const auto hkdf = owned(EVP_KDF_CTX_new(owned(EVP_KDF_fetch(nullptr, "HKDF", nullptr), EVP_KDF_free).get()),
-                            EVP_KDF_CTX_free);
-    char digest[] = "SHA256";
-    Bytes text = to_bytes(info);
-    const OSSL_PARAM parameters[] = {
-        OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
-        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, shared.data(), shared.size()),
-        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, text.data(), text.size()),
-        OSSL_PARAM_construct_end()};
-    std::array<std::uint8_t, sizeof(Agreed)> derived{};
-    CHECK(EVP_KDF_derive(hkdf.get(), derived.data(), derived.size(), parameters) == 1);
-    return std::bit_cast<Agreed>(derived);
+    const auto shared = x25519(secret, key);
+    const auto agreed = shared ? hkdf(*shared, info) : std::nullopt;
+    if (!agreed) ERR_clear_error();  // TLS on this thread would take the error for its own
+    return agreed;
   }
 
   IdentityKey hash(ByteView bytes) const override {
     IdentityKey sum{};
-    CHECK(EVP_Digest(bytes.data(), bytes.size(), sum.data(), nullptr, EVP_sha256(), nullptr) == 1);
-    return sum;
+    const bool is_done =
+        own_sha256() != nullptr && EVP_Digest(bytes.data(), bytes.size(), sum.data(), nullptr, own_sha256(), nullptr) == 1;
+    return is_done ? sum : base::sha256(bytes);
   }
 };
 
@@ -104,6 +109,17 @@ class OpenSslIdentity final : public IdentityCrypto {
 const IdentityCrypto& openssl_identity() {
   static const OpenSslIdentity* const crypto = new OpenSslIdentity;  // a host may outlive static objects
   return *crypto;
+}
+
+std::optional<Error> check_openssl_identity() {
+  const IdentityCrypto& crypto = openssl_identity();
+  const IdentityKey secret{1};
+  const ByteView text = as_bytes("test");
+  const bool signs = crypto.verify(crypto.signing_key(secret), text, crypto.sign(secret, text));
+  if (signs && crypto.agree(secret, crypto.exchange_key(secret), text)) return std::nullopt;
+  return Error{Errc::io,
+               std::string("identities need ") + (signs ? "X25519 and HKDF" : "Ed25519") + ", which this OpenSSL lacks",
+               "install an OpenSSL 3 with its default provider"};
 }
 
 }  // namespace hearsay::net

@@ -6,5 +6,7 @@
 namespace hearsay::net {
 
 const IdentityCrypto& openssl_identity();
+// Why this machine's OpenSSL cannot serve for identities; none: it can.
+std::optional<Error> check_openssl_identity();
 
 }  // namespace hearsay::net

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/base64.h"
+
 namespace hearsay::net {
 
 TEST(IdentityCrypto, a_signature_fits_only_its_key_and_text) {
@@ -11,6 +13,14 @@ TEST(IdentityCrypto, a_signature_fits_only_its_key_and_text) {
   EXPECT_FALSE(crypto.verify(crypto.signing_key({1}), as_bytes("b"), signature));
   EXPECT_FALSE(crypto.verify(crypto.signing_key({2}), as_bytes("a"), signature));
   EXPECT_FALSE(crypto.verify({1}, as_bytes("a"), Signature{1})) << "the neutral point";
+}
+
+// RFC 7748, section 6.1.
+TEST(IdentityCrypto, its_exchange_keys_are_those_of_x25519) {
+  IdentityKey secret{};
+  std::ranges::copy(base::from_base64("dwdtCnMYpX08FsFyUbJmRd9ML4frwJkqsXf7pR25LCo=").value(), secret.begin());
+  EXPECT_EQ(base::to_base64(openssl_identity().exchange_key(secret)), "hSDwCYkwp1R0i33ctD73Wg2/Og0mOBr066SpjqqbTmo=");
+  EXPECT_FALSE(check_openssl_identity());
 }
 
 TEST(IdentityCrypto, only_the_two_ends_agree_on_keys) {

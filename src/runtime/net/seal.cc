@@ -2,16 +2,17 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/provider.h>
 #include <sys/random.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstring>
 #include <utility>
 
 #include "base/check.h"
+#include "runtime/net/own_openssl.h"
 
 namespace hearsay::net {
 
@@ -49,11 +50,7 @@ struct OpenSslAead::Context {
 
 OpenSslAead::OpenSslAead() = default;
 
-OpenSslAead::~OpenSslAead() {
-  contexts_.clear();
-  if (provider_ != nullptr) OSSL_PROVIDER_unload(provider_);
-  OSSL_LIB_CTX_free(library_);
-}
+OpenSslAead::~OpenSslAead() = default;
 
 std::size_t OpenSslAead::contexts() const { return contexts_.size(); }
 
@@ -75,12 +72,8 @@ EVP_CIPHER_CTX* OpenSslAead::context_for(ByteView key, Direction direction) {
     oldest->last_use = uses_;
     return oldest->evp;
   }
-  if (library_ == nullptr) library_ = OSSL_LIB_CTX_new();
-  if (library_ != nullptr && provider_ == nullptr) provider_ = OSSL_PROVIDER_load(library_, "default");
-  if (provider_ == nullptr) return nullptr;
   const char* name = key.size() == 16 ? "AES-128-GCM" : key.size() == 24 ? "AES-192-GCM" : "AES-256-GCM";
-  const std::unique_ptr<EVP_CIPHER, decltype(&EVP_CIPHER_free)> cipher(EVP_CIPHER_fetch(library_, name, nullptr),
-                                                                       &EVP_CIPHER_free);
+  const Owned<EVP_CIPHER, EVP_CIPHER_free> cipher(EVP_CIPHER_fetch(own_openssl(), name, nullptr));
   Context made;
   made.evp = EVP_CIPHER_CTX_new();
   if (cipher == nullptr || made.evp == nullptr) return nullptr;
@@ -146,15 +139,7 @@ bool OpenSslAead::open(ByteView key, ByteView nonce, ByteView aad, ByteView seal
          EVP_DecryptFinal_ex(context, rest.data(), &written) == 1;
 }
 
-void SystemNonces::fill(std::span<std::uint8_t> out) {
-  if (out.size() > block_.size()) return fill_random(out);
-  if (block_.size() - used_ < out.size()) {
-    fill_random(block_);
-    used_ = 0;
-  }
-  std::memcpy(out.data(), block_.data() + used_, out.size());
-  used_ += out.size();
-}
+void SystemNonces::fill(std::span<std::uint8_t> out) { fill_random(out); }
 
 void fill_random(std::span<std::uint8_t> out) {
   while (!out.empty()) {

@@ -1,14 +1,11 @@
 // Authenticated encryption with OpenSSL, and nonces from the system.
 //
 // Making an OpenSSL context costs more than encrypting a packet with it. So one context is kept per key and
-// direction, and only the nonce changes. For the same reason, nonces are fetched from the system in blocks. We use
-// our own OpenSSL library context without a configuration file, so that we and the embedding program do not change
-// each other's settings.
+// direction, and only the nonce changes.
 #pragma once
 
 #include <openssl/types.h>
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -40,21 +37,15 @@ class OpenSslAead final : public Aead {
   EVP_CIPHER_CTX* context_for(ByteView key, Direction direction);
   static bool add_aad(EVP_CIPHER_CTX* context, Direction direction, ByteView aad);
 
-  OSSL_LIB_CTX* library_ = nullptr;  // made for the first key
-  OSSL_PROVIDER* provider_ = nullptr;
   std::vector<Context> contexts_;
   std::uint64_t uses_ = 0;
 };
 
-// Random numbers from the system's generator, fetched 256 nonces at a time. Belongs to one thread. Do not use it
-// across a fork: parent and child would use the same nonces.
+// Asks the system for each nonce. Nonces that were fetched ahead would be used twice after a fork, or when a
+// snapshot of the machine is resumed. Linux 5.18 and later reseeds its generator then.
 class SystemNonces final : public NonceSource {
  public:
   void fill(std::span<std::uint8_t> out) override;
-
- private:
-  std::array<std::uint8_t, 256 * kNonceBytes> block_{};
-  std::size_t used_ = block_.size();
 };
 
 // Fills `out` with the system's random numbers.

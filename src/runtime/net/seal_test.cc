@@ -1,6 +1,8 @@
 #include "runtime/net/seal.h"
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <numeric>
 #include <set>
@@ -122,9 +124,23 @@ TEST(seal, nonces_do_not_repeat) {
     nonces.fill(nonce);
     ASSERT_TRUE(seen.insert(nonce).second);
   }
-  Bytes large(256 * kNonceBytes + 1);
-  nonces.fill(large);
-  EXPECT_NE(large, Bytes(large.size()));
+}
+
+// A fork copies the memory of a process, as a snapshot of its machine does.
+TEST(seal, a_copy_of_the_process_draws_other_nonces) {
+  SystemNonces nonces;
+  Bytes ours(kNonceBytes);
+  nonces.fill(ours);
+  int ends[2];
+  ASSERT_EQ(::pipe(ends), 0);
+  const pid_t copy = ::fork();
+  nonces.fill(ours);
+  if (copy == 0) ::_exit(::write(ends[1], ours.data(), ours.size()) < 0 ? 1 : 0);
+  Bytes theirs(kNonceBytes);
+  EXPECT_EQ(::read(ends[0], theirs.data(), theirs.size()), static_cast<ssize_t>(kNonceBytes));
+  EXPECT_NE(ours, theirs);
+  ::waitpid(copy, nullptr, 0);
+  for (const int end : ends) ::close(end);
 }
 
 TEST(seal, a_seed_is_never_zero) { EXPECT_NE(random_seed(), 0u); }

@@ -34,6 +34,20 @@ TEST(Signature, only_the_signer_can_have_signed_it) {
   EXPECT_FALSE(Signer::load(path));
 }
 
+TEST(Signature, a_key_with_a_passphrase_opens_only_with_it) {
+  const std::string path = testing::TempDir() + "encrypted.pem";
+  std::ofstream(path) << make_signing_key("open sesame").value();
+  const auto load = [&](const std::string& passphrase) {
+    return Signer::load(path, [&] { return Result<std::string>(passphrase); });
+  };
+  EXPECT_TRUE(load("open sesame"));
+  EXPECT_EQ(load("open barley").error().cause, "the passphrase does not open " + path);
+  EXPECT_EQ(Signer::load(path).error().cause, path + ": the key has a password");
+  std::ofstream(path) << make_signing_key("").value();
+  EXPECT_TRUE(Signer::load(path));
+  std::remove(path.c_str());
+}
+
 TEST(Signature, a_signed_value_is_read_as_it_was_written) {
   for (const bool deleted : {false, true}) {
     const std::string signer = base::to_base64(Bytes(32, 1));

@@ -1,11 +1,11 @@
 #include "runtime/transfer/framing.h"
 
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 
 #include "base/check.h"
+#include "runtime/net/own_openssl.h"
 
 namespace hearsay::transfer {
 namespace {
@@ -22,8 +22,8 @@ wire::FileHash key_of_direction(ByteView cluster_key, const Framing::Salt& sende
   out.raw(sender);
   out.raw(receiver);
   wire::FileHash key{};
-  CHECK(HMAC(EVP_sha256(), cluster_key.data(), static_cast<int>(cluster_key.size()), text.data(), text.size(),
-             key.data(), nullptr) != nullptr);
+  CHECK(EVP_Q_mac(net::own_openssl(), "HMAC", nullptr, "SHA256", nullptr, cluster_key.data(), cluster_key.size(),
+                  text.data(), text.size(), key.data(), key.size(), nullptr) != nullptr);
   return key;
 }
 

@@ -3,11 +3,12 @@
 #include <openssl/evp.h>
 
 #include "base/check.h"
+#include "runtime/net/own_openssl.h"
 
 namespace hearsay::transfer {
 
 Sha256::Sha256() : context_(EVP_MD_CTX_new(), &EVP_MD_CTX_free) {
-  CHECK(context_ != nullptr && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1);
+  CHECK(context_ != nullptr && EVP_DigestInit_ex(context_.get(), net::own_sha256(), nullptr) == 1);
 }
 
 void Sha256::add(ByteView bytes) { CHECK(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()) == 1); }
