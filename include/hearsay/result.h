@@ -32,6 +32,7 @@ struct Error {
   Errc code = Errc::invalid_argument;
   std::string cause;
   std::string cure;
+  bool is_forbidden = false;  // the role of this member does not allow it (identity.h)
 };
 
 // "cause; cure"

@@ -165,6 +165,7 @@ Response error_response(unsigned status, std::string_view code, std::string_view
 }
 
 Response error_response(const Error& error) {
+  if (error.is_forbidden) return error_response(403, "refused", error.cause, error.cure);
   return error_response(status_of(error.code), name_of(error.code), error.cause, error.cure);
 }
 

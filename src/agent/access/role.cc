@@ -7,50 +7,14 @@
 #include "base/utf8.h"
 #include "base/words.h"
 #include "hearsay/catalogue.h"
-#include "hearsay/files.h"
-#include "hearsay/rollouts.h"
-#include "services/catalogue/codec.h"
 
 namespace hearsay::agent {
 namespace {
 
-// hearsay's own features use these names: a query can list the cluster's keys, and a published value can stand for
-// a service.
-bool is_reserved(const Scope& scope) {
-  const std::string& name = scope.name;
-  if (scope.resource == Resource::event || scope.resource == Resource::query) return name.starts_with('_');
-  return scope.resource == Resource::state && (name.starts_with('_') || name.starts_with(catalogue::kFactsPrefix) ||
-                                               name.starts_with(catalogue::kHealthPrefix));
-}
-
-// What a need comes to, so that no resource is a way around the permission of another.
-std::vector<Scope> scopes_behind(Mode mode, Scope scope) {
-  if (scope.resource == Resource::service) scope.name = service_key(scope.name);
-  if (mode == Mode::read) return {scope};
-  if (is_reserved(scope)) return {Scope{}};
-  if (scope.resource != Resource::kv) return {scope};
-  if (is_rollout_key(scope.name)) scope.name.erase(0, kRolloutKeyPrefix.size());
-  if (scope.name.starts_with(kFileKeyPrefix))
-    return {{Resource::file, scope.name.substr(kFileKeyPrefix.size()), scope.extent}};
-  if (scope.extent == Scope::prefix && kFileKeyPrefix.starts_with(scope.name)) return {scope, {Resource::file}};
-  return {scope};
-}
-
-bool covers(const Scope& granted, const Scope& needed) {
-  if (granted.resource == Resource::everything || needed.resource == Resource::anything) return true;
-  if (granted.resource != needed.resource) return false;
-  if (needed.extent == Scope::some) return true;
-  return granted.extent == Scope::prefix ? needed.name.starts_with(granted.name) : granted == needed;
-}
-
+// Who may write something may read it, too.
 std::optional<Scope> first_missing(const Grants& grants, Mode mode, const Scope& wanted) {
-  for (const Scope& needed : scopes_behind(mode, wanted)) {
-    const auto suffices = [&](const Scope& granted) { return covers(granted, needed); };
-    if (std::ranges::none_of(grants.write, suffices) &&
-        (mode == Mode::write || std::ranges::none_of(grants.read, suffices)))
-      return needed;
-  }
-  return std::nullopt;
+  auto missing = base::first_missing(grants.write, mode, wanted);
+  return missing && mode == Mode::read ? base::first_missing(grants.read, mode, wanted) : missing;
 }
 
 }  // namespace
@@ -61,13 +25,13 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   };
   const std::size_t colon = std::min(text.find(':'), text.size());
   const std::string word = base::lower_case(text.substr(0, colon));
-  const auto* known = std::ranges::find(api::kResourceWords, word);
-  if (known == api::kResourceWords.end()) {
+  const auto* known = std::ranges::find(base::kResourceWords, word);
+  if (known == base::kResourceWords.end()) {
     return wrong("is not a permission",
                  "write service:NAME, kv:KEY, event:NAME, query:NAME, file:NAME, leader:NAME, state:KEY, "
                  "rollout:PREFIX, members, agent or *, each as a string of its own");
   }
-  Scope scope{static_cast<Resource>(known - api::kResourceWords.begin())};
+  Scope scope{static_cast<Resource>(known - base::kResourceWords.begin())};
   if (scope.resource == Resource::members && mode == Mode::write)
     return wrong("can only be read", "to join, leave and change tags, write \"agent\"");
   if (!has_names(scope.resource))
@@ -90,14 +54,6 @@ Result<Scope> parse_scope(std::string_view text, Mode mode) {
   if (const Scope behind = scopes_behind(mode, scope).front(); behind != scope)
     return wrong("is used by hearsay itself", "writing there needs \"" + scope_text(behind) + "\"");
   return scope;
-}
-
-std::string scope_text(const Scope& scope) {
-  if (!has_names(scope.resource)) return name_of(scope.resource);
-  return name_of(scope.resource) + ":" + scope.name +
-         (scope.extent == Scope::prefix ? "*"
-          : scope.extent == Scope::some ? "NAME"
-                                        : "");
 }
 
 std::vector<std::string> scope_texts(const std::vector<Scope>& scopes) {

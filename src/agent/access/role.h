@@ -7,29 +7,18 @@
 #include <vector>
 
 #include "api/permission.h"
+#include "base/types/scope.h"
 #include "hearsay/result.h"
 
 namespace hearsay::agent {
 
 using api::Mode;
 using api::Resource;
+using base::Scope;
+using base::scope_text;
 
-// A resource, or some of its names: "agent", "kv:app/limit", "kv:app/*".
-struct Scope {
-  enum Extent : std::uint8_t {
-    prefix,
-    exact,
-    some,  // only in a Need: any name will do
-  };
-  Resource resource = Resource::everything;
-  std::string name{};
-  Extent extent = prefix;
-
-  bool operator==(const Scope&) const = default;
-};
 // Errors: invalid_argument.
 Result<Scope> parse_scope(std::string_view text, Mode mode);
-std::string scope_text(const Scope& scope);
 std::vector<std::string> scope_texts(const std::vector<Scope>& scopes);
 
 struct Need {

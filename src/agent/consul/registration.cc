@@ -14,7 +14,7 @@ namespace json = boost::json;
 http::Response registration_answer(const Result<void>& done) {
   if (done) return text_answer(200, "");
   http::Response response = error_answer(done.error());
-  if (done.error().code == Errc::wrong_state) response.status = 400;
+  if (done.error().code == Errc::wrong_state && !done.error().is_forbidden) response.status = 400;
   return response;
 }
 

@@ -32,6 +32,7 @@ http::Response text_answer(unsigned status, std::string text) {
 }
 
 http::Response error_answer(const Error& error) {
+  if (error.is_forbidden) return text_answer(403, "Permission denied: " + http::clean_text(describe(error)));
   const unsigned status = error.code == Errc::invalid_argument ? 400
                           : error.code == Errc::not_found      ? 404
                           : error.code == Errc::too_large      ? 413

@@ -14,10 +14,10 @@ std::vector<trust::Subject> subjects_of(const Ask& ask) {
     for (const KvChange& change : write->changes) subjects.push_back(trust::kv_subject(change.key));
   }
   if (const auto* control = ask.as<ControlRollout>()) subjects.push_back(trust::kv_subject(control->prefix));
-  if (const auto* event = ask.as<FireEvent>()) subjects.push_back({"event:", event->name});
+  if (const auto* event = ask.as<FireEvent>()) subjects.push_back({trust::Resource::event, event->name});
   if (const auto* query = ask.as<Query>(); query != nullptr && !trust::is_query_for_all(query->name))
-    subjects.push_back({"query:", query->name});
-  if (const auto* lead = ask.as<TakeLead>()) subjects.push_back({"leader:", lead->name});
+    subjects.push_back({trust::Resource::query, query->name});
+  if (const auto* lead = ask.as<TakeLead>()) subjects.push_back({trust::Resource::leader, lead->name});
   return subjects;
 }
 
@@ -134,14 +134,16 @@ std::optional<Error> Router::fault_of_role(const Ask& ask) const {
     return Error{Errc::wrong_state, "this member is revoked, or has no identity yet",
                  "it needs an invitation from `hearsay invite`"};
   }
-  if (const auto* service = ask.as<RegisterService>()) subjects.push_back({"service:", service->instance.service});
+  if (const auto* service = ask.as<RegisterService>()) subjects.push_back({trust::Resource::service, service->instance.service});
   for (const trust::Subject& subject : subjects) {
-    if (trust::allows(own->role, subject)) continue;
+    const auto missing = trust::missing_permission(own->role, subject);
+    if (!missing) continue;
     return Error{
         Errc::wrong_state,
         "the member " + own->name + " has the role " + own->role.name + ", which may not write \"" +
-            std::string(subject.kind) + std::string(subject.name) + "\"",
-        "use another member, or run `hearsay identity certify " + own->name + " --role ROLE` on an admitter"};
+            scope_text(*missing) + "\"",
+        "use another member, or run `hearsay identity certify " + own->name + " --role ROLE` on an admitter",
+        true};
   }
   return std::nullopt;
 }

@@ -1,38 +1,29 @@
-// What a role allows a member to write.
+// What a role allows a member to write. The matching is that of tokens (base/types/scope.h).
 #pragma once
 
-#include <algorithm>
-
-#include "hearsay/files.h"
+#include "base/types/scope.h"
 #include "hearsay/identity.h"
-#include "hearsay/rollouts.h"
 
 namespace hearsay::trust {
 
-// Something that is written, such as {"event:", "deploy"}.
+using base::Resource;
+
+// Something that is written, such as {Resource::event, "deploy"}.
 struct Subject {
-  std::string_view kind;
-  std::string_view name;
+  Resource resource;
+  std::string_view name{};
 };
+// For the key of an entry, which may be a sibling.
+Subject kv_subject(std::string_view key);
 
-inline Subject kv_subject(std::string_view key) {
-  key = key.substr(0, key.find('\x1f'));  // the mark of a sibling
-  if (is_rollout_key(key)) key.remove_prefix(kRolloutKeyPrefix.size());
-  return key.starts_with(kFileKeyPrefix) ? Subject{"file:", key.substr(kFileKeyPrefix.size())}
-                                         : Subject{"kv:", key};
-}
-
-inline bool allows(const MemberRole& role, const Subject& subject) {
-  return std::ranges::any_of(role.write, [&](std::string_view permission) {
-    if (!permission.starts_with(subject.kind)) return permission == "*";
-    const std::string_view name = permission.substr(subject.kind.size());
-    return name.ends_with('*') ? subject.name.starts_with(name.substr(0, name.size() - 1)) : subject.name == name;
-  });
-}
-
-inline bool allows_all_keys(const MemberRole& role) {
-  return allows(role, {"kv:", ""}) && allows(role, {"file:", ""});
-}
+// The permission that the role lacks for this; none: it is allowed.
+std::optional<base::Scope> missing_permission(const MemberRole& role, const Subject& subject);
+inline bool allows(const MemberRole& role, const Subject& subject) { return !missing_permission(role, subject); }
+bool allows_all_keys(const MemberRole& role);
+// What both roles allow.
+MemberRole intersection(const MemberRole& first, const MemberRole& second);
+// The role as certificates have it: a name that ends in "/" is a prefix, as for tokens.
+MemberRole with_prefixes(MemberRole role);
 
 // All members may send the queries that nodes answer by themselves, except those that change the shared key.
 inline bool is_query_for_all(std::string_view name) {

@@ -229,7 +229,7 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     instance.id = one;
     const bool is_valid = facts != nullptr && catalogue::decode_facts(*facts, instance);
     const bool is_forbidden =
-        is_valid && certificate != nullptr && !context.keys->permits(*certificate, {"service:", instance.service});
+        is_valid && certificate != nullptr && !context.keys->permits(*certificate, {trust::Resource::service, instance.service});
     if (is_forbidden && member == self_ && index_.find(self_, one) != nullptr)
       context.out.notify(
           {context.now, Warning{"the service " + instance.service + " is no longer listed: this member's role " +

@@ -17,12 +17,13 @@
 #include <string>
 #include <string_view>
 
+#include "base/types/service_keys.h"
 #include "hearsay/catalogue.h"
 
 namespace hearsay::catalogue {
 
-inline constexpr std::string_view kFactsPrefix = "service:";
-inline constexpr std::string_view kHealthPrefix = "health:";
+using base::kFactsPrefix;
+using base::kHealthPrefix;
 
 // "0.0.0.0" or "::": a process listens there, but no client can connect there.
 bool is_any_address(std::string_view text);

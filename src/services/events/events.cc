@@ -226,7 +226,7 @@ bool Events::is_permitted(Context& context, const wire::UserEvent& event) {
   const std::pair id(event.time, hash_of(event));
   if (seen_.knows(id.first, id.second, clock_.reading()) && !unsigned_.contains(id)) return true;
   const wire::Record* author = context.keys->author(trust::Purpose::event, signed_part(event), event.proof);
-  if (author != nullptr && context.keys->permits(*author, {"event:", event.name}) &&
+  if (author != nullptr && context.keys->permits(*author, {trust::Resource::event, event.name}) &&
       context.keys->is_confirmed(context.now.steady, *author))
     return true;
   look_again(context);  // its certificate may be on the way
@@ -238,7 +238,7 @@ void Events::on_identities_changed(Context& context) {
   if (context.keys == nullptr) return;
   recent_.retain([&](std::string_view name, ByteView proof) {
     const wire::Record* author = context.keys->author(proof);
-    return author != nullptr && trust::allows(author->role, {"event:", name});
+    return author != nullptr && trust::allows(author->role, {trust::Resource::event, name});
   });
 }
 

@@ -259,7 +259,7 @@ bool Leaders::is_permitted(Context& context, Lead news) const {
     return true;
   const ByteView proof = as_bytes(std::exchange(news.proof, {}));
   const wire::Record* author = context.keys->author(trust::Purpose::leader, message_of(news), proof, news.member);
-  return author != nullptr && context.keys->permits(*author, {"leader:", news.name});
+  return author != nullptr && context.keys->permits(*author, {trust::Resource::leader, news.name});
 }
 
 // The entry of a revoked member is dropped with its epoch, which may be one that nobody can exceed.
@@ -271,7 +271,7 @@ void Leaders::on_identities_changed(Context& context) {
     const wire::Record* author = known.proof.empty()
                                      ? context.keys->records.certificate(context.keys->key_of(known.member, {}))
                                      : context.keys->author(as_bytes(known.proof));
-    if (author == nullptr || !trust::allows(author->role, {"leader:", line->first})) {
+    if (author == nullptr || !trust::allows(author->role, {trust::Resource::leader, line->first})) {
       own_.erase(line->first);
       known.present = false;
       tell_application(context, *line);

@@ -29,7 +29,7 @@ Bytes signed_part(wire::Query query) {
 bool may_ask(const component::Context& context, const wire::Record* author, const wire::Query& query) {
   if (author == nullptr || author->name != query.source_node) return false;
   return trust::is_query_for_all(query.name) ||
-         (!is_serfs_own(query.name) && context.keys->permits(*author, {"query:", query.name}) &&
+         (!is_serfs_own(query.name) && context.keys->permits(*author, {trust::Resource::query, query.name}) &&
           context.keys->is_confirmed(context.now.steady, *author));
 }
 

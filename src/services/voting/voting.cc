@@ -149,7 +149,7 @@ bool Voting::on_message(Context& context, const Origin& origin, wire::HearsayTyp
     const auto request = wire::decode_vote_request(body);
     if (readable(context, request) == nullptr || !sender_of(context, origin, request->sender).valid()) return false;
     if (context.keys != nullptr && origin.sender != nullptr && request->kind != voting::Kind::inquire &&
-        !context.keys->permits(*origin.sender, {"leader:", request->name}))
+        !context.keys->permits(*origin.sender, {trust::Resource::leader, request->name}))
       return false;
     const auto election = elections_.find(request->name);
     hear(context.now.steady, election == elections_.end() ? nullptr : &election->second, *request, post);
