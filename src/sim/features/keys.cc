@@ -33,7 +33,8 @@ class KeyChanges final : public Feature {
     commands_.erase(place);
     files_[place] = on_disk(place);
     if (files_[place] != in_memory(place)) on_change(place, Keyring(files_[place]));
-    given_.erase(place);
+    // Its reload has not succeeded, and it may have overwritten the file, so the operator copies that again.
+    if (const auto given = given_.extract(place)) write_file(place, given.mapped());
   }
 
   void on_directory_replaced(Place place, bool) override {
