@@ -154,6 +154,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {766635, "the clock was set back just after a restart, and failed members were kept that much longer"},
       {779943, "an ephemeral member joined a zone that had long been cut off, and was forgotten at once"},
       {794199, "a pruned member was known only to a restored one, which was cut off and pruned too"},
+      {824750, "a member of another zone was cut off until a failed one was forgotten, and brought it back"},
+      {825523, "an agent refused the reload of the operator's keyring, overwrote the file, and ended"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

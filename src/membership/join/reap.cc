@@ -123,8 +123,9 @@ void Reap::on_time(Context& context) {
   for (auto* timers : {&left_, &failed_, &early_}) {
     while (const auto due = timers->take_due(context.now.steady)) {
       if (!context.members.contains(*due)) continue;
-      // Nobody finds out by itself that a member of another zone is down, and that zone may be gone.
-      const bool prunes = timers == &early_ || context.members.is_far(*due);
+      // Nobody finds out by itself that a member of another zone is down. One that has missed the verdict would
+      // bring the member back as alive.
+      const bool prunes = timers == &early_ || context.members.zones().is_on();
       table::Claim claim{table::ForgetClaim{std::string(context.members.name(*due)), prunes}, {}};
       claim.evidence.source = Evidence::Source::own_timer;
       context.submit(std::move(claim));
