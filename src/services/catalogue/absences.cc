@@ -163,6 +163,11 @@ void Absences::on_published(const Context& context, std::string_view member) {
   entry->second.ask_at = context.now.steady;
 }
 
+void Absences::on_first_instances(const Context& context, MemberId id) {
+  const bool has_stopped = context.members.has_said_farewell(id) && table::is_up(context.members.row(id).verdict);
+  if (has_stopped && !absences_.contains(context.members.name(id))) begin(context, id);
+}
+
 void Absences::put_back(const Context& context, Entry& entry) {
   Absence& absence = entry.second;
   if (absence.is_out || !absence.refused.empty()) changed_.insert(entry.first);

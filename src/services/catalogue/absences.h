@@ -53,6 +53,8 @@ class Absences {
 
   void on_outcome(Context& context, const component::Outcome& outcome);
   void on_published(const Context& context, std::string_view member);
+  // They may come after the member's farewell, which then found nothing to take out.
+  void on_first_instances(const Context& context, MemberId id);
   void on_connect_end(Context& context, StreamId stream, component::StreamEnd how);
   void on_time(Context& context);
   Time next_deadline() const;

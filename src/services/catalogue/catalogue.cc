@@ -218,8 +218,10 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     wanted.push_back(facts_key(one));
     wanted.push_back(health_key(one));
   }
-  if (!ids.empty() && !index_.has_instances(member) && context.members.is_paused(context.now.steady, id))
-    begin_doubt(context, member, Doubt::Cause::paused);
+  if (!ids.empty() && !index_.has_instances(member)) {
+    if (context.members.is_paused(context.now.steady, id)) begin_doubt(context, member, Doubt::Cause::paused);
+    absences_.on_first_instances(context, id);
+  }
   const auto state = answer_in<ReadState>(registry_->read(ReadState{member, wanted}, context.now.steady));
   index_.set_standing(context.now.wall, member, standing_of(context, id, state ? facts_in(*state) : MemberFacts{}));
   for (const std::string& one : ids) {

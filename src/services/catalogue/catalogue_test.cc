@@ -108,6 +108,18 @@ class ServingMemberTest : public tests::ComponentFixture {
   PublishedWeb published;
 };
 
+TEST_F(ServingMemberTest, an_instance_that_arrives_after_the_farewell_of_its_member_goes_out_too) {
+  add(4);
+  tell(table::ExcuseClaim{"n4", Incarnation{1}}, Evidence::Source::restarts);
+  auto then = context();
+  catalogue.on_published(then, "n4", {"service:web"});
+  ASSERT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 2u);
+  steady += catalogue::kUncheckedMax;
+  auto later = context();
+  catalogue.on_time(later);
+  EXPECT_EQ(catalogue.read(FindInstances{"web", Health::passing}, steady).size(), 1u);
+}
+
 TEST_F(ServingMemberTest, after_one_refusal_its_instance_stays_out_until_it_answers) {
   tell(table::DoubtClaim{"n2", Incarnation{1}}, Evidence::Source::refused);
   pass(catalogue, 3 * kDoubted);
