@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   resources.aead = &aead;
   resources.nonces = &nonces;
   resources.identity = &crypto;
-  resources.saved_identity = services::identity::write_file(keys, {});
+  resources.saved_identity = services::identity::write_file(keys);
   const Now now{Time(std::chrono::seconds(1)), {}};
   const auto node = Node::create(config, resources, now).value();
 

@@ -25,7 +25,7 @@ std::vector<Bytes> make_identities(std::size_t nodes) {
   std::vector<Bytes> files;
   for (const trust::SecretKeys& one : secrets) {
     keys.set_own(one);
-    files.push_back(services::identity::write_file(keys, {}));
+    files.push_back(services::identity::write_file(keys));
   }
   return files;
 }

@@ -223,6 +223,7 @@ struct Limits {
   std::uint32_t stream_bytes_max = 20u << 20;    // bytes of one stream's request or reply (memberlist: 20 MiB)
   std::uint32_t inflated_bytes_max = 40u << 20;  // after decompression (memberlist: 40 MiB)
   std::uint32_t pushed_nodes_max = 1u << 20;     // entries of one push/pull (memberlist: 1048576)
+  std::uint32_t past_identities_max = 1024;  // revoked ones, ephemeral ones that are gone, and ended invitations
 };
 
 // Encryption. Without keys everything is sent in plain text.

@@ -96,6 +96,8 @@ struct HostOptions {
   std::function<void(const Notice&)> notices{};
   // Seed for the node's random numbers; 0: chosen by the system.
   std::uint64_t seed = 0;
+  // The file that config.invitation was read from. It is read again every 2 s, until the node has an identity.
+  std::string invitation_file{};
 };
 
 // Whether other members can reach the advertised address: Host::info().of<OwnAddress>().

@@ -23,7 +23,8 @@ namespace hearsay {
 // What a member may write for the whole cluster. Every member reads everything.
 struct MemberRole {
   std::string name = "full";  // only a label: set `write`, too
-  // "*", or KIND:NAME, where a * may end the name. The kinds are service, kv, event, query, file and leader.
+  // "*", "agent" (ForceLeave), or KIND:NAME, where a * or / at the end makes the name a prefix. The kinds are
+  // service, kv, event, query, file, leader and rollout. Other commands fail with Error::is_forbidden.
   std::vector<std::string> write{"*"};
   bool operator==(const MemberRole&) const = default;
 };
@@ -70,27 +71,32 @@ struct Invitation {
   MemberRole role;
   std::uint32_t uses_left = 0;
   WallTime expires{};
-  std::string text{};  // the secret, "hs1-..."; only in the answer to Invite
+  std::string text{};    // the secret, "hs1-..." or "hs2-..."; only in the answer to Invite
+  std::string issuer{};  // the admitter that has made it
 };
-// Errors: invalid_argument, wrong_state (the name is taken).
+// Only this member accepts an invitation with one use. Every admitter accepts one with more. The name of a member
+// that has left or is forgotten is free. Errors: invalid_argument, wrong_state (the name is taken).
 struct Invite {
   using Answer = Invitation;
   std::string name;  // may be a pattern with * and ?
   MemberRole role{};
   std::uint32_t uses = 1;
-  Duration lasts = std::chrono::minutes(15);  // by this member's clock
-  bool replace = false;                       // its use revokes the member that has the name
-  Address address{};  // where the newcomer reaches this member; invalid: at its advertised address
+  Duration lasts = std::chrono::minutes(15);  // by the admitters' clocks
+  // Its use revokes the member that has the name. With a pattern, only one that has failed.
+  bool replace = false;
+  Address address{};                 // where the newcomer reaches this member; invalid: at its advertised address
+  std::vector<std::string> hosts{};  // further places at which it finds members: "HOST[:PORT]"
 };
-// Errors: not_found.
+// On any admitter. The members that it knows to have used the invitation stay. Errors: not_found.
 struct CancelInvitation {
   struct Answer {};
   std::string id;
 };
 std::optional<Error> fault_of_invitation(std::string_view text);
 
-// Gets an identity from the member that made the invitation, and joins it. It can be repeated. Errors:
-// invalid_argument (it is mistyped), refused (used, expired, or for another name), unreachable.
+// Gets an identity from an admitter, and joins it. It looks for one at the places in the invitation, and at the
+// seeds. It can be repeated. Errors: invalid_argument (it is mistyped), refused (used, expired, or for another
+// name), unreachable.
 struct JoinByInvitation {
   struct Answer {};
   std::string invitation;
@@ -106,11 +112,24 @@ struct Certify {
   OwnerSignature owner{};
 };
 // Shuts a member out for good. If it is an admitter, what it has signed stays valid as far as this member knows it.
-// Errors: not_found, invalid_argument (this member itself), refused.
+// Its other revocations and narrower roles stay in force, too. Errors: not_found, invalid_argument (this member
+// itself), refused.
 struct Revoke {
   using Answer = IdentityChange;
   std::string member;  // a name, or Identity::key
   OwnerSignature owner{};
+  // Nothing that it has signed counts unless this member knows it, and its invitations end.
+  bool is_stolen = false;
+};
+// Only an owner can do this. A removed owner is treated like a revoked admitter. Errors: invalid_argument,
+// not_found, outdated (it is an owner already), too_large, refused, wrong_state (a member runs release 0.4).
+struct ChangeOwner {
+  using Answer = IdentityChange;
+  enum class Action : std::uint8_t { add, remove };
+  Action action = Action::add;
+  std::string key;  // Ed25519, in base64
+  OwnerSignature owner{};
+  bool is_stolen = false;
 };
 // Each member that is up answers when it has the change on its disk. Errors: those of Query.
 struct WatchIdentityChange {
@@ -129,17 +148,34 @@ struct Identity {
   bool revoked = false;
   std::string issuer{};      // the admitter's name; empty: an owner
   std::string invitation{};  // the ID of the one that it has used
+  bool is_retired = false;   // it is shut out because it was gone for long; `revoked` is set, too
+  // Its certificate is of release 0.4, which allowed every role "rollout:*" and "agent".
+  bool has_implied_permissions = false;
+  // The revocation is by an admitter that was stolen, so other members refuse it.
+  bool is_revoked_only_here = false;
 };
 struct Identities {
   bool required = false;
   std::string own_key{};  // empty: this member has no identity
   std::vector<std::string> owners{};
   std::vector<Identity> members{};        // by name
-  std::vector<Invitation> invitations{};  // the open ones that this member has made
+  std::vector<Invitation> invitations{};  // the open ones
+  std::vector<std::string> outdated{};    // members that run release 0.4, and have not left
 };
 struct ReadIdentities {
   static constexpr bool kIsQuestion = true;
   using Answer = Identities;
+};
+
+// The signed records, with which an owner checks what it signs (docs/protocol/identity.md).
+struct IdentityRecords {
+  Bytes root{};
+  std::vector<Bytes> records{};
+  Bytes application{};  // this member's name and public keys, signed by itself
+};
+struct ReadIdentityRecords {
+  static constexpr bool kIsQuestion = true;
+  using Answer = IdentityRecords;
 };
 
 // A member has got an identity or another role, or was revoked.

@@ -42,6 +42,11 @@ struct ReadIdentityFile {
   static constexpr bool kIsQuestion = true;
   using Answer = Bytes;
 };
+// Takes the place of Config::invitation, for example because its file has changed.
+struct UseInvitation {
+  struct Answer {};
+  std::string invitation;
+};
 struct IdentitySaved {
   struct Answer {};
   std::string fault{};  // empty: it is on the disk

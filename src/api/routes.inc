@@ -68,7 +68,9 @@ ROUTE(RevokeToken, "DELETE", "/v1/tokens/{id}", write, everything, TokenId, Dele
 // ---- Identities ----
 
 ROUTE(ListIdentities, "GET", "/v1/identity", read, members, Nothing, IdentityList,
-      "List the identities of all members, and this agent's invitations.", .shows = Shows::members)
+      "List the identities of all members, and the open invitations.", .shows = Shows::members)
+ROUTE(GetIdentityRecords, "GET", "/v1/identity/records", read, members, Nothing, IdentityRecords,
+      "Get the signed records, from which an owner builds what it signs.")
 ROUTE(InitIdentities, "POST", "/v1/identity/init", write, everything, IdentityInit, IdentityChange,
       "Name the owners, and make this agent the first admitter.")
 ROUTE(AdoptMembers, "POST", "/v1/identity/adopt", write, everything, Nothing, Adopted,
@@ -79,6 +81,8 @@ ROUTE(Certify, "POST", "/v1/identity/certify", write, everything, CertifyRequest
       "Give a member another role, or make it an admitter.")
 ROUTE(Revoke, "POST", "/v1/identity/revoke", write, everything, RevokeRequest, IdentityChange,
       "Shut a member out.")
+ROUTE(ChangeOwner, "POST", "/v1/identity/owners", write, everything, OwnerChange, IdentityChange,
+      "Add or remove an owner.")
 ROUTE(JoinByInvitation, "POST", "/v1/identity/join", write, everything, InvitedJoin, Identity,
       "Get an identity with an invitation, and join the cluster.")
 ROUTE(Invite, "POST", "/v1/invitations", write, everything, InviteRequest, Invitation,

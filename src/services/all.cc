@@ -67,7 +67,7 @@ constexpr Entry kAll[] = {
     entry<GossipAggregation, Tally>("tallies", {HearsayType::tally, HearsayType::tally}),
     entry<Catalogue, RegisterService, DeregisterService, PublishMemberChecks, FindInstances, ReadService,
           ListServices, ReadInstances, ReadMemberFacts, ReadCatalogueVersion>("catalogue", {}),
-    entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders>(
+    entry<Leaders, TakeLead, StepDown, ReadLeader, ReadLeaders, ListLeaderAuthors>(
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, HandOverWrites, KvKept, RestoreKv, ReadKv,
           ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, ReadKvOverflow,
@@ -75,9 +75,9 @@ constexpr Entry kAll[] = {
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,
-          JoinByInvitation, Certify, Revoke, WatchIdentityChange, ReadIdentities, ListOwnIdentityChanges,
-          ReadIdentityFile, IdentitySaved, identity::UnknownDigest, identity::StartIdentities>(
-        "identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
+          JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
+          UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
+          identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
     entry<Readiness, AwaitReady, ReadCopyState>("readiness", {}),
 };

@@ -87,6 +87,8 @@ class Service {
   }
   // A request of ours has ended without an answer.
   virtual void on_stream_end(Context& /*context*/, StreamId /*stream*/, const std::string& /*why*/) {}
+  // A name is resolved. The call may be that of another component.
+  virtual void on_resolved(Context& /*context*/, CallId /*call*/, const Resolved& /*resolved*/) {}
   // A request with wire::NoMessage has ended. `closed`: the connection was accepted.
   virtual void on_connect_end(Context& /*context*/, StreamId /*stream*/, component::StreamEnd /*how*/) {}
   virtual void on_outcome(Context& /*context*/, const component::Outcome& /*outcome*/) {}
@@ -108,7 +110,7 @@ class Service {
   // A zone is cut off, or back (MemberTable::is_unreachable). There are no outcomes for its members.
   virtual void on_zone_changed(Context& /*context*/) {}
 
-  // Identities are required now, or a certificate or revocation has come (Context::keys).
+  // Identities are required now, or their records have changed (trust::Records::changes).
   virtual void on_identities_changed(Context& /*context*/) {}
   // As for every component (component/context.h).
   virtual void on_time(Context& /*context*/) {}

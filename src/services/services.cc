@@ -152,6 +152,11 @@ void Services::on_connect_end(Context& context, component::Owner owner, StreamId
   let(context, owner - 1u, [&](Service& service) { service.on_connect_end(context, stream, how); });
 }
 
+void Services::on_resolved(Context& context, CallId call, const Resolved& resolved) {
+  for (std::size_t i = 0; i < slots_.size(); ++i)
+    let(context, i, [&](Service& service) { service.on_resolved(context, call, resolved); });
+}
+
 void Services::on_outcome(Context& context, const component::Outcome& outcome) {
   if (component::is_overtaken(context, outcome)) return;
   for (std::size_t i = 0; i < slots_.size(); ++i)

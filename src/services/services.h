@@ -47,6 +47,7 @@ class Services final : public ServiceRegistry {
   // A stream that this service opened has ended.
   void on_stream_end(Context& context, component::Owner owner, StreamId stream, const std::string& why);
   void on_connect_end(Context& context, component::Owner owner, StreamId stream, component::StreamEnd how);
+  void on_resolved(Context& context, CallId call, const Resolved& resolved);
   void compare_with(Context& context, MemberId peer);
   void on_zone_changed(Context& context);
   // Loads this node's identity. Null: it cannot have one.

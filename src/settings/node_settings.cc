@@ -256,6 +256,10 @@ Settings node_settings(Config& c) {
        "senders together."},
       {"limits.pushed_nodes_max", number(c.limits.pushed_nodes_max, {16, 10'000'000}),
        "Entries of one exchange of member tables."},
+      {"limits.past_identities_max", number(c.limits.past_identities_max, {2, 20'000}),
+       "Identities that are revoked, or ephemeral and gone, and invitations that have ended. Above it, an admitter "
+       "retires the oldest, so that they take no room.",
+       kReloads},
       {"crypto.verify_incoming", boolean(c.crypto.verify_incoming), "Refuse plaintext when there are keys."},
       {"crypto.verify_outgoing", boolean(c.crypto.verify_outgoing), "Encrypt when there are keys."},
   };

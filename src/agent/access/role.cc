@@ -62,6 +62,19 @@ std::vector<std::string> scope_texts(const std::vector<Scope>& scopes) {
   return out;
 }
 
+Result<MemberRole> parse_member_role(const std::string& name, const std::vector<std::string>& write) {
+  MemberRole role{name, {}};
+  for (const std::string& text : write) {
+    const auto scope = parse_scope(text, Mode::write);
+    if (!scope) return Failure(scope.error());
+    role.write.push_back(scope_text(*scope));
+  }
+  if (auto error = fault_of(role)) return Failure(*std::move(error));
+  if (role.name == MemberRole{}.name && role != MemberRole{})
+    return fail(Errc::invalid_argument, "the role full allows everything", "give a limited role another name");
+  return role;
+}
+
 void Grants::add(const Role& role) {
   roles.push_back(role.name);
   read.insert(read.end(), role.read.begin(), role.read.end());

@@ -8,6 +8,7 @@
 
 #include "api/permission.h"
 #include "base/types/scope.h"
+#include "hearsay/identity.h"
 #include "hearsay/result.h"
 
 namespace hearsay::agent {
@@ -20,6 +21,8 @@ using base::scope_text;
 // Errors: invalid_argument.
 Result<Scope> parse_scope(std::string_view text, Mode mode);
 std::vector<std::string> scope_texts(const std::vector<Scope>& scopes);
+// A role for a certificate, from permissions as people type them. Errors: invalid_argument.
+Result<MemberRole> parse_member_role(const std::string& name, const std::vector<std::string>& write);
 
 struct Need {
   Mode mode = Mode::write;

@@ -1,10 +1,10 @@
 #include "agent/api/identity.h"
 
 #include <algorithm>
-#include <set>
 
 #include "agent/access/token.h"
 #include "agent/api/all.h"
+#include "agent/api/identity_warnings.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
 #include "agent/text.h"
@@ -16,33 +16,13 @@ namespace hearsay::agent {
 namespace {
 
 api::Identity identity_view(const Identity& one) {
-  return {one.name, one.key, one.role.name, one.role.write, one.admitter, one.revoked, one.issuer, one.invitation};
+  return {one.name,    one.key,    one.role.name,  one.role.write, one.admitter,
+          one.revoked, one.issuer, one.invitation, one.is_retired};
 }
 
 api::Invitation invitation_view(const Invitation& one) {
-  return {one.id, one.name, one.role.name, one.role.write, one.uses_left, time_text(one.expires), one.text};
-}
-
-std::vector<std::string> identity_warnings(const Identities& all) {
-  std::vector<std::string> warnings;
-  if (!all.owners.empty() && !all.required)
-    warnings.emplace_back(
-        "the shared key is still in use, so identities protect nothing until `hearsay identity require`");
-  std::set<std::string_view> names;
-  std::set<std::string_view> open;
-  for (const Invitation& one : all.invitations) open.insert(one.id);
-  for (const Identity& one : all.members) {
-    if (!one.revoked && !names.insert(one.name).second)
-      warnings.push_back("several keys have the name " + one.name + "; revoke the wrong one by its key");
-    if (one.revoked && one.key == all.own_key)
-      warnings.emplace_back("this member is revoked, so what it shows is out of date");
-    if (one.revoked && open.erase(one.invitation) > 0)
-      warnings.push_back(
-          "the revoked member " + one.name +
-          " knows an invitation that is still open; if it was stolen, run `hearsay identity cancel " +
-          one.invitation + "`");
-  }
-  return warnings;
+  return {one.id,   one.name,  one.role.name, one.role.write, one.uses_left, time_text(one.expires),
+          one.text, one.issuer};
 }
 
 // A signature that is not base64 is refused like any other wrong one.
@@ -58,7 +38,14 @@ class IdentityRoutes {
   void list(api::Nothing, const ReplyWith<api::IdentityList>& reply) const {
     const Identities all = cluster_.read(ReadIdentities{});
     reply.send({all.required, all.own_key, all.owners, list_view(all.members, &identity_view),
-                list_view(all.invitations, &invitation_view), identity_warnings(all)});
+                list_view(all.invitations, &invitation_view), identity_warnings(all), all.outdated,
+                waiting_protections(all)});
+  }
+  void records(api::Nothing, const ReplyWith<api::IdentityRecords>& reply) const {
+    const IdentityRecords all = cluster_.read(ReadIdentityRecords{});
+    reply.send({base::to_base64(all.root),
+                list_view(all.records, [](const Bytes& bytes) { return base::to_base64(bytes); }),
+                base::to_base64(all.application)});
   }
   void init(const api::IdentityInit& request, const ChangeReply& reply) const {
     if (request.by.owner.empty())
@@ -75,14 +62,25 @@ class IdentityRoutes {
     change(RequireIdentities{}, waiting, reply);
   }
   void revoke(const api::RevokeRequest& request, const ChangeReply& reply) const {
-    change(Revoke{request.member, owner_of(request.by)}, request.waiting, reply);
+    change(Revoke{request.member, owner_of(request.by), request.stolen}, request.waiting, reply);
+  }
+  void change_owner(const api::OwnerChange& request, const ChangeReply& reply) const {
+    const auto action = request.remove ? ChangeOwner::Action::remove : ChangeOwner::Action::add;
+    change(ChangeOwner{action, request.key, owner_of(request.by), request.stolen}, request.waiting, reply);
   }
 
   void certify(const api::CertifyRequest& request, const ChangeReply& reply) const {
     if (request.admitter != request.role.empty())
       return reply.reject("a member either has a role, or is an admitter", "give one of the two");
+    if (request.admitter && !request.write.empty())
+      return reply.reject("an admitter has all permissions", "leave out \"write\"");
     MemberRole role;
-    if (request.admitter || find_role(request.role, role, reply))
+    if (!request.write.empty()) {
+      const auto typed = parse_member_role(request.role, request.write);
+      if (!typed) return reply.fail(typed.error());
+      role = *typed;
+    }
+    if (request.admitter || !request.write.empty() || find_role(request.role, role, reply))
       change(Certify{request.member, role, request.admitter, owner_of(request.by)}, request.waiting, reply);
   }
 
@@ -91,9 +89,11 @@ class IdentityRoutes {
     if (request.uses != 0) made.uses = static_cast<std::uint32_t>(request.uses);
     if (request.ttl_ms != 0) made.lasts = std::chrono::milliseconds(request.ttl_ms);
     if (!request.address.empty()) {
-      const auto address = parse_address(request.address, kGossipPort);
-      if (!address) return reply.fail(address.error());
-      made.address = *address;
+      if (const auto address = parse_address(request.address, kGossipPort)) {
+        made.address = *address;
+      } else {
+        made.hosts = {request.address};
+      }
     }
     if (find_role(request.role, made.role, reply)) cluster_.ask(made, reply.with(&invitation_view));
   }
@@ -150,6 +150,8 @@ class IdentityRoutes {
 void add_identity_routes(Router& router, Cluster& cluster, const AgentConfig& config) {
   auto& routes = router.own<IdentityRoutes>(cluster, config);
   router.serve(api::kListIdentities, &IdentityRoutes::list, routes);
+  router.serve(api::kGetIdentityRecords, &IdentityRoutes::records, routes);
+  router.serve(api::kChangeOwner, &IdentityRoutes::change_owner, routes);
   router.serve(api::kInitIdentities, &IdentityRoutes::init, routes);
   router.serve(api::kAdoptMembers, &IdentityRoutes::adopt, routes);
   router.serve(api::kRequireIdentities, &IdentityRoutes::require, routes);

@@ -13,7 +13,8 @@ HEARSAY_STRUCT(Identity, "The certificate of a member.",
   (bool, admitter, "Whether it can invite and revoke."),
   (bool, revoked, "Whether it is shut out."),
   (Text, issuer, "The admitter that has signed it. Empty: an owner."),
-  (Text, invitation, "The ID of the invitation that it has used, if any."));
+  (Text, invitation, "The ID of the invitation that it has used, if any."),
+  (bool, retired, "Whether it is shut out because it was gone for long.", kOmitEmpty));
 
 HEARSAY_STRUCT(Invitation, "An invitation that can still be used.",
   (Text, id, "Its ID, which is no secret."),
@@ -22,15 +23,23 @@ HEARSAY_STRUCT(Invitation, "An invitation that can still be used.",
   (List<Text>, write, "What that role may write."),
   (Count, uses_left, "How many members can still use it."),
   (Text, expires, "When it ends, by the admitter's clock."),
-  (Text, invitation, "The secret, `hs1-...`. It is shown only once.", kOmitEmpty));
+  (Text, invitation, "The secret, `hs1-...` or `hs2-...`. It is shown only once.", kOmitEmpty),
+  (Text, issuer, "The admitter that has made it.", kOmitEmpty));
 
 HEARSAY_STRUCT(IdentityList, "The identities that this agent knows.",
   (bool, required, "Whether the cluster has stopped using its shared key."),
   (Text, own_key, "The key of this member. Empty: it has no identity."),
   (List<Text>, owners, "The public keys of the owners."),
   (List<Identity>, members, "By name."),
-  (List<Invitation>, invitations, "Those that this agent has made."),
-  (List<Text>, warnings, "What needs attention."));
+  (List<Invitation>, invitations, "Those that can still be used."),
+  (List<Text>, warnings, "What needs attention."),
+  (List<Text>, outdated, "The members that run release 0.4.", kOmitEmpty),
+  (List<Text>, waiting_protections, "What does not hold on those members until they are upgraded.", kOmitEmpty));
+
+HEARSAY_STRUCT(IdentityRecords, "What an owner needs in order to check a change. All fields are in base64.",
+  (Text, root, "The key of the first admitter, and those of the first owners."),
+  (List<Text>, records, "The signed records, each after those that it builds on."),
+  (Text, application, "This member's name and public keys, signed by itself."));
 
 HEARSAY_STRUCT(OwnerSignature, "Makes a change in an owner's name.",
   (Text, owner, "An owner's public key, in base64.", kOmitEmpty),
@@ -46,10 +55,19 @@ HEARSAY_STRUCT(CertifyRequest, "Another certificate for a member.",
   (Text, role, "`full`, or an `[[access_role]]` of this agent.", kOmitEmpty),
   (bool, admitter, "Instead of `role`: let it invite and revoke. This needs an owner.", kOmitEmpty),
   (OwnerSignature, by, "", kInline),
-  (WaitFor, waiting, "", kInline));
+  (WaitFor, waiting, "", kInline),
+  (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty));
 
 HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),
+  (OwnerSignature, by, "", kInline),
+  (WaitFor, waiting, "", kInline),
+  (bool, stolen, "Of an admitter: end its invitations, and refuse all its records that this agent lacks.", kOmitEmpty));
+
+HEARSAY_STRUCT(OwnerChange, "An owner to add or remove.",
+  (Text, key, "Its public key, in base64."),
+  (bool, remove, "Remove it.", kOmitEmpty),
+  (bool, stolen, "With `remove`: refuse all its records that this agent lacks.", kOmitEmpty),
   (OwnerSignature, by, "", kInline),
   (WaitFor, waiting, "", kInline));
 
@@ -65,13 +83,13 @@ HEARSAY_STRUCT(InviteRequest, "Who may join.",
   (Text, role, "`full`, or an `[[access_role]]` of this agent."),
   (Count, uses, "How many members can use it. Default: 1.", kOmitEmpty, range(1, 1'000'000)),
   (Count, ttl_ms, "How long it is valid. Default: 15 minutes.", kOmitEmpty, range(1000, 315'360'000'000)),
-  (bool, replace, "Its use revokes the member that has the name.", kOmitEmpty),
-  (Text, address, "`IP[:PORT]` at which the newcomer reaches this agent. Default: the advertised one.", kOmitEmpty));
+  (bool, replace, "Its use revokes the member that has the name; with a pattern, only a failed one.", kOmitEmpty),
+  (Text, address, "`IP[:PORT]` of this agent for the newcomer, or a DNS name of any members.", kOmitEmpty));
 
 HEARSAY_STRUCT(InvitationId, "Names an invitation.",
   (Text, id, "Its ID.", kInPath));
 
 HEARSAY_STRUCT(InvitedJoin, "An invitation for this agent.",
-  (Text, invitation, "The text `hs1-...`."));
+  (Text, invitation, "The text from `hearsay invite`."));
 
 }  // namespace hearsay::api

@@ -7,10 +7,11 @@
 namespace hearsay {
 
 bool is_member_permission(std::string_view permission) {
-  constexpr std::string_view kKinds[] = {"service:", "kv:", "event:", "query:", "file:", "leader:"};
+  constexpr std::string_view kKinds[] = {"service:", "kv:", "event:", "query:", "file:", "leader:", "rollout:"};
   const auto is_of = [&](std::string_view kind) { return permission.starts_with(kind) && permission != kind; };
-  return permission == "*" || (std::ranges::any_of(kKinds, is_of) && base::is_printable(permission) &&
-                               permission.find('*') >= permission.size() - 1);
+  return permission == "*" || permission == "agent" ||
+         (std::ranges::any_of(kKinds, is_of) && base::is_printable(permission) &&
+          permission.find('*') >= permission.size() - 1);
 }
 
 std::optional<Error> fault_of(const MemberRole& role) {
@@ -20,8 +21,10 @@ std::optional<Error> fault_of(const MemberRole& role) {
   for (const std::string& permission : role.write) {
     bytes += permission.size();
     if (!is_member_permission(permission))
-      return Error{Errc::invalid_argument, "\"" + permission + "\" is not a permission of a member",
-                   "write for example service:web*; the kinds are service, kv, event, query, file and leader"};
+      return Error{
+          Errc::invalid_argument, "\"" + permission + "\" is not a permission of a member",
+          "write agent, or for example service:web*; the kinds are service, kv, event, query, file, leader "
+          "and rollout"};
   }
   if (bytes <= kRoleBytesMax) return std::nullopt;
   return Error{Errc::too_large,
@@ -39,7 +42,8 @@ void IdentityChanged::fields(Fields& to) const {
 }
 
 std::string IdentityChanged::line() const {
-  const std::string what = identity.revoked    ? "is revoked"
+  const std::string what = identity.is_retired ? "is retired"
+                           : identity.revoked  ? "is revoked"
                            : identity.admitter ? "is an admitter"
                                                : "has the role " + identity.role.name;
   return identity.name + " (key " + identity.key + ") " + what + ", signed by " + (by.empty() ? "an owner" : by);

@@ -15,8 +15,8 @@ namespace {
 bool is_reserved(const Scope& scope) {
   const std::string& name = scope.name;
   if (scope.resource == Resource::event || scope.resource == Resource::query) return name.starts_with('_');
-  return scope.resource == Resource::state && (name.starts_with('_') || name.starts_with(kFactsPrefix) ||
-                                               name.starts_with(kHealthPrefix));
+  return scope.resource == Resource::state &&
+         (name.starts_with('_') || name.starts_with(kFactsPrefix) || name.starts_with(kHealthPrefix));
 }
 
 }  // namespace

@@ -10,6 +10,14 @@ constexpr wire::Seal kClear{.clear = true};
 constexpr const char* kNoIdentity = "it requires an identity of its cluster, and this node has none";
 constexpr const char* kOtherIdentity = "it has no valid identity of this cluster";
 constexpr const char* kRevokedIdentity = "the identity of this node is revoked";
+constexpr const char* kRetiredIdentity = "the identity of this node is retired: it was revoked, or gone for long";
+
+Bytes hello_message(const wire::IdentityHello& hello) {
+  Bytes bytes;
+  base::ByteWriter out(bytes);
+  wire::encode(out, wire::OnStream{wire::identity_payload(hello)});
+  return bytes;
+}
 
 }  // namespace
 
@@ -38,14 +46,10 @@ bool PairLinks::fits_address(const Address& from, const wire::Record& sender) co
   return is_its || !is_taken;
 }
 
-Bytes PairLinks::hello(wire::IdentityMessage message) const {
-  const auto own = keys_.records.holders().find(keys_.own_id());
-  if (message.cause.empty() && own != keys_.records.holders().end())
-    message = {{own->first}, keys_.records.chain(*own->second.best)};
-  Bytes bytes;
-  base::ByteWriter out(bytes);
-  wire::encode(out, wire::OnStream{wire::payload_of(wire::HearsayType::identity_hello, message)});
-  return bytes;
+Bytes PairLinks::hello() const {
+  const trust::Holder* own = keys_.records.holder(keys_.own_id());
+  if (own == nullptr) return hello_message({});
+  return hello_message({keys_.own_id(), keys_.records.with_proofs(*own->best, wire::IdentityHello::kRecordsMax)});
 }
 
 bool PairLinks::seal_request(const component::Outbox::Request& request, ByteView message, Streams::Link& link,
@@ -80,7 +84,8 @@ PairLinks::Step PairLinks::on_event(Time now, const Streams::Event& event) {
   Streams::Link& link = streams_.link(event.stream);
   const bool ours = event.stream.value % 2 == 0;
   if (event.unopened)
-    return link.hellos++ == 0 ? write(event.stream, hello({.cause = kNoIdentity}), kClear) : Step{Step::close};
+    return link.hellos++ == 0 ? write(event.stream, hello_message({.refusal = kNoIdentity}), kClear)
+                              : Step{Step::close};
   if (!event.clear) {
     if (ours && event.sealer.id != link.peer) return {Step::close, kOtherIdentity};
     link.peer = event.sealer.id;
@@ -95,43 +100,51 @@ PairLinks::Step PairLinks::on_event(Time now, const Streams::Event& event) {
     link.clear = true;
     return {};
   }
-  const auto theirs = wire::decode_identity_message(user->payload.subspan(2));
-  if (type != wire::HearsayType::identity_hello || !theirs || theirs->records.size() > 2 || link.hellos > 1 ||
+  const auto theirs = wire::decode_identity<wire::IdentityHello>(user->payload.subspan(2));
+  if (type != wire::HearsayType::identity_hello || !theirs || link.hellos > 1 ||
       (!ours && !hellos_.spend(now, event.peer)))
     return {Step::close, kOtherIdentity};
   return ours ? on_hello_answer(event.stream, *theirs) : answer_hello(event.stream, *theirs);
 }
 
-wire::KeyId PairLinks::take_hello(const wire::IdentityMessage& hello) {
-  for (const ByteView record : hello.records) keys_.records.add(record);
-  return !hello.numbers.empty() && !keys_.seal_for(hello.numbers[0]).pair_key.empty() ? hello.numbers[0] : 0;
+wire::KeyId PairLinks::take_hello(const wire::IdentityHello& hello) {
+  for (const ByteView record : hello.records) {
+    const auto added = keys_.records.add(record, trust::Source::stranger);
+    if (!added && added.error() == trust::Refusal::bad_signature) break;  // so a forgery costs one check
+  }
+  return keys_.seal_for(hello.sender).pair_key.empty() ? 0 : hello.sender;
 }
 
-PairLinks::Step PairLinks::answer_hello(StreamId stream, const wire::IdentityMessage& theirs) {
+wire::IdentityHello PairLinks::refusal_of(const wire::IdentityHello& theirs) const {
+  if (keys_.own_certificate() == nullptr) return {.refusal = kOtherIdentity};
+  if (theirs.sender == keys_.own_id())
+    return {.refusal = "it has the same identity as this node: it is this node, or a copy of its data directory"};
+  // Its first certificate may be the one that is no longer valid.
+  for (const ByteView bytes : theirs.records) {
+    const auto record = wire::decode_record(bytes);
+    if (!record || record->kind != wire::Record::Kind::certificate ||
+        wire::key_id(record->subject.signing) != theirs.sender)
+      continue;
+    if (const trust::Entry* reason = keys_.records.reason_against(*record))
+      return {0, keys_.records.with_proofs(*reason, wire::IdentityHello::kRecordsMax),
+              reason->record.kind == wire::Record::Kind::retirement ? kRetiredIdentity : kRevokedIdentity};
+  }
+  return {.refusal = kNoIdentity};
+}
+
+PairLinks::Step PairLinks::answer_hello(StreamId stream, const wire::IdentityHello& theirs) {
   streams_.link(stream).hellos = 2;
   if (take_hello(theirs) != 0) return write(stream, hello(), kClear);
-  const trust::Records& records = keys_.records;
-  const auto holder = records.holders().find(theirs.numbers.empty() ? 0 : theirs.numbers[0]);
-  wire::IdentityMessage refusal{.cause = kNoIdentity};
-  if (keys_.own_certificate() == nullptr) {
-    refusal.cause = kOtherIdentity;
-  } else if (holder != records.holders().end() && holder->first == keys_.own_id()) {
-    refusal.cause = "it has the same identity as this node: it is this node, or a copy of its data directory";
-  } else if (const auto its = wire::decode_record(theirs.records.empty() ? ByteView() : theirs.records.back())) {
-    const auto* revocation = records.revocation(its->subject.signing);
-    if (revocation == nullptr) revocation = records.revocation(its->issuer);
-    if (revocation != nullptr) refusal = {.records = records.chain(*revocation), .cause = kRevokedIdentity};
-  }
-  write(stream, hello(refusal), kClear);
+  write(stream, hello_message(refusal_of(theirs)), kClear);
   return {Step::close};
 }
 
-PairLinks::Step PairLinks::on_hello_answer(StreamId stream, const wire::IdentityMessage& theirs) {
+PairLinks::Step PairLinks::on_hello_answer(StreamId stream, const wire::IdentityHello& theirs) {
   Streams::Link& link = streams_.link(stream);
   if (link.hellos++ == 0 && !link.request.empty()) return write(stream, hello(), kClear);
   link.peer = take_hello(theirs);
   if (link.peer != 0 && !link.request.empty()) return write(stream, link.request, keys_.seal_for(link.peer));
-  return {Step::close, std::string(theirs.cause.empty() ? kOtherIdentity : theirs.cause)};
+  return {Step::close, std::string(theirs.refusal.empty() ? kOtherIdentity : theirs.refusal)};
 }
 
 }  // namespace hearsay::engine

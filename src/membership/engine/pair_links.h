@@ -9,6 +9,7 @@
 #include "membership/component/source_budget.h"
 #include "membership/engine/scratch.h"
 #include "membership/engine/streams.h"
+#include "wire/identity_messages.h"
 
 namespace hearsay::engine {
 
@@ -36,11 +37,12 @@ class PairLinks {
 
  private:
   wire::KeyId key_at(const Address& place) const;
-  Bytes hello(wire::IdentityMessage message = {}) const;
+  Bytes hello() const;
+  wire::IdentityHello refusal_of(const wire::IdentityHello& theirs) const;
   // Returns the sender's key if it is valid.
-  wire::KeyId take_hello(const wire::IdentityMessage& hello);
-  Step answer_hello(StreamId stream, const wire::IdentityMessage& theirs);
-  Step on_hello_answer(StreamId stream, const wire::IdentityMessage& theirs);
+  wire::KeyId take_hello(const wire::IdentityHello& hello);
+  Step answer_hello(StreamId stream, const wire::IdentityHello& theirs);
+  Step on_hello_answer(StreamId stream, const wire::IdentityHello& theirs);
   Step write(StreamId stream, ByteView message, const wire::Seal& seal);
 
   trust::Keys& keys_;

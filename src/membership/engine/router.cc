@@ -301,6 +301,7 @@ void Router::on_command(Now now, const Command& command_) {
 void Router::on_reply(Now now, CallId call, const Reply& reply) {
   input(now, [&](Context& context) {
     const auto* saved = std::get_if<Saved>(&reply);
+    if (const auto* resolved = std::get_if<Resolved>(&reply)) services_.on_resolved(context, call, *resolved);
     if (saved == nullptr) return protocol_->on_reply(context, call, reply);
     keys_.on_reply(context, call, saved->fault);
     key_rounds_.on_own_keys(context);

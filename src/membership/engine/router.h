@@ -118,6 +118,7 @@ class Router {
   bool passes_link(Context& context, const Streams::Event& event);
   // Why other members would refuse what this command sends.
   std::optional<Error> fault_of_role(const Ask& ask) const;
+  std::optional<Error> error_of_role(const std::vector<trust::Subject>& subjects) const;
   Secrets secrets() const;
 
   Config config_;
@@ -151,7 +152,7 @@ class Router {
   Address sender_;                      // of the present input, if it has one; only with zones
 
   HeldTables held_tables_;
-  std::size_t checked_records_ = 0;  // remove_revoked has seen so many
+  bool has_checked_members_ = false;  // remove_revoked has run since identities are required
 
   std::vector<std::string> refused_;  // scratch
   std::string defunct_;               // why; empty: it works

@@ -165,8 +165,10 @@ void Router::command(Context& context, const hearsay::ManageKeys& manage_keys) {
 }
 
 void Router::command(Context& context, const hearsay::ForceLeave& force_leave) {
-  auto error = is_gone() ? std::optional(gone("ask a node that is a member of the cluster"))
-                         : protocol_->force_leave(context, force_leave.name, force_leave.prune);
+  std::optional<Error> error;
+  if (is_gone()) error = gone("ask a node that is a member of the cluster");
+  if (!error && envelope_.pairs_only) error = error_of_role({{trust::Resource::agent}});
+  if (!error) error = protocol_->force_leave(context, force_leave.name, force_leave.prune);
   drain(context);
   out_.notify({context.now, CommandDone{force_leave.id, 0, std::move(error)}});
 }
@@ -188,7 +190,7 @@ std::optional<Error> Router::reconfigure(Context& context, const Config& wanted)
   take(next);
   if (auto faults = faults_of(next)) return faults;
   Bytes meta = component::own_meta(config_, members_, wanted.tags);
-  const bool other_tags = !same_bytes(meta, wire::meta_without_proof(members_.meta(members_.self())));
+  const bool other_tags = !same_bytes(meta, wire::tags_in_meta(members_.meta(members_.self())));
   if (other_tags && is_gone()) {
     return Error{Errc::wrong_state, "this node is leaving or has left: its tags cannot change", "join again first"};
   }

@@ -2,6 +2,7 @@
 #include "hearsay/catalogue.h"
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
+#include "hearsay/rollouts.h"
 #include "membership/engine/router.h"
 #include "services/identity/service.h"
 
@@ -14,6 +15,7 @@ std::vector<trust::Subject> subjects_of(const Ask& ask) {
     for (const KvChange& change : write->changes) subjects.push_back(trust::kv_subject(change.key));
   }
   if (const auto* control = ask.as<ControlRollout>()) subjects.push_back(trust::kv_subject(control->prefix));
+  if (const auto* step = ask.as<StepRollout>()) subjects.push_back({trust::Resource::rollout, step->prefix});
   if (const auto* event = ask.as<FireEvent>()) subjects.push_back({trust::Resource::event, event->name});
   if (const auto* query = ask.as<Query>(); query != nullptr && !trust::is_query_for_all(query->name))
     subjects.push_back({trust::Resource::query, query->name});
@@ -53,15 +55,12 @@ void Router::apply_identities(Context& context) {
                              std::exchange(announced_key_, identity_->own_id()) != identity_->own_id();
     if (has_new_key && !is_gone()) protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
     drain(context);
-    // Most records are first certificates, which shut nobody out.
-    const auto& log = identity_->records.log();
-    const bool is_next = std::exchange(checked_records_, log.size()) + 1 == log.size();
-    const wire::Record& last = log.back().record;
-    if (!is_next || last.kind != wire::Record::Kind::certificate ||
-        identity_->records.holders().at(wire::key_id(last.subject.signing)).certificates.size() > 1)
-      remove_revoked(context);
+    // Most changes are new members, which shut nobody out.
+    const bool only_adds = std::ranges::all_of(identity_->records.changes(), &trust::Records::Change::is_new);
+    if (!std::exchange(has_checked_members_, true) || !only_adds) remove_revoked(context);
   }
   services_.on_identities_changed(context);
+  identity_->records.clear_changes();
   drain(context);
 }
 
@@ -127,14 +126,21 @@ std::optional<Error> Router::fault_of_role(const Ask& ask) const {
   if (const auto* query = ask.as<Query>(); query != nullptr && query->relays > 0)
     return Error{Errc::invalid_argument, "with identities, answers do not go through other members",
                  "ask without relays; silent members are asked again anyway"};
-  const wire::Record* own = identity_->own_certificate();
   auto subjects = subjects_of(ask);
+  // A member registers its services before its invitation is accepted. They are listed if its role allows them.
+  const auto* service = ask.as<RegisterService>();
+  if (service != nullptr && identity_->own_certificate() != nullptr)
+    subjects.push_back({trust::Resource::service, service->instance.service});
+  return error_of_role(subjects);
+}
+
+std::optional<Error> Router::error_of_role(const std::vector<trust::Subject>& subjects) const {
+  const wire::Record* own = identity_->own_certificate();
   if (own == nullptr) {
     if (subjects.empty()) return std::nullopt;
     return Error{Errc::wrong_state, "this member is revoked, or has no identity yet",
                  "it needs an invitation from `hearsay invite`"};
   }
-  if (const auto* service = ask.as<RegisterService>()) subjects.push_back({trust::Resource::service, service->instance.service});
   for (const trust::Subject& subject : subjects) {
     const auto missing = trust::missing_permission(own->role, subject);
     if (!missing) continue;
@@ -142,8 +148,7 @@ std::optional<Error> Router::fault_of_role(const Ask& ask) const {
         Errc::wrong_state,
         "the member " + own->name + " has the role " + own->role.name + ", which may not write \"" +
             scope_text(*missing) + "\"",
-        "use another member, or run `hearsay identity certify " + own->name + " --role ROLE` on an admitter",
-        true};
+        "use another member, or run `hearsay identity certify " + own->name + " --role ROLE` on an admitter", true};
   }
   return std::nullopt;
 }
@@ -154,7 +159,7 @@ Secrets Router::secrets() const {
   PairSecrets pairs{&identity_->crypto, identity_->records.cluster(), identity_->own_id(),
                     identity_->secrets().exchange};
   for (const auto& [key, holder] : identity_->records.holders()) {
-    if (holder.is_valid()) pairs.peers.emplace_hint(pairs.peers.end(), key, holder.best->record.subject.exchange);
+    if (holder.is_valid()) pairs.peers.emplace_hint(pairs.peers.end(), key, holder.certificate.subject.exchange);
   }
   return {{}, envelope_.label, true, true, std::make_shared<const PairSecrets>(std::move(pairs))};
 }

@@ -32,7 +32,7 @@ std::optional<Incarnation> refuting(Incarnation own, Incarnation accused) {
 void Refute::announce(Context& context, Incarnation incarnation) {
   if (context.keys != nullptr) {
     // A claim that waits for its turn may point into the present bytes.
-    Bytes next = context.keys->signed_meta(context.config.advertise, wire::meta_without_proof(meta_));
+    Bytes next = context.keys->signed_meta(context.config.advertise, wire::tags_in_meta(meta_));
     if (next != meta_) meta_ = std::move(next);
   }
   component::announce(context, incarnation, meta_);

@@ -1,5 +1,7 @@
 #include "membership/trust/keys.h"
 
+#include <algorithm>
+
 #include "wire/sealing.h"
 
 namespace hearsay::trust {
@@ -15,6 +17,12 @@ Bytes facts_of(const Address& address, ByteView meta) {
 }
 
 }  // namespace
+
+std::optional<wire::Application> read_application(const IdentityCrypto& crypto, ByteView bytes) {
+  const auto read = wire::decode_application(bytes);
+  if (!read || !is_signed_by(crypto, read->keys.signing, Purpose::application, {}, bytes)) return std::nullopt;
+  return *read;
+}
 
 void Keys::make_own() {
   SecretKeys made;
@@ -43,29 +51,27 @@ Bytes Keys::with_signature(Purpose purpose, const IdentityKey& cluster, Bytes by
   return bytes;
 }
 
-const Records::Entry* Keys::issue(Record record) {
+Result<const Entry*, Refusal> Keys::issue(Record record) {
   record.issuer = own_.signing;
-  const Bytes bytes = with_signature(Purpose::record, records.cluster(), wire::unsigned_bytes(record));
-  return records.add(bytes, true) == Records::Added::added ? &records.log().back() : nullptr;
+  // As from a stranger, so that it is refused unless it has its full effect.
+  return records.add(with_signature(Purpose::record, records.cluster(), wire::unsigned_bytes(record)),
+                     Source::stranger);
+}
+
+void Keys::drop_obsolete() {
+  records.drop_obsolete(own_id());
+  std::erase_if(pairs_, [this](const auto& pair) { return records.certificate(pair.first) == nullptr; });
 }
 
 Bytes Keys::application(const std::string& name) const {
   return with_signature(Purpose::application, {}, wire::unsigned_bytes(wire::Application{name, own_}));
 }
 
-std::optional<wire::Application> Keys::read_application(ByteView bytes) const {
-  const auto read = wire::decode_application(bytes);
-  if (!read) return std::nullopt;
-  const Bytes text = text_for(Purpose::application, {}, bytes.first(bytes.size() - sizeof(Signature)));
-  return crypto.verify(read->keys.signing, text, bytes.last(sizeof(Signature))) ? std::optional(*read)
-                                                                                : std::nullopt;
-}
-
 const IdentityCrypto::Agreed* Keys::pair_with(KeyId peer) {
   const Record* certificate = records.certificate(peer);
   if (certificate == nullptr || peer == own_id() || own_certificate() == nullptr) return nullptr;
   Pair& pair = pairs_[peer];
-  if (std::exchange(pair.certificate, certificate) != certificate) {
+  if (std::exchange(pair.exchange, certificate->subject.exchange) != certificate->subject.exchange) {
     const bool is_first = own_id() < peer;
     Bytes both = to_bytes(is_first ? own_.signing : certificate->subject.signing);
     base::ByteWriter(both).raw(is_first ? certificate->subject.signing : own_.signing);
@@ -129,18 +135,34 @@ const Record* Keys::author(Purpose purpose, ByteView bytes, ByteView proof, std:
   return nullptr;
 }
 
+bool Keys::was_permitted(Purpose purpose, ByteView bytes, ByteView proof, std::string_view name,
+                         const Subject& subject) const {
+  const Holder* signer =
+      proof.size() == wire::kProofBytes ? records.holder(base::load_big<KeyId>(proof.data())) : nullptr;
+  if (signer == nullptr || signer->certificate.name != name) return false;
+  const auto allowed_it = [&](const Entry* entry) {
+    return entry->effect == Effect::full && allows(role_of(entry->record), subject);
+  };
+  return std::ranges::any_of(signer->certificates, allowed_it) &&
+         crypto.verify(signer->certificate.subject.signing, text_for(purpose, records.cluster(), bytes),
+                       proof.last(sizeof(Signature)));
+}
+
 bool Keys::permits(const Record& author, const Subject& subject) {
   const bool is_allowed = allows(author.role, subject);
   if (!is_allowed) ++forbidden;
   return is_allowed;
 }
 
-Bytes Keys::signed_meta(const Address& address, ByteView meta) const {
-  Bytes bytes = to_bytes(meta);
-  base::ByteWriter out(bytes);
+Bytes Keys::signed_meta(const Address& address, ByteView tags) const {
+  Bytes meta = to_bytes(tags);
+  base::ByteWriter out(meta);
+  // Release 0.4 refuses a longer meta. So a member whose tags take all the room passes for one of that release.
+  if (meta.size() + wire::kCurrentMark.size() <= kMetaBytesMax) out.raw(wire::kCurrentMark);
+  const Bytes proof = prove(Purpose::facts, facts_of(address, meta));
   out.raw(wire::kFactsMark);
-  out.raw(prove(Purpose::facts, facts_of(address, meta)));
-  return bytes;
+  out.raw(proof);
+  return meta;
 }
 
 bool Keys::prepare_facts(std::string_view name, const Address& address, ByteView meta) {
@@ -152,7 +174,7 @@ bool Keys::prepare_facts(std::string_view name, const Address& address, ByteView
 
 bool Keys::proves_facts(std::string_view name, const Address& address, ByteView meta) {
   if (prepared_.contains(as_text(facts_of(address, meta)))) return key_of(name, meta) != 0;
-  return author(Purpose::facts, facts_of(address, wire::meta_without_proof(meta)), wire::proof_in_meta(meta),
+  return author(Purpose::facts, facts_of(address, wire::signed_part_of_meta(meta)), wire::proof_in_meta(meta),
                 name) != nullptr;
 }
 

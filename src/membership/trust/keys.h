@@ -25,6 +25,9 @@ struct SecretKeys {
   IdentityKey exchange{};
 };
 
+// None: it is not signed with its own key.
+std::optional<wire::Application> read_application(const IdentityCrypto& crypto, ByteView bytes);
+
 class Keys final : public wire::PairKeys {
  public:
   Keys(const IdentityCrypto& its_crypto, Aead& its_aead, NonceSource& its_random)
@@ -41,12 +44,12 @@ class Keys final : public wire::PairKeys {
   const Record* own_certificate() const { return records.certificate(own_id()); }
   bool is_required() const { return records.requirement() != nullptr; }
   // Changes whenever the keys or records do.
-  std::uint64_t version() const { return resets_ << 32 | records.log().size(); }
-  // Signs the record as an admitter, and adds it. Null: there is no room.
-  const Records::Entry* issue(Record record);
+  std::uint64_t version() const { return resets_ << 32 | records.version(); }
+  // Signs the record as an admitter, and adds it.
+  Result<const Entry*, Refusal> issue(Record record);
+  // As Records::drop_obsolete, and frees the pair keys of those members.
+  void drop_obsolete();
   Bytes application(const std::string& name) const;
-  // None: it is not signed with its own key.
-  std::optional<wire::Application> read_application(ByteView bytes) const;
 
   // ---- links ----
   std::pair<KeyId, ByteView> next_sender(std::uint32_t hint, KeyId after) override;
@@ -63,9 +66,12 @@ class Keys final : public wire::PairKeys {
   const Record* author(Purpose purpose, ByteView bytes, ByteView proof, std::optional<std::string_view> name = {});
   // The same for a proof that was verified before.
   const Record* author(ByteView proof) const;
+  // Whether a member of this name has signed it that was once allowed to write it, even if it no longer is.
+  bool was_permitted(Purpose purpose, ByteView bytes, ByteView proof, std::string_view name,
+                     const Subject& subject) const;
   // Counts a refusal.
   bool permits(const Record& author, const Subject& subject);
-  Bytes signed_meta(const Address& address, ByteView meta) const;
+  Bytes signed_meta(const Address& address, ByteView tags) const;
   bool proves_facts(std::string_view name, const Address& address, ByteView meta);
   // Verifies them ahead of their use. False: that was done before.
   bool prepare_facts(std::string_view name, const Address& address, ByteView meta);
@@ -99,7 +105,7 @@ class Keys final : public wire::PairKeys {
   wire::PublicKeys own_;
   std::uint64_t resets_ = 0;
   struct Pair {
-    const Record* certificate = nullptr;
+    IdentityKey exchange{};  // the peer's, from which the keys come
     std::optional<IdentityCrypto::Agreed> keys;
   };
   std::map<KeyId, Pair> pairs_;

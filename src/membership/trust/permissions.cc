@@ -23,7 +23,8 @@ Subject kv_subject(std::string_view key) { return {Resource::kv, key.substr(0, k
 
 std::optional<Scope> missing_permission(const MemberRole& role, const Subject& subject) {
   const auto extent = has_names(subject.resource) ? Scope::exact : Scope::prefix;
-  return base::first_missing(scopes_of(role), base::Mode::write, {subject.resource, std::string(subject.name), extent});
+  return base::first_missing(scopes_of(role), base::Mode::write,
+                             {subject.resource, std::string(subject.name), extent});
 }
 
 bool allows_all_keys(const MemberRole& role) {
@@ -43,8 +44,14 @@ MemberRole intersection(const MemberRole& first, const MemberRole& second) {
   };
   add_covered(first, second);
   add_covered(second, first);
-  if (both.write != first.write) both.name = both.write == second.write ? second.name : first.name + "&" + second.name;
+  if (both.write != first.write)
+    both.name = both.write == second.write ? second.name : first.name + "&" + second.name;
   return both;
+}
+
+MemberRole with_implied_permissions(MemberRole role) {
+  if (std::ranges::count(role.write, "*") == 0) role.write.insert(role.write.end(), {"rollout:*", "agent"});
+  return role;
 }
 
 MemberRole with_prefixes(MemberRole role) {

@@ -24,6 +24,8 @@ bool allows_all_keys(const MemberRole& role);
 MemberRole intersection(const MemberRole& first, const MemberRole& second);
 // The role as certificates have it: a name that ends in "/" is a prefix, as for tokens.
 MemberRole with_prefixes(MemberRole role);
+// A role of release 0.4, with what every member could do then: take part in rollouts, and remove members.
+MemberRole with_implied_permissions(MemberRole role);
 
 // All members may send the queries that nodes answer by themselves, except those that change the shared key.
 inline bool is_query_for_all(std::string_view name) {

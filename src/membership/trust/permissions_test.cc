@@ -21,8 +21,10 @@ TEST(MemberPermissions, they_are_matched_like_those_of_tokens) {
       {"service:web", {Resource::service, "webshop"}, false},
       {"kv:app/*", trust::kv_subject("app/a"), true},
       {"kv:app/*", trust::kv_subject("App/a"), false},
-      {"kv:app/a", trust::kv_subject("app/a\x1f"
-                                     "0123456789abcdef"), true},
+      {"kv:app/a",
+       trust::kv_subject("app/a\x1f"
+                         "0123456789abcdef"),
+       true},
       {"kv:*", trust::kv_subject("_files/a"), false},
       {"file:a", trust::kv_subject("_files/a"), true},
       {"kv:app/*", trust::kv_subject("_rollouts/app///plan"), true},

@@ -47,7 +47,9 @@ Core::Core(asio::io_context& loop, HostOptions& options)
       callbacks_(std::make_shared<Callbacks>(std::move(options.deliver), std::move(options.log))),
       pool_(loop, [callbacks = callbacks_](LogLevel level, std::string_view line) { callbacks->log(level, line); }),
       address_timer_(loop),
-      host_timer_(loop) {
+      host_timer_(loop),
+      invitation_timer_(loop),
+      invitation_file_(options.invitation_file) {
   if (options.notices) listeners_.push_back(std::make_shared<Listener>(Listener{std::move(options.notices)}));
 }
 
@@ -166,6 +168,7 @@ void Core::begin() {
   look_for_seeds();
   if (!pool_.bound().is_loopback()) watch_addresses();
   if (!host_.empty()) watch_host();
+  if (!invitation_file_.empty()) watch_invitation_file();
 }
 
 // Makes the first attempt to join. The node itself makes all later ones (Config::contact).
@@ -436,6 +439,7 @@ void Core::close() {
   if (pooled_ != nullptr && !leaves_) pooled_->command(Goodbye{});
   address_timer_.cancel();
   host_timer_.cancel();
+  invitation_timer_.cancel();
   pool_.close();
   finish_saving();
 }

@@ -120,6 +120,8 @@ class Core : public std::enable_shared_from_this<Core> {
   void look_at_addresses();
   // Watches the address of the advertised host name until the end.
   void watch_host();
+  // Passes each new text of the invitation's file to the node, until that has an identity. In invitation_file.cc.
+  void watch_invitation_file();
   // Tells the others the new address of this node.
   void advertise(const Address& next);
   // The addresses of this machine at which this node answers, besides the advertised one.
@@ -153,6 +155,8 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<net::PooledNode> pooled_;
   asio::steady_timer address_timer_;
   asio::steady_timer host_timer_;
+  asio::steady_timer invitation_timer_;
+  std::string invitation_file_;
   Address wanted_;         // the configured address to advertise; invalid: choose one
   std::string interface_;  // whose address is advertised; empty: any interface
   std::string host_;       // the host name whose address is advertised; empty: none

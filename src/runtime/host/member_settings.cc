@@ -122,7 +122,8 @@ settings::Settings member_settings(MemberConfig& c) {
        "The text from `hearsay invite`. A member without an identity gets one with it, and hears nobody until "
        "then. It needs `data_dir`. A flag shows in `ps`: prefer the variable, or `invitation_file`."},
       {"invitation_file", field<read_invitation_file, show_invitation_file>(c, path(c.invitation_file).type),
-       "A file with that text, such as a secret of Kubernetes."},
+       "A file with that text, such as a secret of Kubernetes. It is read again until the member has an "
+       "identity."},
       {"profile", choice<Profile::wan>(c.profile),
        "The distance between the nodes: it sets the defaults of the timings below.", kReloads},
       {"zones.advertise", address_or_off<kGossipPort>(c.node.zones.advertise),
@@ -171,7 +172,8 @@ HostOptions host_options(const MemberConfig& config) {
           .data_dir = config.data_dir,
           .kv_on_disk = config.kv_on_disk,
           .rejoin = config.rejoin,
-          .keyring_file = config.keyring_file};
+          .keyring_file = config.keyring_file,
+          .invitation_file = config.invitation_file};
 }
 
 }  // namespace hearsay::host

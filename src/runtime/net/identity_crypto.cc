@@ -25,7 +25,8 @@ IdentityKey public_key_of(const char* type, const IdentityKey& secret) {
   IdentityKey key{};
   std::size_t bytes = key.size();
   const auto loaded = load_secret(type, secret);
-  return loaded != nullptr && EVP_PKEY_get_raw_public_key(loaded.get(), key.data(), &bytes) == 1 ? key : IdentityKey{};
+  return loaded != nullptr && EVP_PKEY_get_raw_public_key(loaded.get(), key.data(), &bytes) == 1 ? key
+                                                                                                 : IdentityKey{};
 }
 
 std::optional<IdentityKey> x25519(const IdentityKey& secret, const IdentityKey& key) {
@@ -33,7 +34,8 @@ std::optional<IdentityKey> x25519(const IdentityKey& secret, const IdentityKey& 
   const Owned<EVP_PKEY, EVP_PKEY_free> peer(
       EVP_PKEY_new_raw_public_key_ex(own_openssl(), "X25519", nullptr, key.data(), key.size()));
   if (own == nullptr || peer == nullptr) return std::nullopt;
-  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> exchange(EVP_PKEY_CTX_new_from_pkey(own_openssl(), own.get(), nullptr));
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> exchange(
+      EVP_PKEY_CTX_new_from_pkey(own_openssl(), own.get(), nullptr));
   IdentityKey shared{};
   std::size_t bytes = shared.size();
   const bool is_done = exchange != nullptr && EVP_PKEY_derive_init(exchange.get()) == 1 &&
@@ -71,12 +73,8 @@ bool has_small_order(IdentityKey y) {
 
 class OpenSslIdentity final : public IdentityCrypto {
  public:
-  IdentityKey signing_key(const IdentityKey& secret) const override {
-    return public_key_of("ED25519", secret);
-  }
-  IdentityKey exchange_key(const IdentityKey& secret) const override {
-    return public_key_of("X25519", secret);
-  }
+  IdentityKey signing_key(const IdentityKey& secret) const override { return public_key_of("ED25519", secret); }
+  IdentityKey exchange_key(const IdentityKey& secret) const override { return public_key_of("X25519", secret); }
 
   // All zeros if it fails, which nobody accepts.
   Signature sign(const IdentityKey& secret, ByteView text) const override {
@@ -98,8 +96,8 @@ class OpenSslIdentity final : public IdentityCrypto {
 
   IdentityKey hash(ByteView bytes) const override {
     IdentityKey sum{};
-    const bool is_done =
-        own_sha256() != nullptr && EVP_Digest(bytes.data(), bytes.size(), sum.data(), nullptr, own_sha256(), nullptr) == 1;
+    const bool is_done = own_sha256() != nullptr &&
+                         EVP_Digest(bytes.data(), bytes.size(), sum.data(), nullptr, own_sha256(), nullptr) == 1;
     return is_done ? sum : base::sha256(bytes);
   }
 };
@@ -117,9 +115,10 @@ std::optional<Error> check_openssl_identity() {
   const ByteView text = as_bytes("test");
   const bool signs = crypto.verify(crypto.signing_key(secret), text, crypto.sign(secret, text));
   if (signs && crypto.agree(secret, crypto.exchange_key(secret), text)) return std::nullopt;
-  return Error{Errc::io,
-               std::string("identities need ") + (signs ? "X25519 and HKDF" : "Ed25519") + ", which this OpenSSL lacks",
-               "install an OpenSSL 3 with its default provider"};
+  return Error{
+      Errc::io,
+      std::string("identities need ") + (signs ? "X25519 and HKDF" : "Ed25519") + ", which this OpenSSL lacks",
+      "install an OpenSSL 3 with its default provider"};
 }
 
 }  // namespace hearsay::net

@@ -19,7 +19,8 @@ TEST(IdentityCrypto, a_signature_fits_only_its_key_and_text) {
 TEST(IdentityCrypto, its_exchange_keys_are_those_of_x25519) {
   IdentityKey secret{};
   std::ranges::copy(base::from_base64("dwdtCnMYpX08FsFyUbJmRd9ML4frwJkqsXf7pR25LCo=").value(), secret.begin());
-  EXPECT_EQ(base::to_base64(openssl_identity().exchange_key(secret)), "hSDwCYkwp1R0i33ctD73Wg2/Og0mOBr066SpjqqbTmo=");
+  EXPECT_EQ(base::to_base64(openssl_identity().exchange_key(secret)),
+            "hSDwCYkwp1R0i33ctD73Wg2/Og0mOBr066SpjqqbTmo=");
   EXPECT_FALSE(check_openssl_identity());
 }
 

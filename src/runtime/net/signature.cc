@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <system_error>
@@ -37,7 +38,8 @@ int copy_passphrase(char* out, int room, int /*is_for_writing*/, void* data) {
   auto& question = *static_cast<PassphraseQuestion*>(data);
   if (!question.answer && question.ask) question.answer = question.ask();
   if (!question.answer)
-    question.answer = Result<std::string>(fail(Errc::invalid_argument, "the key has a password", "use one without"));
+    question.answer =
+        Result<std::string>(fail(Errc::invalid_argument, "the key has a password", "use one without"));
   if (!*question.answer || std::ssize(**question.answer) > room) return -1;
   return static_cast<int>((*question.answer)->copy(out, (*question.answer)->size()));
 }
@@ -46,8 +48,8 @@ bool write_encrypted(BIO* out, PKCS8_PRIV_KEY_INFO* key, std::string_view passph
   const Owned<EVP_CIPHER, EVP_CIPHER_free> cipher(EVP_CIPHER_fetch(own_openssl(), "AES-256-CBC", nullptr));
   if (cipher == nullptr) return false;
   const Owned<X509_SIG, X509_SIG_free> encrypted(
-      PKCS8_encrypt_ex(-1, cipher.get(), passphrase.data(), static_cast<int>(passphrase.size()), nullptr, kSaltBytes,
-                       kPassphraseRounds, key, own_openssl(), nullptr));
+      PKCS8_encrypt_ex(-1, cipher.get(), passphrase.data(), static_cast<int>(passphrase.size()), nullptr,
+                       kSaltBytes, kPassphraseRounds, key, own_openssl(), nullptr));
   return encrypted != nullptr && PEM_write_bio_PKCS8(out, encrypted.get()) == 1;
 }
 
@@ -55,7 +57,8 @@ bool write_encrypted(BIO* out, PKCS8_PRIV_KEY_INFO* key, std::string_view passph
 
 bool verify_ed25519(ByteView public_key, ByteView text, ByteView signature) {
   if (public_key.size() != kPublicBytes || signature.size() != kSignatureBytes) return false;
-  const Key key(EVP_PKEY_new_raw_public_key_ex(own_openssl(), "ED25519", nullptr, public_key.data(), public_key.size()));
+  const Key key(
+      EVP_PKEY_new_raw_public_key_ex(own_openssl(), "ED25519", nullptr, public_key.data(), public_key.size()));
   const Digest digest(EVP_MD_CTX_new());
   return key != nullptr && digest != nullptr &&
          EVP_DigestVerifyInit_ex(digest.get(), nullptr, nullptr, own_openssl(), nullptr, key.get(), nullptr) == 1 &&
@@ -75,9 +78,16 @@ Bytes sign_ed25519(ByteView private_key, ByteView text) {
   return is_done ? signature : Bytes();
 }
 
+std::optional<std::string> ask_secret(const std::string& question) {
+  std::array<char, PEM_BUFSIZE> typed{};
+  if (EVP_read_pw_string(typed.data(), PEM_BUFSIZE - 1, question.c_str(), 0) != 0) return std::nullopt;
+  return std::string(typed.data());
+}
+
 Result<std::string> make_signing_key(std::string_view passphrase) {
   const Key key(EVP_PKEY_Q_keygen(own_openssl(), nullptr, "ED25519"));
-  const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> plain(key == nullptr ? nullptr : EVP_PKEY2PKCS8(key.get()));
+  const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> plain(key == nullptr ? nullptr
+                                                                                  : EVP_PKEY2PKCS8(key.get()));
   const File out(BIO_new(BIO_s_mem()));
   const bool is_done = plain != nullptr && out != nullptr &&
                        (passphrase.empty() ? PEM_write_bio_PKCS8_PRIV_KEY_INFO(out.get(), plain.get()) == 1
@@ -95,7 +105,8 @@ Result<Signer> Signer::load(const std::string& path, const AskPassphrase& ask) {
                 "make a key: openssl genpkey -algorithm ed25519 -out " + path);
   }
   PassphraseQuestion question{ask};
-  const Key key(PEM_read_bio_PrivateKey_ex(file.get(), nullptr, &copy_passphrase, &question, own_openssl(), nullptr));
+  const Key key(
+      PEM_read_bio_PrivateKey_ex(file.get(), nullptr, &copy_passphrase, &question, own_openssl(), nullptr));
   if (key == nullptr && question.answer) {
     if (*question.answer) return fail(Errc::invalid_argument, "the passphrase does not open " + path, "try again");
     const Error& error = question.answer->error();

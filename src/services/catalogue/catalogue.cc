@@ -156,17 +156,13 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
 // A forbidden instance stays among the published values, so it appears once the role allows it.
 void Catalogue::on_identities_changed(Context& context) {
   if (context.keys == nullptr) return;
-  const auto& log = context.keys->records.log();
+  const trust::Records& records = context.keys->records;
   std::set<std::string> members;
-  for (; records_seen_ < log.size(); ++records_seen_) {
-    const wire::Record& record = log[records_seen_].record;
-    members.insert(record.name);
-    const auto subject = context.keys->records.holders().find(wire::key_id(record.subject.signing));
-    // The revocation of an admitter may take back the roles that it has given.
-    if (subject == context.keys->records.holders().end() || !subject->second.best->record.admits) continue;
+  for (const trust::Records::Change& change : records.changes())
+    members.insert(records.holder(change.key)->certificate.name);
+  if (!std::exchange(has_applied_roles_, true)) {
     for (const MemberId id : context.members.order()) members.emplace(context.members.name(id));
   }
-  members.erase("");
   for (const std::string& member : members) {
     const auto state = answer_in<ReadState>(registry_->read(ReadState{member}, context.now.steady));
     if (!state) continue;
@@ -230,8 +226,8 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     ServiceInstance instance;
     instance.id = one;
     const bool is_valid = facts != nullptr && catalogue::decode_facts(*facts, instance);
-    const bool is_forbidden =
-        is_valid && certificate != nullptr && !context.keys->permits(*certificate, {trust::Resource::service, instance.service});
+    const bool is_forbidden = is_valid && certificate != nullptr &&
+                              !context.keys->permits(*certificate, {trust::Resource::service, instance.service});
     if (is_forbidden && member == self_ && index_.find(self_, one) != nullptr)
       context.out.notify(
           {context.now, Warning{"the service " + instance.service + " is no longer listed: this member's role " +

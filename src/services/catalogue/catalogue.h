@@ -107,7 +107,7 @@ class Catalogue final : public Service {
   const std::string self_;
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
-  std::size_t records_seen_ = 0;  // of the certificates and revocations
+  bool has_applied_roles_ = false;  // since identities are required
   catalogue::Index index_;
   catalogue::Absences absences_{index_};
   std::map<std::string, Doubt, std::less<>> doubts_;  // by member

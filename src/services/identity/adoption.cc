@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/listed.h"
-#include "services/identity/invitations.h"
+#include "membership/trust/changes.h"
+#include "services/identity/signing.h"
 
 namespace hearsay::services::identity {
 namespace {
 
 constexpr std::size_t kVisitsMax = 32;
-constexpr auto kVisit = wire::HearsayType::identity_adopt;
 
 }  // namespace
 
@@ -47,29 +47,30 @@ void Adoption::begin_round(Context& context, Round round) {
 
 void Adoption::visit_next(Context& context) {
   for (; !waiting_.empty() && visits_.size() < kVisitsMax; waiting_.pop_back()) {
-    wire::IdentityMessage visit{.root = keys_.records.root()};
-    if (round_ != Round::collect) visit.records = keys_.records.since({});
-    visits_[send_request(context, waiting_.back().second, kVisit, visit)] = waiting_.back().first;
+    wire::AdoptionVisit visit{keys_.records.root()};
+    if (round_ != Round::collect) visit.records = keys_.records.all_passed_on();
+    visits_[send_request(context, waiting_.back().second, visit)] = waiting_.back().first;
   }
   if (!visits_.empty()) return;
   round_ == Round::collect ? begin_round(context, Round::deliver) : finish(context);
 }
 
-void Adoption::on_visit(Context& context, StreamId stream, const wire::IdentityMessage& visit) {
-  if (keys_.is_required()) return send_answer(context, stream, kVisit, {.cause = "it requires identities already"});
+void Adoption::on_visit(Context& context, StreamId stream, const wire::AdoptionVisit& visit) {
+  if (keys_.is_required())
+    return send_answer(context, stream, wire::AdoptionAnswer{.refusal = "it requires identities already"});
   if (keys_.own_id() == 0) keys_.make_own();
   keys_.set_root(visit.root);
   const auto answer = [this, stream](Context& then, const std::optional<Error>& fault) {
-    if (fault) return send_answer(then, stream, kVisit, {.cause = fault->cause});
-    send_answer(then, stream, kVisit, {.data = keys_.application(then.config.name)});
+    if (fault) return send_answer(then, stream, wire::AdoptionAnswer{.refusal = fault->cause});
+    send_answer(then, stream, wire::AdoptionAnswer{keys_.application(then.config.name)});
   };
-  if (!spreading_.take(context, visit.records, [this, answer](Context& then) { saving_.save(then, answer); }))
-    send_answer(context, stream, kVisit, {.cause = "it is busy"});
+  if (!spreading_.take(context, 0, visit.records, [this, answer](Context& then) { saving_.save(then, answer); }))
+    send_answer(context, stream, wire::AdoptionAnswer{.refusal = "it is busy"});
 }
 
-std::string Adoption::adopt(const std::string& member, const wire::IdentityMessage& answer) {
-  if (!answer.cause.empty()) return std::string(answer.cause);
-  const auto application = keys_.read_application(answer.data);
+std::string Adoption::adopt(const std::string& member, const wire::AdoptionAnswer& answer) {
+  if (!answer.refusal.empty()) return std::string(answer.refusal);
+  const auto application = trust::read_application(keys_.crypto, answer.application);
   if (!application || application->name != member) return "another node answers at its address";
   const trust::Records& records = keys_.records;
   const wire::KeyId key = wire::key_id(application->keys.signing);
@@ -78,13 +79,12 @@ std::string Adoption::adopt(const std::string& member, const wire::IdentityMessa
     return "its keys are old or copied; remove the file \"identity\" from its data directory, and restart it";
   if (round_ != Round::collect) return "it is not adopted yet";
   for (const wire::KeyId old : records.keys_of(member))
-    keys_.issue(records.revocation_for(records.certificate(old)->subject.signing));
-  return keys_.issue({.subject = application->keys, .name = member}) != nullptr
-             ? ""
-             : "this member cannot sign its certificate";
+    keys_.issue(trust::revocation_for(records, records.certificate(old)->subject.signing));
+  return keys_.issue({.subject = application->keys, .name = member}) ? ""
+                                                                     : "this member cannot sign its certificate";
 }
 
-bool Adoption::on_answer(Context& context, StreamId stream, const wire::IdentityMessage& answer) {
+bool Adoption::on_answer(Context& context, StreamId stream, const wire::AdoptionAnswer& answer) {
   const auto visit = visits_.extract(stream);
   if (visit.empty()) return false;
   if (std::string fault = adopt(visit.mapped(), answer); !fault.empty()) faults_[visit.mapped()] = std::move(fault);
@@ -116,10 +116,10 @@ void Adoption::finish(Context& context) {
         context, id,
         {Errc::wrong_state, "this would shut out " + base::listed(missing),
          "fix that and run `hearsay identity adopt`; `hearsay force-leave` removes a member that is gone"});
-  const auto* entry = keys_.issue({.kind = wire::Record::Kind::requirement});
-  if (entry == nullptr) return refuse(context, id, fault_as_admitter(keys_).value_or(no_room_for_records()));
-  spreading_.tell(context, *entry);
-  saving_.save_and_end<RequireIdentities>(context, id, {.id = wire::id_text(wire::key_id(entry->hash))});
+  const auto entry = issue(keys_, {.kind = wire::Record::Kind::requirement});
+  if (!entry) return refuse(context, id, entry.error());
+  spreading_.tell(context, **entry);
+  saving_.save_and_end<RequireIdentities>(context, id, {.id = wire::id_text(wire::key_id((*entry)->hash))});
 }
 
 }  // namespace hearsay::services::identity

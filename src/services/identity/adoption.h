@@ -18,15 +18,15 @@ class Adoption {
 
   enum class Round : std::uint8_t { collect, deliver, require };
   void on_command(Context& context, CommandId id, Round round);
-  void on_visit(Context& context, StreamId stream, const wire::IdentityMessage& visit);
-  bool on_answer(Context& context, StreamId stream, const wire::IdentityMessage& answer);
+  void on_visit(Context& context, StreamId stream, const wire::AdoptionVisit& visit);
+  bool on_answer(Context& context, StreamId stream, const wire::AdoptionAnswer& answer);
   void on_stream_end(Context& context, StreamId stream, const std::string& why);
 
  private:
   void begin_round(Context& context, Round round);
   void visit_next(Context& context);
   // Why the member has no identity; empty: it has one.
-  std::string adopt(const std::string& member, const wire::IdentityMessage& answer);
+  std::string adopt(const std::string& member, const wire::AdoptionAnswer& answer);
   void finish(Context& context);
 
   trust::Keys& keys_;

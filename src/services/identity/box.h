@@ -18,10 +18,7 @@ struct Box {
             own.crypto.agree(own.secrets().exchange, peer, trust::text_for(trust::Purpose::invitation, {}, {}))) {}
 
   // Both are empty if they fail. An answer has its request as `associated`.
-  Bytes seal(std::size_t direction, ByteView associated, const wire::IdentityMessage& message) const {
-    Bytes plain;
-    base::ByteWriter out(plain);
-    wire::encode(out, message);
+  Bytes seal(std::size_t direction, ByteView associated, ByteView plain) const {
     Bytes sealed(kNonceBytes + plain.size() + kTagBytes);
     const std::span nonce(sealed.data(), kNonceBytes);
     keys.random.fill(nonce);

@@ -1,57 +1,119 @@
 #include "services/identity/file.h"
 
+#include <algorithm>
+
 namespace hearsay::services::identity {
 namespace {
 
 constexpr std::string_view kFileMark = "hearsay identity file\n";
 constexpr std::uint8_t kFileFormat = 1;
 
+void write_old_records(base::ByteWriter& out, const trust::Records& records) {
+  const auto suits = [](const auto& item) { return item.second.suits_old_release; };
+  out.u32(static_cast<std::uint32_t>(std::ranges::count_if(records.log(), suits)));
+  for (const auto& [sequence, entry] : records.log()) {
+    if (entry.suits_old_release) wire::write_block(out, entry.bytes);
+  }
+}
+
+// This member's own, so that they still work after a downgrade.
+void write_old_invitations(base::ByteWriter& out, const trust::Keys& keys) {
+  const trust::Records& records = keys.records;
+  std::vector<wire::KeyId> ids = records.invitations();
+  std::erase_if(ids, [&](wire::KeyId id) { return records.invitation(id)->record.issuer != keys.own().signing; });
+  out.u32(static_cast<std::uint32_t>(ids.size()));
+  for (const wire::KeyId id : ids) {
+    const wire::Record& invitation = records.invitation(id)->record;
+    MemberRole role = invitation.role;
+    std::erase_if(role.write, [](const std::string& text) { return !wire::is_first_format_permission(text); });
+    // Release 0.4 subtracts the certificates that it has, and those do not include the retired ones.
+    const std::uint32_t used = records.uses_of(id);
+    const bool is_over = !records.revocations_of(id).empty() || used >= invitation.terms.uses;
+    const auto held = static_cast<std::uint32_t>(records.admitted_by(id).size());
+    out.raw(invitation.subject.signing);
+    wire::write_name(out, invitation.name);
+    wire::write_role(out, role);
+    out.u32(is_over ? 0 : invitation.terms.uses - used + held);
+    wire::write_wall_time(out, invitation.terms.expires);
+    out.u8(invitation.terms.replaces_member ? 1 : 0);
+  }
+}
+
+// Each with its place among all records.
+void write_later_records(base::ByteWriter& out, const trust::Records& records) {
+  const auto is_later = [](const auto& item) { return !item.second.suits_old_release; };
+  out.u32(static_cast<std::uint32_t>(std::ranges::count_if(records.log(), is_later)));
+  std::uint32_t place = 0;
+  for (const auto& [sequence, entry] : records.log()) {
+    if (!entry.suits_old_release) {
+      out.u32(place);
+      wire::write_block(out, entry.bytes);
+    }
+    ++place;
+  }
+}
+
+OldInvitation read_old_invitation(wire::CheckedReader& in) {
+  wire::Record record{.kind = wire::Record::Kind::invitation, .subject = {wire::read_identity_key(in)}};
+  record.name = in.name();
+  record.role = trust::with_implied_permissions(wire::read_role(in));
+  const std::uint32_t uses = in.u32();  // 0: it was cancelled
+  record.terms = {uses, wire::read_wall_time(in), in.u8() != 0};
+  return {std::move(record), uses == 0};
+}
+
+std::vector<ByteView> merge_later_records(wire::CheckedReader& in, const std::vector<ByteView>& old) {
+  std::vector<ByteView> all;
+  auto next = old.begin();
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) {
+    for (const std::uint32_t place = in.u32(); all.size() < place && next != old.end();) all.push_back(*next++);
+    all.push_back(wire::read_block(in));
+  }
+  all.insert(all.end(), next, old.end());
+  return all;
+}
+
 }  // namespace
 
-Bytes write_file(const trust::Keys& keys, const std::vector<SavedInvitation>& invitations) {
+Bytes write_file(const trust::Keys& keys) {
   Bytes file = to_bytes(as_bytes(kFileMark));
   base::ByteWriter out(file);
   out.u8(kFileFormat);
   out.raw(keys.secrets().signing);
   out.raw(keys.secrets().exchange);
   wire::write_block(out, keys.records.root());
-  out.u32(static_cast<std::uint32_t>(keys.records.log().size()));
-  for (const auto& entry : keys.records.log()) wire::write_block(out, entry.bytes);
-  out.u32(static_cast<std::uint32_t>(invitations.size()));
-  for (const SavedInvitation& one : invitations) {
-    out.raw(one.hash);
-    wire::write_name(out, one.name);
-    wire::write_role(out, one.role);
-    out.u32(one.uses);
-    out.u64(static_cast<std::uint64_t>(Duration(one.expires.time_since_epoch()).count()));
-    out.u8(one.replace ? 1 : 0);
-  }
+  write_old_records(out, keys.records);
+  write_old_invitations(out, keys);
+  write_later_records(out, keys.records);
   out.raw(keys.crypto.hash(file));
   return file;
 }
 
-Result<std::vector<SavedInvitation>> read_file(ByteView file, trust::Keys& keys) {
+Result<std::vector<OldInvitation>> read_file(ByteView file, trust::Keys& keys) {
   const auto damaged = fail(Errc::invalid_config, "the file \"identity\" in the data directory is damaged",
                             "restore it from a backup; or remove it, and join with `hearsay invite --replace`");
+  const auto too_new =
+      fail(Errc::invalid_config, "a later version has written the file \"identity\" in the data directory",
+           "run that version");
   if (!as_text(file).starts_with(kFileMark) || file.size() <= kFileMark.size() + sizeof(IdentityKey))
     return damaged;
   const ByteView body = file.first(file.size() - sizeof(IdentityKey));
   if (!same_bytes(keys.crypto.hash(body), file.last(sizeof(IdentityKey)))) return damaged;
   wire::CheckedReader in(body.subspan(kFileMark.size()));
-  if (in.u8() != kFileFormat)
-    return fail(Errc::invalid_config, "a later version has written the file \"identity\" in the data directory",
-                "run that version");
+  if (in.u8() != kFileFormat) return too_new;
   keys.set_own({wire::read_identity_key(in), wire::read_identity_key(in)});
   keys.set_root(wire::read_block(in));
-  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left)
-    in.require(keys.records.add(wire::read_block(in), true) == trust::Records::Added::added,
-               wire::Fault::malformed);
-  std::vector<SavedInvitation> invitations;
-  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) {
-    invitations.push_back({wire::read_identity_key(in), std::string(in.name()), wire::read_role(in), in.u32(),
-                           WallTime(Duration(static_cast<std::int64_t>(in.u64()))), in.u8() != 0});
+  std::vector<ByteView> records;
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) records.push_back(wire::read_block(in));
+  std::vector<OldInvitation> invitations;
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) invitations.push_back(read_old_invitation(in));
+  if (in.good() && in.left() > 0) {
+    invitations.clear();  // the records have them, too
+    records = merge_later_records(in, records);
   }
   if (!in.good()) return damaged;
+  if (!keys.records.load(records)) return too_new;
+  keys.records.clear_changes();
   return invitations;
 }
 

@@ -1,4 +1,5 @@
-// What a member saves: its keys, the records, and its invitations (docs/protocol/identity.md).
+// What a member saves: its keys, and the records (docs/protocol/identity.md). Release 0.4 can read the file, and
+// skips the records that it would refuse.
 #pragma once
 
 #include <vector>
@@ -7,18 +8,15 @@
 
 namespace hearsay::services::identity {
 
-struct SavedInvitation {
-  IdentityKey hash{};  // of its secret
-  std::string name;
-  MemberRole role;
-  std::uint32_t uses = 0;  // 0: it was cancelled
-  WallTime expires{};
-  bool replace = false;
-  std::uint64_t id() const { return wire::key_id(hash); }
+// Release 0.4 kept its invitations only in this file.
+struct OldInvitation {
+  wire::Record record;  // without issuer and number
+  bool is_cancelled = false;
 };
 
-Bytes write_file(const trust::Keys& keys, const std::vector<SavedInvitation>& invitations);
-// Fills `keys`. Errors: invalid_config (it is damaged, or of a later version).
-Result<std::vector<SavedInvitation>> read_file(ByteView file, trust::Keys& keys);
+Bytes write_file(const trust::Keys& keys);
+// Fills `keys`. The result is empty unless release 0.4 has written the file. Errors: invalid_config (it is damaged,
+// or of a later version).
+Result<std::vector<OldInvitation>> read_file(ByteView file, trust::Keys& keys);
 
 }  // namespace hearsay::services::identity

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/base64.h"
+#include "base/listed.h"
+#include "services/identity/listing.h"
+#include "services/leader/questions.h"
 
 namespace hearsay::services::identity {
 namespace {
@@ -23,20 +25,11 @@ std::optional<std::uint64_t> read_id(std::string_view text) {
   return wire::id_text(id) == text ? std::optional(id) : std::nullopt;
 }
 
-std::string issuer_of(const trust::Records& records, const wire::Record& record) {
-  const auto issuer = records.holders().find(wire::key_id(record.issuer));
-  return issuer == records.holders().end() ? "" : issuer->second.best->record.name;
-}
-
-Identity identity_of(const trust::Records& records, const trust::Records::Holder& holder) {
-  const wire::Record& best = holder.best->record;
-  Identity identity{best.name,          wire::id_text(wire::key_id(best.subject.signing)),
-                    best.role,          best.admits,
-                    !holder.is_valid(), issuer_of(records, best)};
-  for (const auto* one : holder.certificates) {
-    if (one->record.invitation != 0) identity.invitation = wire::id_text(one->record.invitation);
-  }
-  return identity;
+// Decodes the message, and passes it on. False: it is malformed, or `take` says so.
+template <class Message, class Take>
+bool decode_and(Context& context, ByteView body, Take take) {
+  const auto message = wire::decode_identity<Message>(body);
+  return readable(context, message) != nullptr && take(*message);
 }
 
 }  // namespace
@@ -70,26 +63,66 @@ trust::Keys* IdentityService::open(const Config& config, const Resources& resour
   if (!can_have_identity(config, resources)) return nullptr;
   parts_.reset(new Parts{{*resources.identity, *resources.aead, *resources.nonces}, rng_});
   trust::Keys& keys = parts_->keys;
-  if (resources.saved_identity) parts_->invitations.saved = read_file(*resources.saved_identity, keys).value();
+  if (resources.saved_identity) old_invitations_ = read_file(*resources.saved_identity, keys).value();
   is_invited_ = !config.invitation.empty();
   version_ = keys.version();
   reported_cluster_ = keys.records.cluster();
-  reported_ = keys.records.log().size();
+  reported_owners_ = owner_keys(keys.records);
   return &keys;
+}
+
+void IdentityService::run(Context& context, CommandId, const StartIdentities&) {
+  members_ = &context.members;
+  parts_->absences.start(context.now.steady);
+  parts_->invitations.migrate(std::exchange(old_invitations_, {}));
+  parts_->joining.use_invitation(context, context.config.invitation);
+}
+
+std::string IdentityService::announce(Context& context, const trust::Entry& entry) {
+  parts_->spreading.tell(context, entry);
+  // A member that lacks an earlier change fetches it together with these.
+  if (own_changes_.size() >= kOwnChangesKept) own_changes_.erase(own_changes_.begin());
+  return own_changes_.emplace_back(wire::id_text(wire::key_id(entry.hash)));
 }
 
 void IdentityService::publish(Context& context, CommandId id, const Result<Signed>& made) {
   if (!made) return refuse(context, id, made.error());
   if (made->entry == nullptr) return done<Certify>(context, id, {made->to_sign});
-  parts_->spreading.tell(context, *made->entry);
-  // A member that lacks an earlier change fetches it together with these.
-  if (own_changes_.size() >= kOwnChangesKept) own_changes_.erase(own_changes_.begin());
-  own_changes_.push_back(wire::id_text(wire::key_id(made->entry->hash)));
-  parts_->saving.save_and_end<Certify>(context, id, {.id = own_changes_.back()});
+  parts_->saving.save_and_end<Certify>(context, id, {.id = announce(context, *made->entry)});
+}
+
+void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {
+  // They would ignore all that an added owner signs. A removal is never held up: it protects the others at least.
+  const auto outdated = outdated_members(context.members);
+  if (change.action == ChangeOwner::Action::add && parts_->keys.is_required() && !outdated.empty())
+    return refuse(context, id,
+                  {Errc::wrong_state,
+                   "these members run release 0.4, which knows only the first owners: " + base::listed(outdated),
+                   "upgrade them first; `hearsay force-leave` removes one that is gone"});
+  publish(context, id, sign(parts_->keys, context.config.name, change));
+}
+
+void IdentityService::run(Context& context, CommandId id, const Invite& invite) {
+  const auto made = parts_->invitations.make(context, invite);
+  if (!made) return refuse(context, id, made.error());
+  // One with a single use is of no use to other members, so it need not be handed over at an end.
+  if (invite.uses > 1) {
+    announce(context, *made->entry);
+  } else {
+    parts_->spreading.tell(context, *made->entry);
+  }
+  parts_->saving.save_and_end<Invite>(context, id, made->answer);
+}
+
+void IdentityService::run(Context& context, CommandId id, const CancelInvitation& cancel) {
+  const auto entry = parts_->invitations.cancel(cancel);
+  if (!entry) return refuse(context, id, entry.error());
+  announce(context, **entry);
+  parts_->saving.save_and_end<CancelInvitation>(context, id, {});
 }
 
 void IdentityService::run(Context& context, CommandId id, const WatchIdentityChange& watch) {
-  if (!parts_->keys.records.find(read_id(watch.id).value_or(0)))
+  if (parts_->keys.records.find(read_id(watch.id).value_or(0)) == nullptr)
     return refuse(
         context, id,
         {Errc::not_found, "no change of the identities has this ID", "give the ID from a command's answer"});
@@ -104,7 +137,7 @@ ServiceRegistry::Reply IdentityService::on_own_query(Context& /*context*/, std::
                                                      ByteView payload) {
   const auto id = name == kSavedQuery && parts_ ? read_id(as_text(payload)) : std::nullopt;
   if (!id) return ServiceRegistry::Reply::none;
-  if (parts_->keys.records.find(*id) && parts_->saving.is_saved()) return ServiceRegistry::Reply::yes;
+  if (parts_->keys.records.find(*id) != nullptr && parts_->saving.is_saved()) return ServiceRegistry::Reply::yes;
   if (watches_.size() >= kWatchersMax) watches_.erase(watches_.begin());
   watches_.emplace_back(*id, ticket);
   return ServiceRegistry::Reply::later;
@@ -113,8 +146,8 @@ ServiceRegistry::Reply IdentityService::on_own_query(Context& /*context*/, std::
 void IdentityService::run(Context& context, CommandId id, const IdentitySaved& saved) {
   parts_->saving.on_saved(context, saved.fault);
   std::erase_if(watches_, [&](const auto& watch) {
-    const bool is_saved =
-        saved.fault.empty() && parts_->keys.records.find(watch.first).value_or(SIZE_MAX) < written_;
+    const trust::Entry* entry = parts_->keys.records.find(watch.first);
+    const bool is_saved = saved.fault.empty() && entry != nullptr && entry->sequence <= written_;
     if (is_saved) registry_->on_command(context, Ask(CommandId{}, AnswerQuery{watch.second, std::string()}));
     return is_saved;
   });
@@ -123,21 +156,57 @@ void IdentityService::run(Context& context, CommandId id, const IdentitySaved& s
 
 bool IdentityService::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
   using wire::HearsayType;
-  const auto message = wire::decode_identity_message(body);
-  if (readable(context, message) == nullptr) return false;
-  if (!parts_ || origin.is_stream() == (type == HearsayType::identity_news) ||
-      (!origin.sealed && type != HearsayType::identity_redeem)) {
+  const bool is_rumor = type == HearsayType::identity_news;
+  // Only a newcomer shares no key with us.
+  if (!parts_ || origin.is_stream() == is_rumor || (!origin.sealed && type != HearsayType::identity_redeem)) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
-  if (type == HearsayType::identity_pull) return parts_->spreading.on_pull(context, origin, *message);
-  if (origin.answers_us())
-    return type == HearsayType::identity_adopt ? parts_->adoption.on_answer(context, origin.stream, *message)
-                                               : parts_->joining.on_answer(context, origin.stream, *message);
-  if (type == HearsayType::identity_news) parts_->spreading.on_news(context, *message);
-  if (type == HearsayType::identity_adopt) parts_->adoption.on_visit(context, origin.stream, *message);
-  if (type == HearsayType::identity_redeem) parts_->invitations.on_request(context, origin, *message);
-  return origin.is_stream();
+  if (!is_rumor)
+    return origin.answers_us() ? on_answer(context, origin, type, body) : on_request(context, origin, type, body);
+  return decode_and<wire::IdentityNews>(context, body, [&](const auto& news) {
+    parts_->spreading.on_news(context, origin, news);
+    return false;
+  });
+}
+
+bool IdentityService::on_request(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
+  if (type == wire::RecordsRequest::kType)
+    return decode_and<wire::RecordsRequest>(context, body, [&](const auto& request) {
+      parts_->spreading.on_request(context, origin.stream, request);
+      return true;
+    });
+  if (type == wire::AdoptionVisit::kType)
+    return decode_and<wire::AdoptionVisit>(context, body, [&](const auto& visit) {
+      parts_->adoption.on_visit(context, origin.stream, visit);
+      return true;
+    });
+  return decode_and<wire::NewcomerRequest>(context, body, [&](const auto& request) {
+    parts_->admitting.on_request(context, origin, request);
+    return true;
+  });
+}
+
+bool IdentityService::on_answer(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
+  if (type == wire::RecordsAnswer::kType)
+    return decode_and<wire::RecordsAnswer>(
+        context, body, [&](const auto& answer) { return parts_->spreading.on_answer(context, origin, answer); });
+  if (type == wire::AdoptionAnswer::kType)
+    return decode_and<wire::AdoptionAnswer>(context, body, [&](const auto& answer) {
+      return parts_->adoption.on_answer(context, origin.stream, answer);
+    });
+  return decode_and<wire::NewcomerAnswer>(
+      context, body, [&](const auto& answer) { return parts_->joining.on_answer(context, origin.stream, answer); });
+}
+
+void IdentityService::on_resolved(Context& context, CallId call, const Resolved& resolved) {
+  if (parts_) parts_->joining.on_resolved(context, call, resolved);
+}
+
+void IdentityService::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (!parts_ || !parts_->keys.is_required()) return;
+  parts_->absences.on_outcome(context, outcome);
+  if (outcome.accepted() && !context.members.contains(outcome.member)) parts_->retiring.plan_review(context);
 }
 
 void IdentityService::on_stream_end(Context& context, StreamId stream, const std::string& why) {
@@ -149,53 +218,82 @@ void IdentityService::on_stream_end(Context& context, StreamId stream, const std
 void IdentityService::on_identities_changed(Context& context) {
   const trust::Keys& keys = parts_->keys;
   if (std::exchange(version_, keys.version()) != keys.version()) parts_->saving.save(context);
-  const auto& log = keys.records.log();
-  // A newcomer does not report the cluster's past.
-  if (std::exchange(reported_cluster_, keys.records.cluster()) != keys.records.cluster())
-    reported_ = log.empty() ? 0 : log.size() - 1;
-  for (; reported_ < log.size(); ++reported_) report(context, log[reported_].record);
-  const bool is_shut_out =
-      keys.is_required() && keys.records.holders().contains(keys.own_id()) && keys.own_certificate() == nullptr;
-  if (!std::exchange(was_shut_out_, is_shut_out) && is_shut_out)
-    context.out.notify({context.now, Warning{"this member is revoked: nobody hears it, and what it shows is out of "
-                                             "date; only a new invitation brings it back"}});
+  report_changes(context);
+  // Not now, because the present input may point to one of them.
+  if (keys.records.has_obsolete()) drop_at_ = context.now.steady;
+  parts_->retiring.plan_review(context);
+  const trust::Holder* own = keys.records.holder(keys.own_id());
+  const bool is_shut_out = keys.is_required() && own != nullptr && !own->is_valid();
+  if (std::exchange(was_shut_out_, is_shut_out) || !is_shut_out) return;
+  const bool is_retired = own->standing == trust::Holder::Standing::retired;
+  const std::string state = is_retired ? "retired, as it was revoked or gone for long" : "revoked";
+  context.out.notify(
+      {context.now, Warning{"this member is " + state +
+                            ": nobody hears it, and what it shows is out of date; only a new "
+                            "invitation brings it back, by `hearsay join --invitation`, or after you "
+                            "have removed the file \"identity\" from its data directory"}});
 }
 
-void IdentityService::report(Context& context, const wire::Record& record) const {
-  const trust::Records& records = parts_->keys.records;
-  const auto holder = records.holders().find(wire::key_id(record.subject.signing));
-  if (holder == records.holders().end()) return;
-  context.out.notify(
-      {context.now, IdentityChanged{identity_of(records, holder->second), issuer_of(records, record)}});
+void IdentityService::report_changes(Context& context) {
+  const trust::Keys& keys = parts_->keys;
+  const trust::Records& records = keys.records;
+  // A newcomer does not report the cluster's past.
+  const bool is_newcomer = std::exchange(reported_cluster_, records.cluster()) != records.cluster();
+  // It is rare, and gives or takes all rights.
+  const auto owners = owner_keys(records);
+  if (std::exchange(reported_owners_, owners) != owners && !is_newcomer)
+    context.out.notify({context.now, Warning{owners.empty() ? "the owners have removed each other, and none is left"
+                                                            : "the owners are now " + base::in_words(owners)}});
+  for (const trust::Records::Change& change : records.changes()) {
+    const trust::Holder& holder = *records.holder(change.key);
+    if (is_newcomer && change.key != keys.own_id()) continue;
+    if (change.is_new) parts_->absences.on_admitted(context.now.steady, holder.certificate.name);
+    context.out.notify(
+        {context.now, IdentityChanged{identity_of(records, holder), issuer_name(records, change.by)}});
+  }
+}
+
+void IdentityService::drop_obsolete() {
+  drop_at_ = kNever;
+  parts_->keys.drop_obsolete();
+  parts_->spreading.forget_former_members();
+  parts_->absences.forget_names_without_identity(parts_->keys.records);
 }
 
 void IdentityService::on_time(Context& context) {
+  const Time now = context.now.steady;
+  if (now >= drop_at_) drop_obsolete();
   parts_->spreading.on_time(context);
   parts_->joining.on_time(context);
-  if (context.now.steady >= parts_->saving.next_deadline()) written_ = parts_->keys.records.log().size();
+  if (now >= parts_->retiring.next_deadline())
+    parts_->retiring.review(context, answer_in<ListLeaderAuthors>(registry_->read(ListLeaderAuthors{}, now)));
+  if (now >= parts_->saving.next_deadline()) written_ = parts_->keys.records.last_sequence();
   parts_->saving.on_time(context);
 }
 
 Time IdentityService::next_deadline() const {
   return parts_ ? first_of(parts_->saving.next_deadline(), parts_->spreading.next_deadline(),
-                           parts_->joining.next_deadline())
+                           parts_->joining.next_deadline(), parts_->retiring.next_deadline(), drop_at_)
                 : kNever;
 }
 
 Identities IdentityService::read(const ReadIdentities& /*question*/, Time now) const {
-  if (!parts_) return {};
+  if (!parts_ || members_ == nullptr) return {};
+  return list_identities(parts_->keys, *members_, WallTime(now.time_since_epoch() + wall_offset_));
+}
+
+IdentityRecords IdentityService::read(const ReadIdentityRecords& /*question*/, Time /*now*/) const {
+  if (!parts_ || parts_->keys.own_id() == 0) return {};
   const trust::Keys& keys = parts_->keys;
-  Identities all{keys.is_required()};
-  if (keys.records.holders().contains(keys.own_id())) all.own_key = wire::id_text(keys.own_id());
-  for (const IdentityKey& owner : keys.records.owners()) all.owners.push_back(base::to_base64(owner));
-  for (const auto& [key, holder] : keys.records.holders()) all.members.push_back(identity_of(keys.records, holder));
-  std::ranges::sort(all.members, {}, [](const Identity& one) { return std::tie(one.name, one.revoked, one.key); });
-  all.invitations = parts_->invitations.open(WallTime(now.time_since_epoch() + wall_offset_));
+  IdentityRecords all{to_bytes(keys.records.root()), {}, keys.application(self_)};
+  for (const auto& [sequence, entry] : keys.records.log()) {
+    if (entry.effect != trust::Effect::none) all.records.push_back(entry.bytes);
+  }
   return all;
 }
 
 Bytes IdentityService::read(const ReadIdentityFile& /*question*/, Time /*now*/) const {
-  return parts_ && parts_->keys.own_id() != 0 ? write_file(parts_->keys, parts_->invitations.saved) : Bytes();
+  return parts_ && parts_->keys.own_id() != 0 ? write_file(parts_->keys) : Bytes();
 }
 
 void IdentityService::fill(NodeInfo& info) const {
@@ -208,7 +306,7 @@ void IdentityService::fill(NodeInfo& info) const {
   figures.shut_out = figures.required && keys.own_certificate() == nullptr;
   for (const auto& [key, holder] : keys.records.holders()) {
     ++(holder.is_valid() ? figures.valid : figures.revoked);
-    if (holder.is_valid() && holder.best->record.admits) ++figures.admitters;
+    if (holder.is_valid() && holder.certificate.admits) ++figures.admitters;
   }
   info.limits.push_back({"identity_bytes", keys.records.bytes(), trust::kCertificateBytesMax});
   info.services.emplace_back(figures);

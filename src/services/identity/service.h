@@ -6,9 +6,10 @@
 
 #include "hearsay/hand_over.h"
 #include "hearsay/node.h"
+#include "services/identity/admitting.h"
 #include "services/identity/adoption.h"
-#include "services/identity/invitations.h"
 #include "services/identity/joining.h"
+#include "services/identity/retiring.h"
 #include "services/identity/signing.h"
 
 namespace hearsay::services::identity {
@@ -28,7 +29,7 @@ struct StartIdentities {
 
 class IdentityService final : public Service {
  public:
-  IdentityService(const Config& /*config*/, base::Rng rng) : rng_(rng) {}
+  IdentityService(const Config& config, base::Rng rng) : self_(config.name), rng_(rng) {}
   // Null: this node cannot have an identity. REQUIRES: no fault_at_start.
   trust::Keys* open(const Config& config, const Resources& resources);
 
@@ -38,6 +39,7 @@ class IdentityService final : public Service {
     parts_ ? run(context, id, command) : refuse(context, id, unable(context.config));
   }
   Identities read(const ReadIdentities& question, Time now) const;
+  IdentityRecords read(const ReadIdentityRecords& question, Time now) const;
   Bytes read(const ReadIdentityFile& question, Time now) const;
   std::vector<std::string> read(const ListOwnIdentityChanges& /*question*/, Time /*now*/) const {
     return own_changes_;
@@ -48,6 +50,8 @@ class IdentityService final : public Service {
                                       std::string_view name, ByteView payload) override;
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
+  void on_resolved(Context& context, CallId call, const Resolved& resolved) override;
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
@@ -62,8 +66,11 @@ class IdentityService final : public Service {
     base::Rng rng;
     Saving saving{};
     Spreading spreading{keys, rng};
-    Invitations invitations{keys, saving, spreading};
-    Joining joining{keys, saving};
+    Absences absences{};
+    Invitations invitations{keys, absences};
+    Admitting admitting{keys, invitations, saving, spreading};
+    Joining joining{keys, saving, rng.fork("joining")};
+    Retiring retiring{keys, absences, spreading, rng.fork("retiring")};
     Adoption adoption{keys, saving, spreading};
   };
 
@@ -72,12 +79,9 @@ class IdentityService final : public Service {
   void run(Context& context, CommandId id, const Command& command) {
     publish(context, id, sign(parts_->keys, context.config.name, command));
   }
-  void run(Context& context, CommandId id, const Invite& invite) {
-    parts_->invitations.on_command(context, id, invite);
-  }
-  void run(Context& context, CommandId id, const CancelInvitation& cancel) {
-    parts_->invitations.on_command(context, id, cancel);
-  }
+  void run(Context& context, CommandId id, const ChangeOwner& change);
+  void run(Context& context, CommandId id, const Invite& invite);
+  void run(Context& context, CommandId id, const CancelInvitation& cancel);
   void run(Context& context, CommandId id, const JoinByInvitation& join) {
     parts_->joining.on_command(context, id, join.invitation);
   }
@@ -90,12 +94,24 @@ class IdentityService final : public Service {
   void run(Context& context, CommandId, const UnknownDigest& seen) {
     parts_->spreading.on_digest(context, seen.from, seen.sealer);
   }
-  void run(Context& context, CommandId, const StartIdentities&) { parts_->joining.start(context); }
+  void run(Context& context, CommandId, const StartIdentities&);
+  void run(Context& context, CommandId id, const UseInvitation& use) {
+    parts_->joining.use_invitation(context, use.invitation);
+    done<UseInvitation>(context, id, {});
+  }
   void run(Context& context, CommandId id, const WatchIdentityChange& watch);
   void run(Context& context, CommandId id, const IdentitySaved& saved);
   void publish(Context& context, CommandId id, const Result<Signed>& made);
-  void report(Context& context, const wire::Record& record) const;
+  // Spreads a record that this member has made, and returns its ID.
+  std::string announce(Context& context, const trust::Entry& entry);
+  bool on_request(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);
+  bool on_answer(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);
+  void report_changes(Context& context);
+  void drop_obsolete();
 
+  std::string self_;
+  const table::MemberTable* members_ = nullptr;  // from the start on
+  std::vector<OldInvitation> old_invitations_;   // until the start
   base::Rng rng_;
   ServiceRegistry* registry_ = nullptr;
   std::unique_ptr<Parts> parts_;
@@ -105,8 +121,9 @@ class IdentityService final : public Service {
   bool was_shut_out_ = false;
   std::uint64_t version_ = 0;
   IdentityKey reported_cluster_{};
-  std::size_t reported_ = 0;                                      // how many records
-  std::size_t written_ = 0;                                       // ... are in the last write
+  std::vector<std::string> reported_owners_;
+  Time drop_at_ = kNever;
+  std::uint64_t written_ = 0;  // the sequence number of the last record in the last write
   std::vector<std::pair<std::uint64_t, std::uint64_t>> watches_;  // of other members: the record, and the ticket
 };
 

@@ -6,14 +6,20 @@
 
 namespace hearsay::services::identity {
 
+// Why this member cannot sign records; none: it can.
+std::optional<Error> fault_as_admitter(const trust::Keys& keys);
+// Signs the record as an admitter, and adds it.
+Result<const trust::Entry*> issue(trust::Keys& keys, wire::Record record);
+
 // What a command has led to: a record, or else a text for the owner to sign.
 struct Signed {
-  const trust::Records::Entry* entry = nullptr;
+  const trust::Entry* entry = nullptr;
   Bytes to_sign{};
 };
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdentities& init);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Certify& certify);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke);
+Result<Signed> sign(trust::Keys& keys, const std::string& self, const ChangeOwner& change);
 
 }  // namespace hearsay::services::identity

@@ -13,6 +13,9 @@ using wire::Lead;
 namespace {
 
 constexpr std::uint64_t kLostShownMs = 3'600'000;
+// A thief could block a name with an epoch that nobody can exceed. So a higher one ends with its author's
+// permission.
+constexpr std::uint64_t kEpochKeptMax = kEpochMax / 2;
 
 // Never 0, which stands for none.
 std::uint64_t wall_ms_of(const component::Context& context) {
@@ -51,6 +54,16 @@ bool is_present(const component::Context& context, MemberId member) {
   if (!member.valid() || !context.members.contains(member) || context.members.is_unreachable(member)) return false;
   const Status status = table::status_of(context.members.row(member));
   return status == Status::alive || status == Status::suspect;
+}
+
+// Whether the author of this verified entry may lead its name now.
+bool may_lead(const component::Context& context, const Lead& lead) {
+  if (context.keys == nullptr) return true;
+  const trust::Keys& keys = *context.keys;
+  // An entry from before the identities has no proof.
+  const wire::Record* author = lead.proof.empty() ? keys.records.certificate(keys.key_of(lead.member, {}))
+                                                  : keys.author(as_bytes(lead.proof));
+  return author != nullptr && trust::allows(author->role, {trust::Resource::leader, lead.name});
 }
 
 }  // namespace
@@ -239,13 +252,15 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
     known.address = std::string(news.address);
     known.member = std::string(news.member);
     known.proof = std::string(news.proof);
-    known.present = is_present(context, context.members.find(known.member));
+    known.present = is_author_present(context, *line);
     const Bytes message = message_of(lead_of(line->first, known));
     hash_ += hash_of(message);
     // If an entry came on a stream, other nodes on our side of a partition may lack it, so we gossip it. A new node
     // does not, unless it has a zone: the whole zone may have restarted.
     const bool ours = known.member == self_;
-    if (ours || ((rumor || !is_new || context.members.zones().is_on()) && tells_on(context)))
+    const bool is_accepted_as_rumor = may_lead(context, news);
+    if (is_accepted_as_rumor &&
+        (ours || ((rumor || !is_new || context.members.zones().is_on()) && tells_on(context))))
       context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, line->first, message);
   }
   known.rival = std::move(rival);
@@ -253,32 +268,45 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
   tell_application(context, *line);
 }
 
-bool Leaders::is_permitted(Context& context, Lead news) const {
+bool Leaders::is_permitted(Context& context, const Origin& origin, Lead news) const {
   if (context.keys == nullptr) return true;
   if (const auto line = known_.find(news.name); line != known_.end() && lead_of(line->first, line->second) == news)
     return true;
+  const bool may_lead_now = may_lead(context, news);
   const ByteView proof = as_bytes(std::exchange(news.proof, {}));
+  const trust::Subject subject{trust::Resource::leader, news.name};
+  // The last epoch of a former leader must reach new members, too. Its author could sign another one today, so it
+  // counts only if a different member vouches for it.
+  const bool is_vouched_for = origin.is_stream() && origin.sender != nullptr && origin.sender->name != news.member;
+  if (!may_lead_now && is_vouched_for && news.epoch <= kEpochKeptMax &&
+      context.keys->was_permitted(trust::Purpose::leader, message_of(news), proof, news.member, subject))
+    return true;
   const wire::Record* author = context.keys->author(trust::Purpose::leader, message_of(news), proof, news.member);
-  return author != nullptr && context.keys->permits(*author, {trust::Resource::leader, news.name});
+  return author != nullptr && context.keys->permits(*author, subject);
 }
 
-// The entry of a revoked member is dropped with its epoch, which may be one that nobody can exceed.
+bool Leaders::is_author_present(const Context& context, const Line& line) {
+  return is_present(context, context.members.find(line.second.member)) &&
+         may_lead(context, lead_of(line.first, line.second));
+}
+
+// The entry of a member that may no longer lead stays, so that no older epoch takes its place.
 void Leaders::on_identities_changed(Context& context) {
   if (context.keys == nullptr) return;
   for (auto next = known_.begin(); next != known_.end();) {
     const auto line = next++;
     Known& known = line->second;
-    const wire::Record* author = known.proof.empty()
-                                     ? context.keys->records.certificate(context.keys->key_of(known.member, {}))
-                                     : context.keys->author(as_bytes(known.proof));
-    if (author == nullptr || !trust::allows(author->role, {trust::Resource::leader, line->first})) {
-      own_.erase(line->first);
+    const bool is_allowed = may_lead(context, lead_of(line->first, known));
+    if (!is_allowed && known.member == self_) own_.erase(line->first);
+    if (!is_allowed && known.epoch > kEpochKeptMax) {
       known.present = false;
       tell_application(context, *line);
       hash_ -= hash_of(message_of(lead_of(line->first, known)));
       known_.erase(line);
-    } else if (known.proof.empty() && known.member == self_) {
+    } else if (is_allowed && known.proof.empty() && known.member == self_) {
       say(context, line->first, lead_of(line->first, known));
+    } else {
+      set_present(context, *line, is_author_present(context, *line));
     }
   }
 }
@@ -312,7 +340,7 @@ bool Leaders::on_message(Context& context, const Origin& origin, HearsayType typ
   if (answers && !end_exchange(origin.stream, Copy::complete)) return false;
   for (std::size_t i = 0; i < news->leads.size(); ++i) {
     const std::uint64_t ended_ms = origin.is_stream() && !news->ended_ms.empty() ? news->ended_ms[i] : 0;
-    if (is_permitted(context, news->leads[i])) take(context, news->leads[i], !origin.is_stream(), ended_ms);
+    if (is_permitted(context, origin, news->leads[i])) take(context, news->leads[i], !origin.is_stream(), ended_ms);
   }
   if (origin.is_stream() && !answers) {
     context.out.answer(origin.stream, wire::OnStream{lines()});
@@ -325,7 +353,8 @@ void Leaders::on_outcome(Context& context, const component::Outcome& outcome) {
   const std::string_view member = component::subject_of(context, outcome);
   const bool present = is_present(context, outcome.member);
   for (Line& line : known_) {
-    if (line.second.member == member) set_present(context, line, present);
+    if (line.second.member == member)
+      set_present(context, line, present && may_lead(context, lead_of(line.first, line.second)));
   }
   if (outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::refuted ||
       outcome.what == MemberChange::What::restarted)
@@ -333,8 +362,7 @@ void Leaders::on_outcome(Context& context, const component::Outcome& outcome) {
 }
 
 void Leaders::on_zone_changed(Context& context) {
-  for (Line& line : known_)
-    set_present(context, line, is_present(context, context.members.find(line.second.member)));
+  for (Line& line : known_) set_present(context, line, is_author_present(context, line));
 }
 
 void Leaders::set_present(Context& context, Line& line, bool present) {
@@ -441,6 +469,15 @@ std::vector<Leader> Leaders::read(const ReadLeaders& /*all*/, Time now) const {
   std::vector<Leader> out;
   for (const Line& line : known_) out.push_back(leader_of(line, now));
   return out;
+}
+
+std::set<wire::KeyId> Leaders::read(const ListLeaderAuthors& /*all*/, Time /*now*/) const {
+  std::set<wire::KeyId> authors;
+  for (const auto& [name, known] : known_) {
+    if (known.proof.size() == wire::kProofBytes)
+      authors.insert(base::load_big<wire::KeyId>(as_bytes(known.proof).data()));
+  }
+  return authors;
 }
 
 void Leaders::fill(NodeInfo& info) const {

@@ -26,6 +26,7 @@
 #include "base/rng.h"
 #include "hearsay/leader.h"
 #include "services/greetings.h"
+#include "services/leader/questions.h"
 #include "services/service.h"
 #include "wire/leader.h"
 
@@ -48,6 +49,7 @@ class Leaders final : public Service {
   void on_command(Context& context, CommandId id, const StepDown& lead);
   std::optional<Leader> read(const ReadLeader& question, Time now) const { return find(question.name, now); }
   std::vector<Leader> read(const ReadLeaders& question, Time now) const;
+  std::set<wire::KeyId> read(const ListLeaderAuthors& question, Time now) const;
 
   bool on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) override;
   void on_stream_end(Context& context, StreamId stream, const std::string& why) override;
@@ -69,7 +71,7 @@ class Leaders final : public Service {
     wire::Lead::State state = wire::Lead::State::leads;
     std::string address;
     std::string member;
-    bool present = false;  // whether that member is present
+    bool present = false;  // whether that member is present, and may still lead
     std::string rival;
     std::string proof;
     std::uint64_t ended_ms = 0;  // since when it has no leader, by the wall clock; 0: it has one
@@ -99,8 +101,9 @@ class Leaders final : public Service {
   void take(Context& context, const wire::Lead& news, bool rumor, std::uint64_t ended_ms = 0);
   // Makes room for a new name. False: it would be the first to be forgotten, or all others have leaders.
   bool make_room(std::uint64_t epoch, std::uint64_t ended_ms);
-  // False: the cluster has identities, and the entry is not signed by a member that may lead this name.
-  bool is_permitted(Context& context, wire::Lead news) const;
+  // False: the cluster has identities, and the entry is not signed by a member that may lead this name, or could.
+  bool is_permitted(Context& context, const Origin& origin, wire::Lead news) const;
+  static bool is_author_present(const Context& context, const Line& line);
   // Sends the next entry of this epoch in our own name.
   void say(Context& context, std::string_view name, wire::Lead next);
   // Compares the known entry with what our application has declared, and answers if they differ.

@@ -14,6 +14,14 @@ constexpr Duration kStoppedShown = std::chrono::hours(24);
 
 std::string report_key(const std::string& prefix) { return std::string(kReportPrefix) + id_of({prefix}); }
 
+// Otherwise any member could be the first stage, and pass every version.
+bool may_take_part(const component::Context& context, std::string_view member, const std::string& prefix) {
+  if (context.keys == nullptr) return true;
+  const MemberId id = context.members.find(member);
+  const wire::Record* certificate = id.valid() ? context.keys->records.certificate(context.key_of(id)) : nullptr;
+  return certificate != nullptr && context.keys->permits(*certificate, {trust::Resource::rollout, prefix});
+}
+
 Result<Orders> orders_after(const ControlRollout& control, const Facts& facts, const Verdict& verdict) {
   using Action = ControlRollout::Action;
   if (!facts.obstacle.empty()) return fail(Errc::wrong_state, facts.obstacle);
@@ -131,11 +139,26 @@ void Rollouts::on_published(Context& context, std::string_view member, const std
     const std::string name(member);
     const auto state = answer_in<ReadState>(registry_->read(ReadState{name, {key}}, context.now.steady));
     const Report report = decode<Report>(state && !state->items.empty() ? state->items.front().value : "");
-    if (key == report_key(report.prefix) && !fault_of(StepRollout{report.prefix, "1"})) {
+    if (key == report_key(report.prefix) && !fault_of(StepRollout{report.prefix, "1"}) &&
+        may_take_part(context, member, report.prefix)) {
       if (Tracker* tracker = track(report.prefix)) tracker->on_report(context, name, report);
     } else if (const auto found = trackers_.find(key); found != trackers_.end()) {
       found->second.on_report(context, name, std::nullopt);
     }
+  }
+}
+
+// A forbidden report stays among the published values, so it counts once the role allows it.
+void Rollouts::on_identities_changed(Context& context) {
+  if (context.keys == nullptr) return;
+  const trust::Records& records = context.keys->records;
+  for (const trust::Records::Change& change : records.changes()) {
+    const std::string& member = records.holder(change.key)->certificate.name;
+    const auto state = answer_in<ReadState>(registry_->read(ReadState{member}, context.now.steady));
+    if (!state) continue;
+    std::vector<std::string> keys;
+    for (const StateItem& item : state->items) keys.push_back(item.key);
+    on_published(context, member, keys);
   }
 }
 

@@ -24,6 +24,7 @@ class Rollouts final : public Service {
     if (outcome.accepted()) on_zone_changed(context);
   }
   void on_zone_changed(Context& context) override;
+  void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void fill(NodeInfo& info) const override;

@@ -1,9 +1,11 @@
 #include "sim/forgery/thief.h"
 
 #include "hearsay/leader.h"
+#include "membership/trust/changes.h"
 #include "services/identity/file.h"
 #include "services/state/proof.h"
 #include "wire/envelope.h"
+#include "wire/identity_messages.h"
 #include "wire/kv.h"
 #include "wire/leader.h"
 #include "wire/memberlist.h"
@@ -118,7 +120,8 @@ Bytes Thief::certificate(const trust::SecretKeys& of, const std::string& name, c
 }
 
 Bytes Thief::revocation(const std::string& name) {
-  return news_of(keys.records.revocation_for(keys.records.certificate(keys.key_of(name, {}))->subject.signing));
+  return news_of(
+      trust::revocation_for(keys.records, keys.records.certificate(keys.key_of(name, {}))->subject.signing));
 }
 
 Bytes Thief::news_of(wire::Record record) {
@@ -126,8 +129,8 @@ Bytes Thief::news_of(wire::Record record) {
   Bytes bytes = wire::unsigned_bytes(record);
   const Bytes proof = keys.prove(Purpose::record, bytes);
   base::ByteWriter(bytes).raw(ByteView(proof).last(sizeof(Signature)));
-  if (record.kind == wire::Record::Kind::certificate) keys.records.add(bytes);
-  return encoded(wire::User{wire::payload_of(wire::HearsayType::identity_news, {.records = {bytes}})});
+  if (record.kind == wire::Record::Kind::certificate) keys.records.add(bytes, trust::Source::stranger);
+  return encoded(wire::User{wire::identity_payload(wire::IdentityNews{bytes})});
 }
 
 }  // namespace hearsay::sim

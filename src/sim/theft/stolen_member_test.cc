@@ -1,15 +1,13 @@
 // A cluster with identities, in which somebody has the keys of one member and lies with them.
 #include <gtest/gtest.h>
 
-#include "base/base64.h"
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
 #include "services/identity/file.h"
 #include "sim/forgery/thief.h"
-#include "sim/simulated_cluster.h"
-#include "sim/toy_identity.h"
+#include "sim/theft/identity_cluster.h"
 
 namespace hearsay::stolen_member_test {
 
@@ -19,49 +17,16 @@ using sim::Place;
 constexpr Place kNodes = 6;
 constexpr Place kThief = 5;
 
-// Counts the verified signatures.
-struct CountingIdentity final : sim::ToyIdentity {
-  bool verify(const IdentityKey& key, ByteView text, ByteView signature) const override {
-    ++verified;
-    return ToyIdentity::verify(key, text, signature);
-  }
-  mutable std::size_t verified = 0;
-};
-
 // n0 is the admitter. n5 may write the names that begin with "own".
-class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::SimulatedCluster::Driver {
+class StolenMember : public sim::IdentityCluster {
  protected:
   void SetUp() override {
-    cluster.drive_by(this);
-    cluster.on_notice = [this](Place place, const Notice& notice) { on_notice(place, notice); };
-    for (Place place = 0; place < kNodes; ++place) {
-      Config config = Config::of(Profile::lan);
-      config.name = sim::name_of(place);
-      config.contact.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
-      if (place > 0) config.invitation = ask(0, Invite{config.name, place == kThief ? limited : MemberRole{}}).text;
-      cluster.add(config);
-      if (place > 0) continue;
-      as_owner(0, InitIdentities{});
-      ask(0, RequireIdentities{});
-    }
+    found();
+    for (Place place = 1; place < kNodes; ++place)
+      add(ask(0, Invite{sim::name_of(place), place == kThief ? limited : MemberRole{}}).text);
     cluster.run_for(10s);
     ASSERT_EQ(cluster.node(1).members().size(), kNodes);
     thief.emplace(crypto, aead, nonces, *files[kThief]);
-  }
-
-  template <class T>
-  typename T::Answer ask(Place place, T command) {
-    last = {};
-    cluster.command(place, Ask(CommandId{1}, std::move(command)));
-    cluster.run_for(200ms);
-    EXPECT_TRUE(last.answer.has_value()) << (last.error ? describe(*last.error) : "no end");
-    return answer_in<T>(last.answer);
-  }
-  template <class T>
-  void as_owner(Place place, T command) {
-    command.owner.key = base::to_base64(crypto.signing_key({1}));
-    command.owner.signature = to_bytes(crypto.sign({1}, ask(place, command).to_sign));
-    ask(place, command);
   }
 
   void send(Place to, const sim::Thief::Messages& messages) {
@@ -80,43 +45,19 @@ class StolenMember : public testing::TestWithParam<std::uint64_t>, sim::Simulate
     send(to, thief->facts({name, sim::address_of(at)}));
     cluster.run_for(1us);
   }
-  std::string valid_at(Place place) {
-    std::string names;
-    for (const Identity& one : cluster.node(place).read(ReadIdentities{}).members)
-      names += one.revoked ? "" : one.name;
-    return names;
-  }
 
   const MemberRole limited{"own", {"event:own*", "query:own*", "kv:own*", "leader:own*", "service:own*"}};
-  CountingIdentity crypto;
   sim::ToyAead aead;
   sim::SeededNonces nonces{base::Rng(1)};
   std::optional<sim::Thief> thief;
-  sim::SimulatedCluster cluster{{GetParam(), {}}};
-  std::map<Place, std::optional<Bytes>> files;
   std::map<std::pair<Place, std::string>, std::string> heard;
-  CommandDone last;
 
  private:
-  void on_notice(Place place, const Notice& notice) {
-    EXPECT_EQ(notice.as<Defunct>(), nullptr) << describe(notice);
-    if (const auto* done = notice.as<CommandDone>()) last = *done;
+  void on_notice(Place place, const Notice& notice) override {
     if (const auto* event = notice.as<UserEvent>())
       heard[{place, event->name}].insert(0, "event of " + event->from + " ");
     if (const auto* query = notice.as<QueryAsked>()) heard[{place, query->name}] += "query ";
-    if (notice.as<SaveIdentity>() == nullptr) return;
-    cluster.later(place, 5ms, [this, place, file = cluster.node(place).read(ReadIdentityFile{})] {
-      files[place] = file;
-      cluster.command(place, Ask(CommandId{}, IdentitySaved{}));
-    });
   }
-  void before_start(Place place, Config&, Resources& resources) override {
-    resources.identity = &crypto;
-    resources.saved_identity = files[place];
-  }
-  void after_start(Place) override {}
-  void save(Place, const SaveKeys&) override {}
-  void save(Place, const SaveKv&) override {}
 };
 
 TEST_P(StolenMember, it_writes_only_within_its_role_and_under_its_name) {
@@ -158,8 +99,8 @@ TEST_P(StolenMember, a_comparison_brings_no_forbidden_write) {
   ++wider.serial;
   Bytes forged = wire::unsigned_bytes(wider);
   forged.resize(forged.size() + sizeof(Signature));
-  stolen.records.add(forged, true);
-  files[kThief] = services::identity::write_file(stolen, {});
+  stolen.records.load(std::vector<ByteView>{forged});
+  files[kThief] = services::identity::write_file(stolen);
   cluster.restart(kThief, Incarnation{10});
   cluster.run_for(60s);
   ask(kThief, WriteKv{{"other", "forged"}});
@@ -225,10 +166,7 @@ TEST_P(StolenMember, a_revoked_admitter_stays_out_through_partitions_crashes_and
 
 TEST_P(StolenMember, a_newcomer_verifies_a_large_cluster_a_little_at_a_time) {
   const auto add = [this, invitation = ask(0, Invite{.name = "n*", .uses = 200}).text] {
-    Config config = Config::of(Profile::lan);
-    config.name = sim::name_of(cluster.size());
-    config.invitation = invitation;
-    cluster.command(cluster.add(config), Ask(CommandId{}, RegisterService{{.service = "web"}}));
+    cluster.command(IdentityCluster::add(invitation), Ask(CommandId{}, RegisterService{{.service = "web"}}));
     cluster.run_for(100ms);
   };
   while (cluster.size() < 50) add();

@@ -87,6 +87,7 @@ export interface CertifyRequest {
   signature?: string;
   wait?: string;
   timeout_ms?: number;
+  write?: string[];
 }
 export interface CheckDefinition {
   id?: string;
@@ -369,6 +370,7 @@ export interface Identity {
   revoked: boolean;
   issuer: string;
   invitation: string;
+  retired?: boolean;
 }
 export interface IdentityChange {
   to_sign?: string;
@@ -387,6 +389,8 @@ export interface IdentityList {
   members: Identity[];
   invitations: Invitation[];
   warnings: string[];
+  outdated?: string[];
+  waiting_protections?: string[];
 }
 export interface IdentityNotice {
   kind: "identity";
@@ -398,6 +402,11 @@ export interface IdentityNotice {
   admitter: boolean;
   revoked: boolean;
   by: string;
+}
+export interface IdentityRecords {
+  root: string;
+  records: string[];
+  application: string;
 }
 export interface Info {
   self: Member;
@@ -451,6 +460,7 @@ export interface Invitation {
   uses_left: number;
   expires: string;
   invitation?: string;
+  issuer?: string;
 }
 export interface InviteRequest {
   name: string;
@@ -811,6 +821,15 @@ export interface Owner {
   status: "alive" | "suspect" | "leaving" | "left" | "failed";
   in_place_of?: string;
 }
+export interface OwnerChange {
+  key: string;
+  remove?: boolean;
+  stolen?: boolean;
+  owner?: string;
+  signature?: string;
+  wait?: string;
+  timeout_ms?: number;
+}
 export interface Owners {
   key: string;
   hash: number;
@@ -941,6 +960,7 @@ export interface RevokeRequest {
   signature?: string;
   wait?: string;
   timeout_ms?: number;
+  stolen?: boolean;
 }
 export interface RingShare {
   name: string;

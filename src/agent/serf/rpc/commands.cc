@@ -91,6 +91,7 @@ void Commands::run(const rpc::Client& client, std::uint64_t /*seq*/, const rpc::
       request.node, request.prune, [weak = weak_from_this(), client, request](const Result<std::uint32_t>& done) {
         const auto self = weak.lock();
         if (!self) return;
+        if (!done && done.error().is_forbidden) return client->respond(describe(done.error()));
         const bool waits = !done && done.error().code == Errc::wrong_state;
         if (waits) {
           std::erase_if(self->forced_, [](const auto& one) { return one.second.until < Clock::now(); });

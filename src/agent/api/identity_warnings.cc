@@ -1,0 +1,77 @@
+#include "agent/api/identity_warnings.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/listed.h"
+
+namespace hearsay::agent {
+namespace {
+
+void warn_of_members(const Identities& all, std::vector<std::string>& warnings) {
+  std::set<std::string_view> names;
+  std::map<std::string, std::vector<std::string>> with_implied;  // by role
+  for (const Identity& member : all.members) {
+    if (!member.revoked && !names.insert(member.name).second)
+      warnings.push_back("several keys have the name " + member.name + "; revoke the wrong one by its key");
+    if (member.revoked && member.key == all.own_key)
+      warnings.emplace_back("this member is revoked, so what it shows is out of date");
+    if (member.is_revoked_only_here)
+      warnings.push_back("a stolen admitter has revoked " + member.name +
+                         ", and other members may not accept that; " + "run `hearsay revoke " + member.key +
+                         "`, and invite it again if it was a mistake");
+    if (!member.revoked && member.has_implied_permissions) with_implied[member.role.name].push_back(member.name);
+  }
+  for (const auto& [role, members] : with_implied)
+    warnings.push_back(
+        "release 0.4 has certified " + base::listed(members) +
+        ", so they may take part in every rollout, and remove members; to end that, give the role " + role +
+        " the rollout: permissions that it needs, and run `hearsay identity certify NAME --role " + role + "`");
+}
+
+void warn_of_invitations(const Identities& all, std::vector<std::string>& warnings) {
+  std::set<std::string_view> valid;
+  for (const Identity& member : all.members) {
+    if (!member.revoked) valid.insert(member.name);
+  }
+  for (const Invitation& invitation : all.invitations) {
+    // A member whose name was given away again was not revoked by an operator.
+    const auto knows_it = std::ranges::find_if(all.members, [&](const Identity& member) {
+      return member.revoked && !member.is_retired && !valid.contains(member.name) &&
+             (member.invitation == invitation.id || member.name == invitation.issuer);
+    });
+    if (knows_it != all.members.end())
+      warnings.push_back(
+          "the revoked member " + knows_it->name +
+          " knows an invitation that is still open; if it was stolen, run `hearsay identity cancel " +
+          invitation.id + "`");
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> identity_warnings(const Identities& all) {
+  std::vector<std::string> warnings;
+  if (!all.owners.empty() && !all.required)
+    warnings.emplace_back(
+        "the shared key is still in use, so identities protect nothing until `hearsay identity require`");
+  if (all.owners.empty() && all.required)
+    warnings.emplace_back("no owner is left, so no admitter can be made any more; keep the present ones");
+  warn_of_members(all, warnings);
+  warn_of_invitations(all, warnings);
+  return warnings;
+}
+
+std::vector<std::string> waiting_protections(const Identities& all) {
+  if (all.outdated.empty()) return {};
+  return {"what a revoked admitter has restricted stays restricted",
+          "of two concurrent changes of a role, only what both allow counts",
+          "a cancelled invitation admits nobody",
+          "rollouts and force-leave need a permission",
+          "the epoch of a revoked leader is remembered",
+          "owners can be added and removed",
+          "retired identities are shut out, and take no room"};
+}
+
+}  // namespace hearsay::agent
