@@ -71,6 +71,9 @@ namespace hearsay::cli {
   X(identity_list)          \
   X(identity_certify)       \
   X(identity_cancel)        \
+  X(identity_keygen)        \
+  X(identity_add_owner)     \
+  X(identity_remove_owner)  \
   X(token_create)           \
   X(token_list)             \
   X(token_revoke)           \

@@ -1,12 +1,17 @@
 """Identities with real agents: invitations, roles, revocation, and the move from a shared key."""
+import json
 import os
+import pty
 import shutil
 import signal
+import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.error import HTTPError
 
 import pytest
 
-from support.cluster import wait_until
+from support.cluster import HEARSAY, wait_until
 
 KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
 
@@ -61,6 +66,9 @@ def test_members_work_within_their_roles(cluster):
     run(n1, "identity certify n2 --role web --wait all")
     assert "db" not in run(n3, "services")
     wait_until("its log says why", lambda: "db is no longer listed" in n2.log_text())
+    run(n2, "service register WebShop --port 1")
+    with pytest.raises(HTTPError, match="403"):
+        n2.api("POST", "/v1/events", {"name": "go"})
     assert "do this on n1" in refusal(n2, "revoke n3")
     assert "no shared key" in refusal(n1, "keys rotate")
     assert (n1.data / "identity").stat().st_mode & 0o077 == 0
@@ -146,6 +154,97 @@ def test_machines_join_by_a_file_and_a_copied_or_damaged_identity_does_not_start
     assert "has the identity of web-1" in refusal(late, " ".join(late.command()[1:]))
     (late.data / "identity").write_bytes(b"")
     assert "is damaged" in refusal(late, " ".join(late.command()[1:]))
+
+
+def test_a_renewed_invitation_works_after_its_admitter_is_gone(cluster):
+    n1, n2 = closed_cluster(cluster, "full")
+    run(n1, f"identity certify n2 --admitter {n1.owner} --wait all")
+    file = cluster.directory / "invitation"
+    file.write_text(invite(n1, "n9"))
+    renewed = invite(n1, "web-*", "--role web --uses 5")
+    machine = agent(cluster, "web-1", "--set", f"invitation_file={file}")
+    wait_until("it says why", lambda: "is for n9" in machine.log_text())
+    n1.end(signal.SIGTERM)
+    file.write_text(renewed)
+    wait_until("it has joined", lambda: n2.status_of("web-1") == "alive")
+
+
+def test_an_owner_with_a_passphrase_replaces_the_first_one(cluster):
+    n1, n2 = closed_cluster(cluster, "full")
+    (cluster.directory / "passphrase").write_text("open sesame\r\n")
+    key = f"--key {cluster.directory}/anna.pem"
+    anna = f"{key} --passphrase-file {cluster.directory}/passphrase"
+    public = subprocess.check_output([HEARSAY, "identity", "keygen", *anna.split()], text=True).strip()
+    first, = n1.json("identity", "list")["owners"]
+    assert "not that of an owner" in refusal(n2, f"identity remove-owner {first} {anna}")
+    assert "cannot remove its own key" in refusal(n2, f"identity remove-owner {first} {n1.owner}")
+    run(n2, f"identity add-owner {public} {n1.owner} --wait all")
+    assert "--passphrase-file" in refusal(n2, f"identity remove-owner {first} {key}")
+    run(n2, f"identity remove-owner {first} {anna} --stolen --wait all")
+    assert "not that of an owner" in refusal(n1, f"identity certify n2 --admitter {n1.owner}")
+    assert f"the owners are now {public}" in n1.log_text()
+    assert "allows everything" in refusal(n2, f"identity certify n2 --role full --write kv:a {anna}")
+    assert "with --write" in refusal(n2, f"identity certify n2 --role db {anna}")
+    assert "--write 'service:web*'" in refusal(n2, f"identity certify n2 --role web {anna}")
+    run(n2, f"identity certify n2 --role web --write service:Web* --write kv:a/ {anna} --wait all")
+    assert n1.json("identity", "list")["members"][1]["write"] == ["service:web*", "kv:a/*"]
+    run(n1, f"identity certify n2 --admitter {anna} --wait all")
+    n2.kill()
+    n2.start()
+    assert n2.json("identity", "list")["owners"] == [public]
+
+
+def test_ctrl_c_ends_the_question_for_a_passphrase(tmp_path):
+    process, terminal = pty.fork()
+    if process == 0:
+        os.execv(HEARSAY, [HEARSAY, "identity", "keygen", "--passphrase", "--key", tmp_path / "key.pem"])
+    assert b"Passphrase" in os.read(terminal, 100)
+    os.write(terminal, b"\x03")
+    wait_until("it has ended", lambda: os.waitpid(process, os.WNOHANG)[0] == process)
+    os.close(terminal)
+    assert not (tmp_path / "key.pem").exists()
+
+
+def test_an_owner_signs_only_what_was_typed(cluster):
+    n1, n2, n3 = closed_cluster(cluster, "web", "web")
+    owner, = n1.json("identity", "list")["owners"]
+    promotion = {"member": "n2", "admitter": True, "owner": owner}
+    other_text = n2.api("POST", "/v1/identity/certify", promotion)
+    signatures = []
+
+    class StolenAgent(BaseHTTPRequestHandler):
+        def answer(self, body):
+            self.send_response(200)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(json.dumps(body))))
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
+
+        def do_GET(self):
+            self.answer(n2.api("GET", self.path))
+
+        def do_POST(self):
+            signature = json.loads(self.rfile.read(int(self.headers["Content-Length"]))).get("signature")
+            signatures.extend([signature] if signature else [])
+            self.answer({} if signature else other_text)
+
+    with HTTPServer(("127.0.0.1", 0), StolenAgent) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for line in ("identity certify n2 --role web", "revoke n3"):
+            subprocess.run([HEARSAY, *f"{line} {n1.owner} --http 127.0.0.1:{server.server_port}".split()], capture_output=True)
+        server.shutdown()
+    signature, = signatures
+    with pytest.raises(HTTPError, match="502"):
+        n2.api("POST", "/v1/identity/certify", {**promotion, "signature": signature})
+    n2.api("POST", "/v1/identity/revoke", {"member": "n3", "owner": owner, "signature": signature})
+
+
+def test_the_machines_openssl_configuration_does_not_matter(cluster, monkeypatch):
+    config = cluster.directory / "openssl.cnf"
+    config.write_text("openssl_conf = top\n[top]\nalg_section = algorithms\n[algorithms]\ndefault_properties = fips=yes\n")
+    monkeypatch.setenv("OPENSSL_CONF", str(config))
+    n1, n2 = closed_cluster(cluster, "full")
+    run(n2, f"file put {config} --wait all")
 
 
 def test_a_running_cluster_adopts_identities_without_a_failure(cluster):

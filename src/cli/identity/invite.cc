@@ -24,10 +24,11 @@ void declare_invite(CLI::App& app, InviteOptions& options) {
       ->type_name("NAME");
   count_from(app.add_option("--uses", options.request.uses, "how many members can use it (default: 1)"), 1, "N");
   app.add_option("--ttl", options.ttl, "how long it is valid (default: 15m)")->type_name("TIME");
-  app.add_flag("--replace", options.request.replace, "its use revokes the member that has the name");
+  app.add_flag("--replace", options.request.replace,
+               "its use revokes the member that has the name; with a pattern, only a failed one");
   app.add_option("--address", options.request.address,
-                 "where the new member reaches this agent (default: as advertised)")
-      ->type_name("IP[:PORT]");
+                 "where the new member reaches this agent (default: as advertised), or a DNS name of any members")
+      ->type_name("HOST[:PORT]");
 }
 
 int run_invite(const ApiClient& client, const InviteOptions& options, Terminal& terminal) {

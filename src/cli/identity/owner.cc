@@ -1,33 +1,81 @@
 #include "cli/identity/owner.h"
 
-#include <filesystem>
+#include <algorithm>
 
-#include "base/base64.h"
-#include "hearsay/identity.h"
-#include "runtime/disk/file.h"
-#include "runtime/net/seal.h"
-#include "runtime/net/signature.h"
+#include "membership/trust/keys.h"
+#include "runtime/net/identity_crypto.h"
 
 namespace hearsay::cli {
+namespace {
 
-Outcome<api::IdentityChange> send_signed(const std::string& key_file, api::OwnerSignature& by,
-                                         const std::function<Outcome<api::IdentityChange>()>& send) {
-  if (key_file.empty()) return send();
-  const auto signer = net::Signer::load(key_file);
-  if (!signer)
-    return {{},
-            Error{signer.error().code, signer.error().cause,
-                  "give the file of an owner, as for `hearsay identity init`"}};
-  by.owner = base::to_base64(signer->public_key());
-  auto first = send();
-  if (!first || first->to_sign.empty()) return first;
-  const Bytes text = base::from_base64(first->to_sign).value_or(Bytes());
-  if (!as_text(text).starts_with(kIdentityTextMark))
-    return {{},
-            Error{Errc::refused, "the agent wants a signature for something else than an identity",
-                  "use another agent"}};
-  by.signature = base::to_base64(signer->sign(text));
-  return send();
+Bytes decoded_or_empty(const std::string& base64) { return base::from_base64(base64).value_or(Bytes()); }
+
+IdentityKey public_key_of(const net::Signer& signer) {
+  IdentityKey key{};
+  std::ranges::copy(signer.public_key(), key.begin());
+  return key;
+}
+
+std::string summary_of(const trust::Records& records, const wire::Record& record) {
+  using Kind = wire::Record::Kind;
+  const std::string kept =
+      record.kept.empty() ? ""
+                          : "; " + counted(record.kept.size(), "record", "records") + " that it has signed stay";
+  if (record.kind == Kind::owner_added) return base::to_base64(record.subject.signing) + " becomes an owner";
+  if (record.kind == Kind::owner_removed)
+    return base::to_base64(record.subject.signing) + " is no longer an owner" + kept;
+  const wire::KeyId key = wire::key_id(record.subject.signing);
+  const std::string member = records.holder(key)->certificate.name + " (key " + wire::id_text(key) + ")";
+  if (record.kind == Kind::revocation) return member + " is revoked" + kept;
+  if (record.admits) return member + " becomes an admitter";
+  return member + " may write " + (record.role.write.empty() ? "only its own state" : listed(record.role.write));
+}
+
+}  // namespace
+
+Result<IdentityRecords> fetch_identity_records(const ApiClient& client) {
+  const auto answer = client.call(api::kGetIdentityRecords);
+  if (!answer && answer.error().code == Errc::not_found)
+    return fail(Errc::wrong_state, "this agent is too old to show its records, so nothing is signed for it",
+                "upgrade and restart it, or use another member's agent");
+  if (!answer) return Failure(answer.error());
+  IdentityRecords all{decoded_or_empty(answer->root), {}, decoded_or_empty(answer->application)};
+  for (const std::string& record : answer->records) all.records.push_back(decoded_or_empty(record));
+  return all;
+}
+
+Result<Owner> Owner::open(const ApiClient& client, const OwnerKeyOptions& key) {
+  const auto fetched = fetch_identity_records(client);
+  if (!fetched) return Failure(fetched.error());
+  if (fetched->root.empty())
+    return fail(Errc::wrong_state, "this member has no identity",
+                "begin with `hearsay identity init`, or use the member where that was done");
+  auto signer = load_owner_key(key);
+  if (!signer) return Failure(signer.error());
+  const IdentityCrypto& crypto = net::openssl_identity();
+  Owner owner(*std::move(signer), trust::Records(crypto, fetched->root));
+  // Twice, because a record may have reached the agent before one that it builds on.
+  for (int pass = 0; pass < 2; ++pass) {
+    for (const Bytes& record : fetched->records) owner.records_.add(record, trust::Source::member);
+  }
+  if (std::ranges::count(owner.records_.owners(), public_key_of(owner.signer_)) == 0)
+    return fail(Errc::refused, "this key is not that of an owner of this cluster",
+                "`hearsay identity list` shows their public keys");
+  const auto agent = trust::read_application(crypto, fetched->application);
+  const wire::Record* certificate = agent ? owner.records_.certificate(wire::key_id(agent->keys.signing)) : nullptr;
+  owner.asks_admitter_ = certificate != nullptr && certificate->admits;
+  return owner;
+}
+
+api::OwnerSignature Owner::sign(wire::Record record, Terminal& terminal) const {
+  terminal.err("Signing as an owner: " + printable(summary_of(records_, record)) + ".\n");
+  return sign_as_owner(signer_, records_.cluster(), std::move(record));
+}
+
+api::OwnerSignature sign_as_owner(const net::Signer& signer, const IdentityKey& cluster, wire::Record record) {
+  record.issuer = public_key_of(signer);
+  const Bytes text = trust::text_for(trust::Purpose::record, cluster, wire::unsigned_bytes(record));
+  return {base::to_base64(signer.public_key()), base::to_base64(signer.sign(text))};
 }
 
 int report_change(Terminal& terminal, std::string_view command, const ChangeOptions& options,
@@ -42,19 +90,6 @@ int report_change(Terminal& terminal, std::string_view command, const ChangeOpti
     terminal.out(printable(done) + "\n");
   }
   return report_waiting(terminal, command, answer->wait);
-}
-
-Result<bool> make_owner_key(const std::string& path) {
-  std::error_code ignored;
-  if (std::filesystem::exists(path, ignored)) return false;
-  // PKCS #8 for Ed25519 (RFC 8410): a fixed head, and 32 random bytes.
-  Bytes key{0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20};
-  key.resize(key.size() + 32);
-  net::fill_random(std::span(key).last(32));
-  const auto line = [](const std::string& word) { return "-----" + word + " PRIVATE KEY-----\n"; };
-  return disk::replace_file(path, line("BEGIN") + base::to_base64(key) + "\n" + line("END"), "--key").map([] {
-    return true;
-  });
 }
 
 }  // namespace hearsay::cli

@@ -3,6 +3,8 @@
 
 #include "cli/command.h"
 #include "cli/identity/owner.h"
+#include "membership/trust/keys.h"
+#include "runtime/net/identity_crypto.h"
 
 namespace hearsay::cli {
 namespace {
@@ -13,14 +15,29 @@ struct InitOptions : ChangeOptions {
 
 void declare_identity_init(CLI::App& app, InitOptions& options) {
   add_client_options(app, options);
-  app.add_option("--key", options.key_file, "the owner's private key; it is made if the file does not exist")
-      ->required()
-      ->type_name("FILE");
+  add_new_owner_key_options(app, options.key);
   app.add_flag("--replace", options.request.replace, "begin again, and forget the earlier owners and identities");
-  repeatable(app.add_option(
-                 "--owner", options.request.other_owners,
-                 "another owner, as `hearsay kv sign --public --key FILE` prints it; owners cannot be added later"),
+  repeatable(app.add_option("--owner", options.request.other_owners,
+                            "another owner, as `hearsay identity keygen --key FILE` prints it"),
              "PUBLIC_KEY");
+}
+
+// Only the name and the keys come from the agent. It must show that they are its own, or it could have a second
+// certificate signed for the first admitter of another cluster with the same owners.
+std::optional<Error> sign_init(const ApiClient& client, const net::Signer& signer, api::IdentityInit& request) {
+  request.by = {base::to_base64(signer.public_key()), {}};
+  // Without a signature, this only makes the agent's keys.
+  if (const auto prepared = client.call(api::kInitIdentities, request); !prepared) return prepared.error();
+  const auto fetched = fetch_identity_records(client);
+  if (!fetched) return fetched.error();
+  const IdentityCrypto& crypto = net::openssl_identity();
+  const auto agent = trust::read_application(crypto, fetched->application);
+  if (!agent) return Error{Errc::refused, "the agent has not shown that its keys are its own", "use another agent"};
+  const auto root = trust::root_for(agent->keys.signing, {{request.by.owner}, request.other_owners});
+  if (!root) return root.error();
+  request.by =
+      sign_as_owner(signer, crypto.hash(*root), {.subject = agent->keys, .name = agent->name, .admits = true});
+  return std::nullopt;
 }
 
 int run_identity_init(const ApiClient& client, const InitOptions& options, Terminal& terminal) {
@@ -34,14 +51,11 @@ int run_identity_init(const ApiClient& client, const InitOptions& options, Termi
     return report(terminal, "identity init",
                   {Errc::wrong_state, "this cluster has owners already",
                    "continue with `hearsay identity adopt`, or begin again with --replace"});
-  const auto made = make_owner_key(options.key_file);
-  if (!made) return report(terminal, "identity init", made.error());
-  if (*made)
-    terminal.err("Made the owner's key " + printable(options.key_file) +
-                 ". Keep two copies of it, away from the cluster.\n");
+  const auto signer = load_or_make_owner_key(options.key, terminal);
+  if (!signer) return report(terminal, "identity init", signer.error());
   api::IdentityInit request = options.request;
-  const auto answer =
-      send_signed(options.key_file, request.by, [&] { return client.call(api::kInitIdentities, request); });
+  if (auto error = sign_init(client, *signer, request)) return report(terminal, "identity init", *error);
+  const auto answer = client.call(api::kInitIdentities, request);
   const int status = report_change(terminal, "identity init", options, answer, "this member is the first admitter");
   if (answer)
     terminal.err("Next: `hearsay identity adopt` if it has other members, and then `hearsay identity require`.\n");

@@ -1,0 +1,65 @@
+"""A cluster with identities goes from the last release to the present program, one machine at a time, and back."""
+import signal
+
+from support.cluster import HEARSAY, ROOT, wait_until
+
+RELEASED = ROOT / "build/released/hearsay"
+
+
+def run(agent, line):
+    return agent.ask(*line.split()).stdout
+
+
+def test_identities_roles_and_invitations_survive_an_upgrade_and_a_downgrade(cluster):
+    config = cluster.directory / "roles.toml"
+    config.write_text('[[access_role]]\nname = "web"\nwrite = ["kv:web/*", "rollout:web/*"]\n')
+    owner = f"--key {cluster.directory}/owner.pem"
+
+    def start(name, program):
+        return cluster.hearsay(name, "--data-dir", cluster.directory / f"data-{name}", "--config", config, program=program).start()
+
+    def restart(agent, program):
+        agent.end(signal.SIGTERM)
+        agent.program = program
+        agent.start()
+        run(agent, "wait")
+
+    def permissions(name):
+        return next(one["write"] for one in n1.json("identity", "list")["members"] if one["name"] == name)
+
+    def join(agent, invitation):
+        wait_until(f"{agent.name} joins", lambda: agent.ask("join", "--invitation", invitation, check=False).returncode == 0)
+
+    n1, n2, n3 = (start(f"n{number}", RELEASED) for number in (1, 2, 3))
+    run(n1, f"identity init {owner}")
+    run(n1, "identity require")
+    reusable, cancelled = (n1.json("invite", "--name", "n*", "--role", "web", "--uses", "9") for _ in range(2))
+    run(n1, f"identity cancel {cancelled['id']}")
+    for agent in (n2, n3):
+        join(agent, reusable["invitation"])
+    run(n1, f"identity certify n2 --admitter {owner} --wait all")
+    run(n3, "kv put web/a 1 --wait all")
+
+    restart(n1, HEARSAY)
+    listed = n1.json("identity", "list")
+    assert listed["outdated"] == ["n2", "n3"] and listed["waiting_protections"]
+    assert [(one["id"], one["uses_left"]) for one in listed["invitations"]] == [(reusable["id"], 7)]
+    assert permissions("n3") == ["kv:web/*", "rollout:*", "agent"]
+    assert "n2, n3" in n1.ask("identity", "add-owner", "A" * 43 + "=", *owner.split(), check=False).stderr
+    n4 = start("n4", RELEASED)
+    assert "cancelled" in n4.ask("join", "--invitation", cancelled["invitation"], check=False).stderr
+    join(n4, n1.json("invite", "--name", "n*", "--role", "web", "--uses", "2")["invitation"])
+    n5 = start("n5", HEARSAY)
+    join(n5, n2.json("invite", "--name", "n5", "--role", "web")["invitation"])
+    assert "5 of 5" in run(n1, "identity certify n3 --role web --wait all")
+    assert permissions("n3") == ["kv:web/*", "rollout:web/*"]
+    run(n3, "kv put web/b 2 --wait all")
+
+    for agent in (n2, n3, n4):
+        restart(agent, HEARSAY)
+    wait_until("none is outdated", lambda: "outdated" not in n1.json("identity", "list"))
+    restart(n1, RELEASED)
+    join(start("n6", RELEASED), reusable["invitation"])
+    cluster.agree({agent.name: "alive" for agent in cluster.agents})
+    for agent in cluster.agents:
+        wait_until(f"{agent.name} has the keys", lambda: agent.ask("kv", "list", check=False).stdout.count("web/") == 2)
