@@ -16,7 +16,7 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
   for (const auto make : {removal_feature, reload_feature, query_feature, health_feature, election_feature,
                           file_feature, key_feature, event_feature, kv_feature, identity_feature, theft_feature,
-                          rollout_feature, visit_feature, old_age_feature}) {
+                          restriction_feature, rollout_feature, visit_feature, old_age_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);

@@ -75,6 +75,8 @@ std::unique_ptr<Feature> key_feature(Agents& agents);
 std::unique_ptr<Feature> identity_feature(Agents& agents);
 // Somebody lies with a stolen key (ClusterPlan::thief).
 std::unique_ptr<Feature> theft_feature(Agents& agents);
+// Owners revoke members and change roles (ClusterPlan::identities, without a thief).
+std::unique_ptr<Feature> restriction_feature(Agents& agents);
 // Versions that are applied in stages.
 std::unique_ptr<Feature> rollout_feature(Agents& agents);
 // Events and their handlers.
