@@ -61,6 +61,8 @@ REQUESTS = [
 # Values that differ between two agents: times, addresses, versions, and sentences for people.
 VARYING = re.compile(r"\.(\w+_(ms|us)|\w*(at|since|addr|id)|started|written|version|checked|line|cause|cure|upload|hash|store|life"
                      r"|address|targets|notes|bytes|unsaved|(release|addresses)\.value|checks\[\]\.(name|output))(\[\])?$")
+# The description of the API has sentences for people, too. They must say what is true today.
+PROSE = re.compile(r"^\.(paths\..*\.summary|components\..*\.description)$")
 # Of these only the types are compared, and the first item of each list.
 BUSY = re.compile(r"/v1/(info|settings|timeline)")
 
@@ -110,7 +112,7 @@ def differences(old, new, is_busy, place=""):
         return [one for key in old for one in differences(old[key], new.get(key, ...), is_busy, f"{place}.{key}")]
     if isinstance(old, list) and isinstance(new, list) and (is_busy or len(old) == len(new)):
         return [one for pair in list(zip(old, new))[:1 if is_busy else None] for one in differences(*pair, is_busy, place + "[]")]
-    is_same = type(old) is type(new) and (old == new or is_busy or VARYING.search(place))
+    is_same = type(old) is type(new) and (old == new or is_busy or VARYING.search(place) or PROSE.search(place))
     return [] if is_same else [f"{place} was {old!r:.150}, is {new!r:.150}"]
 
 
