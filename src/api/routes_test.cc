@@ -106,7 +106,7 @@ TEST(Routes, a_read_says_what_it_needs_of_the_cluster_unless_it_shows_only_this_
   }
   EXPECT_EQ(local,
             "GetHealth GetReadiness GetVersion GetInfo GetMetrics GetOpenApi GetAccess GetTags ListSettings "
-            "ListTokens ListEvents GetFileContents ListElections ");
+            "ListTokens GetIdentityRecords ListEvents GetFileContents ListElections ");
 }
 
 TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
