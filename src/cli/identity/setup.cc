@@ -18,7 +18,7 @@ void declare_identity_init(CLI::App& app, InitOptions& options) {
   add_new_owner_key_options(app, options.key);
   app.add_flag("--replace", options.request.replace, "begin again, and forget the earlier owners and identities");
   repeatable(app.add_option("--owner", options.request.other_owners,
-                            "another owner, as `hearsay identity keygen --key FILE` prints it"),
+                            "another owner, as `hearsay identity keygen` or `kv sign --public` prints it"),
              "PUBLIC_KEY");
 }
 
