@@ -126,8 +126,11 @@ bool Records::load(std::span<const ByteView> records) {
   bool is_readable = true;
   for (const ByteView bytes : records) {
     auto next = read(bytes);
-    if (next) insert(*std::move(next));
-    is_readable = is_readable && (next || next.error() == Refusal::known);
+    if (next) {
+      insert(*std::move(next));
+    } else if (next.error() != Refusal::known) {
+      is_readable = false;
+    }
   }
   assess_all(nullptr);
   // Other members may be at any point of this log.

@@ -202,7 +202,8 @@ bool Joining::take_redemption(Context& context, const wire::NewcomerAnswer& seal
 
 void Joining::take_identity(Context& context, const wire::RedemptionAnswer& answer) {
   if (same_bytes(answer.root, keys_.records.root())) {
-    for (const ByteView record : answer.records) keys_.records.add(record, trust::Source::member);
+    // The admitter may be a revoked one, so it vouches for nothing. Pulls bring the rest.
+    for (const ByteView record : answer.records) keys_.records.add(record, trust::Source::stranger);
   } else {
     keys_.set_root(answer.root);
     keys_.records.load(answer.records);

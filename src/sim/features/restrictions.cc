@@ -143,7 +143,7 @@ class Restrictions final : public Feature {
       if (is_given != has(place, member, permission))
         (is_given ? given_back : taken).push_back({place, member, permission});
     }
-    sign(place, signer, Certify{member, role}, text, std::move(taken), std::move(given_back));
+    sign(place, signer, Certify{member, role}, text, std::move(taken), given_back);
   }
 
   template <class Command>
