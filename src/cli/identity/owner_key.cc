@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 
+#include "cli/console/secret.h"
 #include "runtime/disk/file.h"
 
 namespace hearsay::cli {
@@ -14,7 +15,7 @@ Result<std::string> ask_passphrase(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0)
     return fail(Errc::invalid_argument, "there is no terminal on which to ask for the passphrase",
                 "give it with --passphrase-file FILE");
-  auto typed = net::ask_secret(question);
+  auto typed = console::ask_secret(question);
   if (!typed) return fail(Errc::invalid_argument, "no passphrase was typed");
   return *std::move(typed);
 }

@@ -4,7 +4,6 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <system_error>
@@ -76,12 +75,6 @@ Bytes sign_ed25519(ByteView private_key, ByteView text) {
       EVP_DigestSignInit_ex(digest.get(), nullptr, nullptr, own_openssl(), nullptr, key.get(), nullptr) == 1 &&
       EVP_DigestSign(digest.get(), signature.data(), &bytes, text.data(), text.size()) == 1;
   return is_done ? signature : Bytes();
-}
-
-std::optional<std::string> ask_secret(const std::string& question) {
-  std::array<char, PEM_BUFSIZE> typed{};
-  if (EVP_read_pw_string(typed.data(), PEM_BUFSIZE - 1, question.c_str(), 0) != 0) return std::nullopt;
-  return std::string(typed.data());
 }
 
 Result<std::string> make_signing_key(std::string_view passphrase) {

@@ -16,9 +16,6 @@ bool verify_ed25519(ByteView public_key, ByteView text, ByteView signature);
 // Empty if it fails.
 Bytes sign_ed25519(ByteView private_key, ByteView text);
 
-// Asks on the terminal, and does not show what is typed. None: it was interrupted.
-std::optional<std::string> ask_secret(const std::string& question);
-
 // A new private key in PEM, encrypted unless the passphrase is empty. Errors: io.
 Result<std::string> make_signing_key(std::string_view passphrase);
 
