@@ -40,6 +40,17 @@ def test_a_job_whose_writes_nobody_takes_says_so_and_fails(cluster, how):
     assert "no other member has confirmed the last writes of this member, such as result/7" in agent.log_text()
 
 
+def test_servers_that_stop_in_turn_warn_of_no_write_that_all_of_them_have(cluster):
+    first = cluster.hearsay("s1", "--data-dir", cluster.directory / "s1", profile="lan").start()
+    servers = [first, *(job(cluster, name, first, "--data-dir", cluster.directory / name) for name in ("s2", "s3"))]
+    cluster.agree({"s1": "alive", "s2": "alive", "s3": "alive"})
+    for number, server in enumerate(servers):
+        server.ask("kv", "put", f"app/{number}", "1", "--wait", "all")
+    for server in servers:
+        assert server.end(signal.SIGTERM) == 0
+        assert "no other member has confirmed" not in server.log_text()
+
+
 @pytest.mark.parametrize("waits", [True, False], ids=["after_wait", "at_once"])
 def test_the_first_answers_of_a_new_agent_are_complete(cluster, waits):
     server = cluster.hearsay("server", profile="lan").start()

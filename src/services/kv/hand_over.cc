@@ -72,13 +72,20 @@ void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
 
 bool HandOver::can_rely_on_witnesses(const Context& context) const {
   const table::MemberTable& members = context.members;
+  const auto ends_in_order = [&](MemberId id) {
+    return is_going(members.row(id)) || members.has_said_farewell(id) || std::ranges::count(ending_, id) > 0;
+  };
   const bool one_stays = std::ranges::any_of(witnesses_, [&](const std::string& name) {
     const MemberId id = members.find(name);
-    return id.valid() && !is_going(members.row(id)) && std::ranges::count(ending_, id) == 0;
+    return id.valid() && !ends_in_order(id);
   });
-  // If the whole cluster ends together, nobody misses the writes.
-  const bool is_one_away =
-      members.count(Status::failed) + members.count(Status::suspect) > 0 || unfit_.size() > ending_.size();
+  // If the whole cluster ends, together or in turn, nobody misses the writes.
+  const bool is_one_away = std::ranges::any_of(members.order(), [&](MemberId id) {
+    const Status status = table::status_of(members.row(id));
+    const bool is_silent =
+        status == Status::failed || status == Status::suspect || std::ranges::count(unfit_, id) > 0;
+    return is_silent && !ends_in_order(id);
+  });
   return one_stays || (!witnesses_.empty() && !is_one_away);
 }
 
@@ -161,6 +168,8 @@ void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
   } else if (missing_->empty()) {
     owes_ = false;
     due_ = context.now.steady;
+    // Makes us its witness, in case it is the last member to stop: our disk has the same entries.
+    if (context.config.kv.keep && context.members.contains(peer_)) replica_->tell_view(context, peer_, false);
   } else if (context.members.contains(peer_)) {
     replica_->tell_view(context, peer_, true);
   }
