@@ -84,6 +84,35 @@ TEST_F(ZoneOfJobs, stopped_jobs_do_not_pile_up_as_alive) {
   EXPECT_NE(link.node(0).member(first)->status, Status::alive);
 }
 
+TEST_F(ZoneOfJobs, a_job_whose_farewell_was_lost_does_not_stay_alive) {
+  std::size_t running = start_job();
+  std::string lost;
+  for (int i = 0; i < 230; ++i) {
+    link.pass(1500ms);
+    const std::size_t ending = std::exchange(running, start_job());
+    if (i == 5) {
+      lost = name_of(ending);
+      link.silence(ending);
+    } else {
+      stop(ending);
+    }
+    if (i == 150) {
+      ASSERT_EQ(link.node(0).member(lost)->status, Status::alive) << "no job lives long enough to judge it";
+    }
+  }
+  EXPECT_EQ(link.node(0).member(lost)->status, Status::left);
+}
+
+TEST_F(ZoneOfJobs, a_zone_that_only_waits_longer_for_a_restart_keeps_its_members) {
+  config.crash.pause_max = 10min;
+  const std::size_t stopping = start_job();
+  const std::vector<std::size_t> staying{start_job(), start_job(), start_job(), start_job()};
+  link.pass(20s);
+  stop(stopping);
+  link.pass(6min);
+  for (const std::size_t job : staying) EXPECT_EQ(link.node(job).info().self.incarnation, config.first_incarnation);
+}
+
 TEST_F(ZoneOfJobs, a_job_that_leaves_a_zone_which_is_cut_off_does_not_come_back) {
   const std::size_t earlier = start_job();
   link.pass(2s);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 #include <string_view>
+#include <vector>
 
 #include "membership/component/ephemeral.h"
+#include "membership/component/far_leave.h"
 
 namespace hearsay::join {
 
@@ -13,12 +15,37 @@ using component::Outcome;
 
 namespace {
 
-// Only its own zone can declare a member failed, so we say that it has left. If it runs after all, it refutes that.
+// A gateway hears every other zone several times in this time.
+constexpr Duration kHeardLately = std::chrono::seconds(30);
+
 void declare_left(Context& context, MemberId member) {
-  const std::string_view name = context.members.name(member);
-  table::Claim left{table::DeadClaim{name, Incarnation{context.members.row(member).incarnation}, name}, {}};
-  left.evidence.source = Evidence::Source::own_timer;
-  context.submit(std::move(left));
+  Evidence evidence;
+  evidence.source = Evidence::Source::own_timer;
+  component::declare_left(context, context.members.name(member), evidence);
+}
+
+Duration farewell_overdue(const Config& config) { return kFarewellOverdue * config.crash.pause_max; }
+
+// The members of a zone that have ended without a farewell that reached us, given that the zone has left the
+// farewell of `stopped` without a verdict. A member that had been running all that time would have given one. So
+// all that we have known for as long are gone.
+std::vector<MemberId> ended_unnoticed(const Context& context, MemberId stopped) {
+  const table::MemberTable& members = context.members;
+  const Time now = context.now.steady;
+  std::vector<MemberId> ended;
+  bool hears_zone = false;
+  for (const MemberId id : members.order()) {
+    if (members.zones().of(id) != members.zones().of(stopped)) continue;
+    const table::Row& row = members.row(id);
+    const bool is_old = now - row.status_since >= farewell_overdue(context.config);
+    const bool is_heard = row.last_contact != Time{} && now - row.last_contact < kHeardLately;
+    // The zone can judge after all. Perhaps its settings make it wait for longer than ours.
+    if (is_old && is_heard) return {};
+    hears_zone = hears_zone || is_heard;
+    if (is_old && table::is_up(row.verdict) && !members.has_said_farewell(id)) ended.push_back(id);
+  }
+  // A node that does not talk to the zone, or that was paused, may only have missed the verdict.
+  return hears_zone ? ended : std::vector<MemberId>{};
 }
 
 }  // namespace
@@ -51,8 +78,7 @@ void Reap::watch_if_stopped(const Context& context, MemberId member) {
   const bool is_awaited = members.has_said_farewell(member) && members.is_far(member) &&
                           table::is_up(members.row(member).verdict) && !members.is_unreachable(member);
   if (!is_awaited) return overdue_.cancel(member);
-  if (!overdue_.is_set(member))
-    overdue_.set(member, context.after(kFarewellOverdue * context.config.crash.pause_max));
+  if (!overdue_.is_set(member)) overdue_.set(member, context.after(farewell_overdue(context.config)));
 }
 
 // Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
@@ -118,7 +144,9 @@ void Reap::make_room_for_zones(const Context& context) {
 
 void Reap::on_time(Context& context) {
   while (const auto due = overdue_.take_due(context.now.steady)) {
-    if (context.members.has_said_farewell(*due)) declare_left(context, *due);
+    if (!context.members.has_said_farewell(*due)) continue;
+    for (const MemberId member : ended_unnoticed(context, *due)) declare_left(context, member);
+    declare_left(context, *due);
   }
   for (auto* timers : {&left_, &failed_, &early_}) {
     while (const auto due = timers->take_due(context.now.steady)) {

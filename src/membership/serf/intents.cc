@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "membership/component/errors.h"
+#include "membership/component/far_leave.h"
 #include "membership/component/subject.h"
 
 namespace hearsay::serf {
@@ -51,13 +52,6 @@ void tell_everybody(Context& context, const wire::LeaveIntent& intent) {
 // If the member runs, it answers with a join intent that is later than its prune.
 void tell_pruned(Context& context, MemberId member, LamportTime pruned) {
   send_intent(context, member, {LamportTime{pruned.value + 1}, context.members.name(member), false});
-}
-
-// Only its own zone can declare a member failed, so others say that it has left. If it runs, it refutes that.
-// `name` must not be the table's copy, which is freed when the member is forgotten.
-void declare_left(Context& context, std::string_view name, const Evidence& evidence) {
-  const MemberId member = context.members.find(name);
-  context.submit({table::DeadClaim{name, Incarnation{context.members.row(member).incarnation}, name}, evidence});
 }
 
 // Submits the prune again, because a member must not be forgotten before all components have seen that it is down.
@@ -142,7 +136,7 @@ void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prun
   const table::Row& row = context.members.row(id);
   if (context.members.is_far(id) && table::is_up(row.verdict) &&
       context.now.steady - row.status_since >= kPruneAnsweredWithin)
-    return declare_left(context, prune.name, evidence_from(origin));
+    return component::declare_left(context, prune.name, evidence_from(origin));
   tell_pruned(context, id, *pruned);
 }
 
@@ -161,7 +155,7 @@ void Intents::remember(Context& context, std::string_view name, LamportTime time
   prune_expires_ = members.prunes().next_deadline();
   if (!id.valid()) return;
   prune_if_down(context, id, evidence);
-  if (members.is_far(id) && table::is_up(members.row(id).verdict)) declare_left(context, name, evidence);
+  if (members.is_far(id) && table::is_up(members.row(id).verdict)) component::declare_left(context, name, evidence);
 }
 
 LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, bool up) {
@@ -247,7 +241,7 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
   if (context.members.is_unreachable(id)) {
     Evidence command;
     command.source = Evidence::Source::command;
-    declare_left(context, name, command);
+    component::declare_left(context, name, command);
   }
   const Status status = table::status_of(context.members.row(id));
   if (status == Status::alive || status == Status::suspect) {
