@@ -205,6 +205,14 @@ def test_ctrl_c_ends_the_question_for_a_passphrase(tmp_path):
     assert not (tmp_path / "key.pem").exists()
 
 
+def test_a_passphrase_that_could_not_open_its_key_is_refused(tmp_path):
+    (tmp_path / "phrase").write_text("x" * 2000)
+    done = subprocess.run([HEARSAY, "identity", "keygen", "--passphrase-file", tmp_path / "phrase", "--key", tmp_path / "key.pem"],
+                          capture_output=True, text=True, check=False)
+    assert done.returncode != 0 and "more than 1023 bytes" in done.stderr
+    assert not (tmp_path / "key.pem").exists()
+
+
 def test_an_owner_signs_only_what_was_typed(cluster):
     n1, n2, n3 = closed_cluster(cluster, "web", "web")
     owner, = n1.json("identity", "list")["owners"]

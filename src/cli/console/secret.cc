@@ -31,6 +31,8 @@ std::optional<std::string> ask_secret(std::string_view question) {
   if (::tcgetattr(STDIN_FILENO, &before) != 0) return std::nullopt;
   termios hidden = before;
   hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+  // After Ctrl-Z the shell would switch the echo on again, and after Ctrl-Backslash it would stay off.
+  hidden.c_cc[VSUSP] = hidden.c_cc[VQUIT] = _POSIX_VDISABLE;
   if (::tcsetattr(STDIN_FILENO, TCSANOW, &hidden) != 0) return std::nullopt;
 
   std::fwrite(question.data(), 1, question.size(), stderr);

@@ -11,6 +11,9 @@
 namespace hearsay::cli {
 namespace {
 
+// OpenSSL opens no key with a longer one.
+constexpr std::size_t kPassphraseBytesMax = 1023;
+
 Result<std::string> ask_passphrase(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0)
     return fail(Errc::invalid_argument, "there is no terminal on which to ask for the passphrase",
@@ -79,6 +82,9 @@ Result<net::Signer> load_or_make_owner_key(const OwnerKeyOptions& options, Termi
   }
   const auto passphrase = choose_passphrase(options);
   if (!passphrase) return Failure(passphrase.error());
+  if (passphrase->size() > kPassphraseBytesMax)
+    return fail(Errc::too_large, "the passphrase has more than " + std::to_string(kPassphraseBytesMax) + " bytes",
+                "choose a shorter one");
   const auto key = net::make_signing_key(*passphrase);
   if (!key) return Failure(key.error());
   if (const auto saved = disk::replace_file(options.file, *key, "--key"); !saved) return Failure(saved.error());
