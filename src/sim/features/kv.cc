@@ -222,7 +222,8 @@ class KvFeature final : public Feature {
     agents_.ask(place, RepairKv{name_of(writer)}, [this, place, writer, change, began](const CommandDone& done) {
       members_[place].repairs = false;
       if (done.error || members_[writer].directory_since >= began || members_[writer].ended >= began) return;
-      if (version_at(place, change.key) == change.replaced->version) {
+      // The repair itself may have put the key in doubt, which the operator is then told.
+      if (version_at(place, change.key) == change.replaced->version && !in_doubt_.has(change.key)) {
         agents_.found(
             place, "a deleted key does not come back",
             text_of(change.key, change.replaced->version) + " stays after a repair with " + name_of(writer));
