@@ -84,23 +84,21 @@ TEST_F(ZoneOfJobs, stopped_jobs_do_not_pile_up_as_alive) {
   EXPECT_NE(link.node(0).member(first)->status, Status::alive);
 }
 
-TEST_F(ZoneOfJobs, a_job_whose_farewell_was_lost_does_not_stay_alive) {
+TEST_F(ZoneOfJobs, jobs_that_vanish_do_not_stay_alive_nor_cut_the_zone_off) {
   std::size_t running = start_job();
-  std::string lost;
-  for (int i = 0; i < 230; ++i) {
+  std::vector<std::string> vanished;
+  for (int i = 0; i < 110; ++i) {
     link.pass(1500ms);
+    ASSERT_EQ(zone_at_server().state, ZoneInfo::State::direct) << i;
     const std::size_t ending = std::exchange(running, start_job());
-    if (i == 5) {
-      lost = name_of(ending);
-      link.silence(ending);
-    } else {
+    if (i >= 70 || i % 4 != 0) {
       stop(ending);
+      continue;
     }
-    if (i == 150) {
-      ASSERT_EQ(link.node(0).member(lost)->status, Status::alive) << "no job lives long enough to judge it";
-    }
+    vanished.push_back(name_of(ending));
+    i % 8 == 0 ? link.silence(ending) : link.kill(ending);
   }
-  EXPECT_EQ(link.node(0).member(lost)->status, Status::left);
+  for (const std::string& name : vanished) EXPECT_NE(link.node(0).member(name)->status, Status::alive) << name;
 }
 
 TEST_F(ZoneOfJobs, a_zone_that_only_waits_longer_for_a_restart_keeps_its_members) {

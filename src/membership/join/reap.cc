@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <string_view>
-#include <vector>
 
 #include "membership/component/ephemeral.h"
 #include "membership/component/far_leave.h"
@@ -15,37 +14,10 @@ using component::Outcome;
 
 namespace {
 
-// A gateway hears every other zone several times in this time.
-constexpr Duration kHeardLately = std::chrono::seconds(30);
-
 void declare_left(Context& context, MemberId member) {
   Evidence evidence;
   evidence.source = Evidence::Source::own_timer;
   component::declare_left(context, context.members.name(member), evidence);
-}
-
-Duration farewell_overdue(const Config& config) { return kFarewellOverdue * config.crash.pause_max; }
-
-// The members of a zone that have ended without a farewell that reached us, given that the zone has left the
-// farewell of `stopped` without a verdict. A member that had been running all that time would have given one. So
-// all that we have known for as long are gone.
-std::vector<MemberId> ended_unnoticed(const Context& context, MemberId stopped) {
-  const table::MemberTable& members = context.members;
-  const Time now = context.now.steady;
-  std::vector<MemberId> ended;
-  bool hears_zone = false;
-  for (const MemberId id : members.order()) {
-    if (members.zones().of(id) != members.zones().of(stopped)) continue;
-    const table::Row& row = members.row(id);
-    const bool is_old = now - row.status_since >= farewell_overdue(context.config);
-    const bool is_heard = row.last_contact != Time{} && now - row.last_contact < kHeardLately;
-    // The zone can judge after all. Perhaps its settings make it wait for longer than ours.
-    if (is_old && is_heard) return {};
-    hears_zone = hears_zone || is_heard;
-    if (is_old && table::is_up(row.verdict) && !members.has_said_farewell(id)) ended.push_back(id);
-  }
-  // A node that does not talk to the zone, or that was paused, may only have missed the verdict.
-  return hears_zone ? ended : std::vector<MemberId>{};
 }
 
 }  // namespace
@@ -78,7 +50,8 @@ void Reap::watch_if_stopped(const Context& context, MemberId member) {
   const bool is_awaited = members.has_said_farewell(member) && members.is_far(member) &&
                           table::is_up(members.row(member).verdict) && !members.is_unreachable(member);
   if (!is_awaited) return overdue_.cancel(member);
-  if (!overdue_.is_set(member)) overdue_.set(member, context.after(farewell_overdue(context.config)));
+  if (!overdue_.is_set(member))
+    overdue_.set(member, context.after(kFarewellOverdue * context.config.crash.pause_max));
 }
 
 // Only its own zone can declare a member failed. If that zone has gone as a whole, nobody ever will.
@@ -144,9 +117,7 @@ void Reap::make_room_for_zones(const Context& context) {
 
 void Reap::on_time(Context& context) {
   while (const auto due = overdue_.take_due(context.now.steady)) {
-    if (!context.members.has_said_farewell(*due)) continue;
-    for (const MemberId member : ended_unnoticed(context, *due)) declare_left(context, member);
-    declare_left(context, *due);
+    if (context.members.has_said_farewell(*due)) declare_left(context, *due);
   }
   for (auto* timers : {&left_, &failed_, &early_}) {
     while (const auto due = timers->take_due(context.now.steady)) {

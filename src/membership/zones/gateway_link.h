@@ -16,6 +16,8 @@ class GatewayLink {
   // The members to ping in this interval. `position`: ours among the gateways of our zone. REQUIRES: the zone has
   // members.
   std::vector<MemberId> begin_interval(const Roster& zone, std::size_t position);
+  // Whether it has not answered the ping before this interval's.
+  bool misses_partner() const { return partner_missed_ > 1; }
 
   struct Repairs {
     bool tables = false;    // exchange the tables of members

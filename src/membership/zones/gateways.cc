@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 
 #include "base/hash.h"
 
@@ -43,6 +44,13 @@ std::vector<MemberId> choose_gateways(const table::MemberTable& members, const s
   return chosen;
 }
 
+MemberId newest_of(const table::MemberTable& members, const Roster& zone) {
+  const auto merit = [&](MemberId id) {
+    return std::tuple(seems_to_run(members, id), members.zones().rank(id), members.row(id).status_since);
+  };
+  return zone.reserves.empty() ? MemberId{} : std::ranges::max(zone.reserves, {}, merit);
+}
+
 }  // namespace
 
 Rosters make_rosters(const table::MemberTable& members) {
@@ -58,6 +66,7 @@ Rosters make_rosters(const table::MemberTable& members) {
     if (members.row(id).incarnation == 0) roster.remembered.push_back(id);
   }
   for (auto& [name, roster] : rosters) {
+    roster.newest = newest_of(members, roster);
     roster.gateways = choose_gateways(members, roster.members);
     for (const MemberId gateway : roster.gateways) std::erase(roster.reserves, gateway);
   }

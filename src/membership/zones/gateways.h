@@ -20,6 +20,7 @@ struct Roster {
   std::vector<MemberId> gateways;
   std::vector<MemberId> reserves;    // up, and no gateways
   std::vector<MemberId> remembered;  // up, and only known from this node's last run
+  MemberId newest;                   // the last to come, of those that could be gateways; invalid: none is up
   std::uint32_t up = 0;
 };
 // By the name of the zone.

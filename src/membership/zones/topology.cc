@@ -97,6 +97,7 @@ void Topology::review_role(const Context& context) {
     if (is_gateway() == was_gateway) continue;
     other.link = {};
     other.line = {};
+    other.roll_call = {};
     other.route.forget_way();
     other.route.watch_from(context.now.steady);
     tick_ = context.now.steady;
@@ -146,10 +147,24 @@ void Topology::tick(Context& context) {
   }
 }
 
+std::vector<MemberId> Topology::members_to_ping(Context& context, const Roster& zone, Other& other) {
+  const Time now = context.now.steady;
+  std::vector<MemberId> targets = other.link.begin_interval(zone, position_.value_or(0));
+  const auto add = [&](MemberId member) {
+    if (std::ranges::count(targets, member) == 0) targets.push_back(member);
+  };
+  // Where members live for seconds, most of the others have ended.
+  if (other.link.misses_partner() && context.members.contains(zone.newest) &&
+      now - context.members.row(zone.newest).status_since < kYoungFor * context.config.zones.interval)
+    add(zone.newest);
+  for (const MemberId member : other.roll_call.begin_interval(context, zone, other.link.peer(now))) add(member);
+  return targets;
+}
+
 void Topology::ping_zones(Context& context) {
   const Time now = context.now.steady;
   for (auto& [name, other] : others_) {
-    for (const MemberId to : other.link.begin_interval(roster(name), position_.value_or(0))) send_ping(context, to);
+    for (const MemberId to : members_to_ping(context, roster(name), other)) send_ping(context, to);
     if (other.route.way(now) != nullptr) continue;
     if (const MemberId id = other.link.maybe_join(now, context.config, roster(name)); context.members.contains(id))
       context.out.join({std::string(context.members.name(id)) + "/" + to_string(context.members.address(id))});

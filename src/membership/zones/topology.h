@@ -16,6 +16,7 @@
 #include "base/rng.h"
 #include "hearsay/zones.h"
 #include "membership/component/context.h"
+#include "membership/zones/far_roll_call.h"
 #include "membership/zones/gateway_link.h"
 #include "membership/zones/gateways.h"
 #include "membership/zones/line_check.h"
@@ -79,11 +80,12 @@ class Topology {
     Route route;
     GatewayLink link{};
     LineCheck line{};
+    FarRollCall roll_call{};
     ZoneInfo::Fault reported = ZoneInfo::Fault::none;  // by the last of our gateways that we have asked
     std::map<MemberId, std::uint32_t> rates{};         // bytes per second to it, as our gateways report them
     template <class Archive>
     void fields(Archive& archive) {
-      archive(route, link, line, reported, rates);
+      archive(route, link, line, roll_call, reported, rates);
     }
   };
 
@@ -91,6 +93,7 @@ class Topology {
   void review_role(const Context& context);
   void tick(Context& context);
   void ping_zones(Context& context);
+  std::vector<MemberId> members_to_ping(Context& context, const Roster& zone, Other& other);
   // Null: the member is not in another zone that has members.
   Other* other_of(const Context& context, MemberId member);
   void take_report(Context& context, MemberId sender, Time asked, const wire::ZoneReport& report);
