@@ -4,6 +4,7 @@ import collections
 import itertools
 import json
 import os
+import re
 import threading
 import urllib.request
 
@@ -107,6 +108,8 @@ def test_seven_agents_move_under_their_clients_without_a_false_failure_or_a_lost
     ticks.start()
 
     between_serfs = set()  # now and then, a Serf agent misses the leave of another, and calls it failed
+    # Serf's snapshot ends with its leave. No successor, Serf included, can tell which events it has handled since.
+    after_leave = set()
 
     def move(machine, kind):
         between_serfs.update((other.name, machine.name) for other in machines if other.kind == machine.kind == "serf")
@@ -116,6 +119,9 @@ def test_seven_agents_move_under_their_clients_without_a_false_failure_or_a_lost
         wait_until("all have the events so far", lambda: owed <= set(heard()), 90)
         assert serf(machine, "leave").returncode == 0
         assert machine.agent.process.wait(timeout=30) == 0
+        if machine.kind == "serf":
+            last_words = machine.agent.log_text().partition("requesting graceful leave")[2]
+            after_leave.update(f"{machine.name} {tick}" for tick in re.findall(r"user-event: (tick\d+)", last_words))
         machine.start(kind)
         wait_until("all know all", lambda: all(one.has_joined() and one.alive() == 7 for one in machines), 90)
         with ticks.lock:
@@ -142,7 +148,8 @@ def test_seven_agents_move_under_their_clients_without_a_false_failure_or_a_lost
         ticks.join()
     wait_until("all have all events", lambda: ticks.owed <= set(heard()), 90)
     assert not ticks.refused
-    assert not [line for line, count in collections.Counter(heard()).items() if count > 1 and "tick" in line]
+    handled = collections.Counter(heard()) - collections.Counter(after_leave)
+    assert not [line for line, count in handled.items() if count > 1 and "tick" in line]
     failed = [tuple(line.split()[:2]) for line in (folder / "failed").read_text().splitlines()]
     assert set(failed) <= between_serfs and len(failed) == len(set(failed))
     # This client drops all but the last of the records that it reads at once.
