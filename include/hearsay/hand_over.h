@@ -8,6 +8,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,10 @@ namespace hearsay {
 // none, or if the cluster has no other member that could store keys. Errors: unreachable (no member has confirmed
 // the writes; the cause names some keys).
 struct HandOverWrites {
-  struct Answer {};
+  struct Answer {
+    // Not 0 if the whole cluster ends with this member, which keeps nothing on a disk: the number of its keys.
+    std::uint64_t keys_ending_here = 0;
+  };
   Duration timeout = std::chrono::seconds(3);
 };
 

@@ -70,23 +70,28 @@ void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
     witnesses_.emplace(theirs.sender);
 }
 
-bool HandOver::can_rely_on_witnesses(const Context& context) const {
+bool HandOver::ends_in_order(const Context& context, MemberId member) const {
+  return is_going(context.members.row(member)) || context.members.has_said_farewell(member) ||
+         std::ranges::count(ending_, member) > 0;
+}
+
+HandOver::Fate HandOver::fate_of_writes(const Context& context) const {
   const table::MemberTable& members = context.members;
-  const auto ends_in_order = [&](MemberId id) {
-    return is_going(members.row(id)) || members.has_said_farewell(id) || std::ranges::count(ending_, id) > 0;
-  };
-  const bool one_stays = std::ranges::any_of(witnesses_, [&](const std::string& name) {
+  if (!owes_) return Fate::safe;
+  if (is_last_store(context)) return Fate::end_with_cluster;
+  const bool witness_stays = std::ranges::any_of(witnesses_, [&](const std::string& name) {
     const MemberId id = members.find(name);
-    return id.valid() && !ends_in_order(id);
+    return id.valid() && !ends_in_order(context, id);
   });
+  if (witness_stays) return Fate::safe;
   // If the whole cluster ends, together or in turn, nobody misses the writes.
   const bool is_one_away = std::ranges::any_of(members.order(), [&](MemberId id) {
     const Status status = table::status_of(members.row(id));
     const bool is_silent =
         status == Status::failed || status == Status::suspect || std::ranges::count(unfit_, id) > 0;
-    return is_silent && !ends_in_order(id);
+    return is_silent && !ends_in_order(context, id);
   });
-  return one_stays || (!witnesses_.empty() && !is_one_away);
+  return witnesses_.empty() || is_one_away ? Fate::may_be_lost : Fate::end_with_cluster;
 }
 
 void HandOver::on_command(const Context& context, CommandId id, const HandOverWrites& command) {
@@ -202,8 +207,11 @@ Error HandOver::unconfirmed() const {
 }
 
 void HandOver::finish(Context& context) {
-  const bool may_lose = owes_ && !is_last_store(context) && !can_rely_on_witnesses(context);
-  const auto error = may_lose ? std::optional(unconfirmed()) : std::nullopt;
+  const Fate fate = fate_of_writes(context);
+  const auto error = fate == Fate::may_be_lost ? std::optional(unconfirmed()) : std::nullopt;
+  HandOverWrites::Answer answer;
+  if (fate == Fate::end_with_cluster && !context.config.kv.keep)
+    answer.keys_ending_here = replica_->store.tree().all().count;
   ending_until_ = context.after(kEndsWithin);
   missing_.reset();
   if (stream_.value != 0) context.out.close(std::exchange(stream_, {}));
@@ -216,7 +224,7 @@ void HandOver::finish(Context& context) {
     if (error) {
       refuse(context, command, *error);
     } else {
-      done<HandOverWrites>(context, command, {});
+      done<HandOverWrites>(context, command, answer);
     }
   }
 }

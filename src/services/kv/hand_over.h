@@ -8,6 +8,7 @@
 // that is ending already takes none.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -46,8 +47,15 @@ class HandOver {
   }
 
  private:
-  // Whether the writes outlive this node, although no member has taken them over.
-  bool can_rely_on_witnesses(const component::Context& context) const;
+  // What becomes of the writes that this node owes, if it ends now.
+  enum class Fate : std::uint8_t {
+    safe,              // a member that stays has them
+    end_with_cluster,  // no member stays, so none will miss them
+    may_be_lost,
+  };
+
+  Fate fate_of_writes(const component::Context& context) const;
+  bool ends_in_order(const component::Context& context, MemberId member) const;
   // Invalid: there is no member to ask now.
   MemberId pick_peer(const component::Context& context);
   void ask(component::Context& context);

@@ -24,12 +24,16 @@ class KvHandOver : public testing::TestWithParam<Family> {
     link.command(number, Ask(CommandId{8}, WriteKv{{{key, std::move(value)}}}));
     end_of(number, CommandId{8});
   }
-  // "done", or the cause of the error. Time passes only until then.
+  // "done", the number of keys that end with the member, or the cause of the error. Time passes only until then.
   std::string end_of(std::size_t number, CommandId id) {
     for (int step = 0; step < 1000; ++step) {
       for (const Notice& notice : std::exchange(link.notices(number), {})) {
         const auto* end = notice.as<CommandDone>();
-        if (end != nullptr && end->id == id) return end->error ? end->error->cause : "done";
+        if (end == nullptr || end->id != id) continue;
+        if (end->error) return end->error->cause;
+        const auto* answer = std::any_cast<HandOverWrites::Answer>(&end->answer);
+        if (answer == nullptr || answer->keys_ending_here == 0) return "done";
+        return std::to_string(answer->keys_ending_here) + " end here";
       }
       link.pass(std::chrono::milliseconds(10));
     }
@@ -98,12 +102,21 @@ TEST_P(KvHandOver, a_write_that_the_others_refuse_is_not_confirmed) {
 TEST_P(KvHandOver, a_member_needs_nobody_if_it_is_alone_or_its_writes_have_spread) {
   start(1);
   put(0, "a", "1");
-  EXPECT_EQ(hand_over(0), "done");
+  EXPECT_EQ(hand_over(0), "1 end here");
   link.add(config_, 2);
   link.join(1, 1);
   link.pass(std::chrono::seconds(30));
   kill(1);
   EXPECT_EQ(hand_over(0), "done");
+}
+
+TEST_P(KvHandOver, the_last_member_says_how_many_keys_end_with_it) {
+  start(2);
+  link.command(0, Leave{CommandId{7}});
+  link.pass(std::chrono::seconds(10));
+  put(1, "a", "1");
+  put(1, "b", "1");
+  EXPECT_EQ(hand_over(1), "2 end here");
 }
 
 TEST_P(KvHandOver, a_member_that_has_taken_writes_over_owes_them_in_turn) {
