@@ -46,6 +46,8 @@ struct ZoneInfo {
   std::optional<Duration> round_trip{};  // between our gateways and its gateways
   std::uint64_t bytes_per_second = 0;    // from our gateways to its gateways, lately
   Fault fault = Fault::none;
+  // own: this node is new in a zone that was cut off, and still checks which of the others there have failed.
+  bool is_being_checked = false;
 };
 const char* name_of(ZoneInfo::State state);
 const char* name_of(ZoneInfo::Fault fault);

@@ -12,19 +12,10 @@ namespace hearsay::join {
 using component::Context;
 using component::Outcome;
 
-namespace {
-
-void declare_left(Context& context, MemberId member) {
-  Evidence evidence;
-  evidence.source = Evidence::Source::own_timer;
-  component::declare_left(context, context.members.name(member), evidence);
-}
-
-}  // namespace
-
 void Reap::on_outcome(Context& context, const Outcome& outcome) {
   if (!outcome.accepted()) return;
   watch_if_stopped(context, outcome.member);
+  limit_joins_during_cuts(context, outcome);
   if (!context.members.contains(outcome.member) || table::is_up(outcome.verdict)) {
     cancel(outcome.member);
     if (context.members.contains(outcome.member)) watch_if_unreachable(context, outcome.member);
@@ -40,6 +31,24 @@ void Reap::on_zone_changed(Context& context) {
   for (const MemberId id : context.members.order()) {
     watch_if_unreachable(context, id);
     watch_if_stopped(context, id);
+    if (!context.members.is_unreachable(id)) joined_during_cut_.cancel(id);
+  }
+}
+
+// If the members of a zone that is cut off are killed before any ends its roll call (swim/roll_call), the zone
+// never comes back, and each of them stays alive.
+void Reap::limit_joins_during_cuts(Context& context, const Outcome& outcome) {
+  const table::MemberTable& members = context.members;
+  const MemberId member = outcome.member;
+  if (!members.contains(member) || !table::is_up(members.row(member).verdict) || !members.is_unreachable(member))
+    return joined_during_cut_.cancel(member);
+  // A new node also learns of those that were there before the cut.
+  if (!outcome.appeared || outcome.claim->unheard || outcome.claim->is_from_last_run()) return;
+  joined_during_cut_.set(member, context.after(kFarewellOverdue * context.config.crash.pause_max));
+  while (joined_during_cut_.size() > kJoinedDuringCutMax) {
+    const auto oldest = joined_during_cut_.take_due(context.now.steady);
+    if (!oldest) break;  // a large zone may just be starting
+    if (members.contains(*oldest)) component::give_up_on(context, *oldest);
   }
 }
 
@@ -59,7 +68,7 @@ void Reap::watch_if_unreachable(Context& context, MemberId member) {
   const table::MemberTable& members = context.members;
   if (!members.is_far(member) || !table::is_up(members.row(member).verdict)) return;
   if (members.is_unreachable(member) && table::status_of(members.row(member)) == Status::leaving)
-    return declare_left(context, member);  // it has begun to leave, or was forced to by a member without a zone
+    return component::give_up_on(context, member);  // it began to leave, or a member without a zone forced it to
   const auto cut_off_since = members.zones().of(member)->cut_off_since;
   if (cut_off_since && component::is_ephemeral(members, member)) {
     // One that has joined since the cut may bring its zone back. If it were forgotten at once, each echo of its
@@ -117,7 +126,7 @@ void Reap::make_room_for_zones(const Context& context) {
 
 void Reap::on_time(Context& context) {
   while (const auto due = overdue_.take_due(context.now.steady)) {
-    if (context.members.has_said_farewell(*due)) declare_left(context, *due);
+    if (context.members.has_said_farewell(*due)) component::give_up_on(context, *due);
   }
   for (auto* timers : {&left_, &failed_, &early_}) {
     while (const auto due = timers->take_due(context.now.steady)) {

@@ -14,6 +14,8 @@ namespace hearsay::join {
 inline constexpr std::size_t kLeftKeptMax = 512;
 // A partition may take away all members at once. So more failed ones are kept if more have ever been up together.
 inline constexpr std::size_t kFailedKeptMin = 1000;
+// Of members that have joined a zone while it was cut off, and count as up only because it still is.
+inline constexpr std::size_t kJoinedDuringCutMax = 512;
 // So long after it has gone down. Until then its status can be read, and a wrong verdict is mostly refuted.
 inline constexpr Duration kEphemeralKept = std::chrono::seconds(1);
 // So long after its zone has fallen silent. Most interruptions of a line are over by then.
@@ -33,13 +35,14 @@ class Reap {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(left_, failed_, early_, overdue_, most_up_);
+    archive(left_, failed_, early_, overdue_, joined_during_cut_, most_up_);
   }
 
  private:
   void cancel(MemberId member);
   void watch_if_unreachable(component::Context& context, MemberId member);
   void watch_if_stopped(const component::Context& context, MemberId member);
+  void limit_joins_during_cuts(component::Context& context, const component::Outcome& outcome);
   void schedule(const component::Context& context, MemberId member, Status status);
   // Moves the oldest members that are down to early_, while they are too many.
   void make_room(const component::Context& context);
@@ -50,7 +53,8 @@ class Reap {
   base::Timers<MemberId> left_;
   base::Timers<MemberId> failed_;
   base::Timers<MemberId> early_;
-  base::Timers<MemberId> overdue_;  // members of other zones that have stopped, and still count as up
+  base::Timers<MemberId> overdue_;            // members of other zones that have stopped, and still count as up
+  base::Timers<MemberId> joined_during_cut_;  // from when each may give way to later ones; nothing happens then
   std::size_t most_up_ = 0;
 };
 

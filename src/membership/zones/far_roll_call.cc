@@ -48,9 +48,7 @@ std::vector<MemberId> FarRollCall::begin_interval(Context& context, const Roster
       called.push_back(member);
       continue;
     }
-    Evidence evidence;
-    evidence.source = Evidence::Source::own_timer;
-    component::declare_left(context, context.members.name(member), evidence);
+    component::give_up_on(context, member);
   }
   return called;
 }

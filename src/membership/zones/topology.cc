@@ -392,6 +392,7 @@ std::vector<ZoneInfo> Topology::read(const Config& config, const table::MemberTa
     ZoneInfo& info = all.emplace_back(ZoneInfo{name});
     info.state = name == config.zone ? State::own : zone.up == 0 ? State::empty : State::silent;
     info.since = name == config.zone ? began_.value_or(now) : now;
+    info.is_being_checked = name == config.zone && members.zones().calls_roll;
     info.members = zone.up;
     info.failed = static_cast<std::uint32_t>(zone.members.size()) - zone.up;
     for (const MemberId id : speakers_of(name, zone, config, members, now))
