@@ -253,6 +253,29 @@ def test_the_last_ephemeral_member_of_a_zone_is_forgotten_when_it_is_killed(clus
     wait_until("it is forgotten", lambda: statuses(server) == {"server": "alive"}, 120)
 
 
+@pytest.mark.long
+def test_a_short_job_does_not_end_before_it_has_checked_its_zone(cluster):
+    server = cluster.hearsay("server", "--set", "zone=home", profile="lan").start()
+    earlier = job(cluster, "earlier", server, "--set", "zone=jobs")
+    earlier.kill()
+    wait_until("the zone is cut off", lambda: "cut off" in server.log_text(), 60)
+    later = cluster.hearsay("later", "--join", server.address, "--set", "zone=jobs", profile="lan").start()
+    later.ask("wait")
+    time.sleep(0.3)
+    assert later.end(signal.SIGTERM) == 0
+    wait_until("the server has the verdict", lambda: statuses(server)["earlier"] == "failed")
+
+
+@pytest.mark.parametrize("has_disk", [True, False], ids=["data_dir", "memory"])
+def test_the_last_member_says_that_its_keys_end_with_it(cluster, has_disk):
+    first = cluster.hearsay("first", profile="lan").start()
+    last = job(cluster, "last", first, *(["--data-dir", cluster.directory / "last"] if has_disk else []))
+    assert first.end(signal.SIGINT) == 0
+    last.ask("kv", "put", "result", "1")
+    assert last.end(signal.SIGTERM) == 0
+    assert ("its copy of 1 key ends with it" in last.log_text()) != has_disk
+
+
 def test_a_voter_cannot_be_ephemeral(cluster):
     config = cluster.directory / "voter.toml"
     config.write_text(f'name = "a"\nephemeral = true\ndata_dir = "{cluster.directory}/a"\n[[leader]]\nname = "jobs"\nvoters = ["a"]\n')

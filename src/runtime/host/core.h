@@ -112,8 +112,11 @@ class Core : public std::enable_shared_from_this<Core> {
   // The parts of hand_over().
   class Ending;
   void hand_over_events(const std::shared_ptr<Ending>& ending);
+  void hand_over_writes(const std::shared_ptr<Ending>& ending);
+  void hand_over_verdicts(const std::shared_ptr<Ending>& ending);
   void hand_over_identities(const std::shared_ptr<Ending>& ending);
   void hand_over_files(const std::shared_ptr<Ending>& ending);
+  void repeat_soon(void (Core::*part)(const std::shared_ptr<Ending>&), const std::shared_ptr<Ending>& ending);
   void look_for_seeds();
   // Watches this machine's addresses, which may change, until the end.
   void watch_addresses();

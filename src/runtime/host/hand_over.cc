@@ -1,10 +1,13 @@
 // The part of runtime/host/core that passes on what only this node has, before it stops or leaves.
 #include "hearsay/hand_over.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 #include "hearsay/events.h"
 #include "hearsay/identity.h"
+#include "hearsay/zones.h"
 #include "runtime/host/core.h"
 #include "runtime/host/on_loop.h"
 
@@ -12,7 +15,13 @@ namespace hearsay::host {
 namespace {
 
 constexpr Duration kHandOverWithin = HandOverWrites{}.timeout;
-constexpr Duration kFilesLookPause = std::chrono::milliseconds(50);
+constexpr Duration kLookPause = std::chrono::milliseconds(50);
+
+std::string describe_last_copy(std::uint64_t keys) {
+  return "no other member keeps running, and this one has no data directory, so its copy of " +
+         (keys == 1 ? "1 key" : std::to_string(keys) + " keys") +
+         " ends with it: to keep keys while all members are down, give them a data directory";
+}
 
 }  // namespace
 
@@ -49,18 +58,36 @@ void Core::hand_over(Host::Done done) {
     ending->repeat(lost_at_leave_);
   } else if (!stopping_ && !defunct_) {
     hand_over_events(ending);
+    hand_over_writes(ending);
     ending->begin_part();
-    command([](CommandId id) { return Ask(id, HandOverWrites{}); },
-            [ending](const Result<std::uint32_t>& end) {
-              // Other errors say that the node has stopped meanwhile.
-              const bool is_lost = !end && end.error().code == Errc::unreachable;
-              ending->end_part(is_lost ? std::optional(end.error()) : std::nullopt);
-            });
+    hand_over_verdicts(ending);
     hand_over_identities(ending);
     ending->begin_part();
     hand_over_files(ending);
   }
   ending->end_part();
+}
+
+void Core::hand_over_writes(const std::shared_ptr<Ending>& ending) {
+  const auto on_end = [this, ending](const CommandDone& done) {
+    const auto* answer = std::any_cast<HandOverWrites::Answer>(&done.answer);
+    if (answer != nullptr && answer->keys_ending_here > 0)
+      callbacks().log(LogLevel::warning, describe_last_copy(answer->keys_ending_here));
+    // Other errors say that the node has stopped meanwhile.
+    const bool is_lost = done.error && done.error->code == Errc::unreachable;
+    ending->end_part(is_lost ? done.error : std::nullopt);
+  };
+  ending->begin_part();
+  command([](CommandId id) { return Ask(id, HandOverWrites{}); }, Waiting{on_end, nullptr});
+}
+
+// Only this node can find out which members of its zone have failed. If each member of a zone ended sooner, the
+// zone would stay cut off, and all of them would stay alive.
+void Core::hand_over_verdicts(const std::shared_ptr<Ending>& ending) {
+  const bool is_checking = !stopping_ && !defunct_ &&
+                           std::ranges::any_of(pooled_->node().read(ReadZones{}), &ZoneInfo::is_being_checked);
+  if (!is_checking || std::chrono::steady_clock::now() >= ending->deadline) return ending->end_part();
+  repeat_soon(&Core::hand_over_verdicts, ending);
 }
 
 // Serf agents confirm nothing, so a loss is only logged.
@@ -107,9 +134,13 @@ void Core::hand_over_files(const std::shared_ptr<Ending>& ending) {
   use([&](Node& node, Now now) { files = companion->find_only_here(node, now); });
   if (!files.is_wanted_now || std::chrono::steady_clock::now() >= ending->deadline)
     return ending->end_part(files.loss);
-  const auto timer = std::make_shared<asio::steady_timer>(loop_, kFilesLookPause);
-  timer->async_wait([self = shared_from_this(), ending, timer](const boost::system::error_code&) {
-    self->hand_over_files(ending);
+  repeat_soon(&Core::hand_over_files, ending);
+}
+
+void Core::repeat_soon(void (Core::*part)(const std::shared_ptr<Ending>&), const std::shared_ptr<Ending>& ending) {
+  const auto timer = std::make_shared<asio::steady_timer>(loop_, kLookPause);
+  timer->async_wait([self = shared_from_this(), part, ending, timer](const boost::system::error_code&) {
+    ((*self).*part)(ending);
   });
 }
 
