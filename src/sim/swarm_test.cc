@@ -156,6 +156,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {794199, "a pruned member was known only to a restored one, which was cut off and pruned too"},
       {824750, "a member of another zone was cut off until a failed one was forgotten, and brought it back"},
       {825523, "an agent refused the reload of the operator's keyring, overwrote the file, and ended"},
+      {907665, "after a restart, a member looked for peers that had long been gone, and not for the living ones"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -65,8 +65,9 @@ MemberId pick_lost(const table::MemberTable& members, base::Rng& rng, Eligible e
   // The last 1, 2, 4, ... of them are equally likely to be those among which one is drawn.
   const auto halvings = rng.bounded(static_cast<std::uint64_t>(std::bit_width(lost.size())));
   const auto picked = lost.begin() + static_cast<std::ptrdiff_t>(rng.bounded(lost.size() >> halvings));
+  // After a restart of this node they all have new verdicts. Only the status remembers when they went down.
   std::ranges::nth_element(lost, picked, std::greater(),
-                           [&](MemberId id) { return std::pair(members.row(id).verdict_since, id); });
+                           [&](MemberId id) { return std::pair(members.row(id).status_since, id); });
   return *picked;
 }
 

@@ -127,6 +127,16 @@ TEST_F(ReconnectTest, each_seed_is_looked_for_until_a_member_is_there) {
   EXPECT_TRUE(contacted(4).empty());
 }
 
+TEST_F(ReconnectTest, after_a_restart_those_that_were_up_are_looked_for_before_the_long_gone) {
+  for (std::uint8_t last = 2; last < 250; ++last) {
+    const std::string name = "n" + std::to_string(last);
+    table::Claim missed{alive(name, 0, last), {}, table::Claim::Kind::missed};
+    missed.down_for = last == 2 ? Duration{} : std::chrono::hours(1);
+    ASSERT_TRUE(table->apply(now(), missed).accepted());
+  }
+  EXPECT_GE(std::ranges::count(contacted(100), "n2/10.0.0.2:7946"), 10);
+}
+
 TEST_F(ReconnectTest, we_are_not_our_own_seed) {
   config.contact.seeds = {"10.0.0.1:7946"};
   EXPECT_TRUE(contacted(4).empty());
