@@ -12,7 +12,6 @@ from support.debian import Debian, base_for, run
 from support.namespaces import Machine
 
 EXAMPLES = re.findall(r"^```sh\n# On (.*?):\n(.*?)^```$", (ROOT / "docs/guide.md").read_text(), re.M | re.S)
-KEYRING = "/var/lib/hearsay/keyring.json"
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]  # the first test may have to install Debian
 
 
@@ -41,26 +40,30 @@ def machines(network_cluster, package, request):
 
 
 def follow(debian, script):
-    """Repeats the example until it succeeds, because a test reaches the next one sooner than a reader does."""
+    """Repeats the example until it succeeds, because a test reaches the next one sooner than a reader does.
+
+    Returns its output.
+    """
     def succeeds():
         done = debian.sh(f"cd /srv\n{script}", check=False)
         if done.returncode:
             raise ValueError(done.stdout)
-        return True
+        return done
 
-    wait_until(f"this works on {debian.ip}:\n{script}", succeeds)
+    return wait_until(f"this works on {debian.ip}:\n{script}", succeeds).stdout
 
 
 def test_the_commands_of_the_guide_work(machines):
     n1, n2, n3 = machines.values()
+    printed = ""
     for where, script in EXAMPLES:
-        if "ssh " in script:  # the machines have no ssh
-            script = script.replace(f"ssh 10.0.0.1 cat {KEYRING}", f"echo '{n1.out(f'cat {KEYRING}')}'")
+        if "hs1-..." in script:
+            script = script.replace("hs1-...", re.search(r"hs1-\S+", printed)[0])
         for name in re.findall(r"n\d", where):
-            follow(machines[name], script)
+            printed += follow(machines[name], script)
 
     wait_until("n3 is back", lambda: n1.out("hearsay members").count("alive") == 3)
-    assert n2.out(f"stat -c '%U %a' {KEYRING}") == "hearsay 600"
+    assert n2.out("stat -c '%U %a' /var/lib/hearsay/identity") == "hearsay 600"
     wait_until("the service is healthy", lambda: "passing" in n3.sh("hearsay services web", check=False).stdout)
     assert (n3.out("cat /etc/app/limit"), n3.out("hearsay kv get app/limit")) == ("250", "300")
     assert n3.out("sha256sum /srv/release.tar") == n1.out("sha256sum /srv/release.tar")
