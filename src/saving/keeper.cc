@@ -131,7 +131,10 @@ bool Keeper::on_notice(Time now, const Notice& notice) {
     }
     const bool low =
         change->member.is_self && change->member.incarnation.value + kReserveLow > saved_.incarnation.value;
-    save_by(low ? now : now + kSaveDelay);
+    // Without a saved peer, a node that has crashed would start as a cluster of its own.
+    const bool is_first_peer =
+        change->what == MemberChange::What::joined && !change->member.is_self && saved_.peers.empty();
+    save_by(low || is_first_peer ? now : now + kSaveDelay);
   }
   if (notice.as<UserEvent>() != nullptr || notice.as<QueryAsked>() != nullptr) save_by(now + kSaveDelay);
   const auto* changed = notice.as<StateChanged>();

@@ -25,5 +25,23 @@ TEST(SavedPeers, members_that_are_up_come_before_any_number_of_failed_ones) {
   EXPECT_EQ(Keeper(saved, config, true, base::Rng(1)).contacts().front(), "n2/10.0.0.2:7946");
 }
 
+TEST(SavedPeers, the_first_one_is_saved_at_once) {
+  tests::Link link;
+  Config config;
+  config.name = "n1";
+  Keeper keeper(std::nullopt, config, true, base::Rng(1));
+  link.add(config, 1);
+  const auto delay_after_join_of = [&](std::uint8_t last) {
+    link.notices(0).clear();
+    link.join(link.add({}, last), 1);
+    for (const Notice& notice : link.notices(0)) keeper.on_notice(link.steady, notice);
+    const Duration delay = keeper.next_deadline() - link.steady;
+    EXPECT_TRUE(keeper.take(link.steady, link.node(0)));
+    return delay;
+  };
+  EXPECT_EQ(delay_after_join_of(2), Duration{});
+  EXPECT_EQ(delay_after_join_of(3), std::chrono::seconds(1));
+}
+
 }  // namespace
 }  // namespace hearsay::saving
