@@ -186,29 +186,47 @@ void HandOver::on_stream_end(const Context& context) {
   due_ = context.now.steady;
 }
 
-Error HandOver::unconfirmed() const {
+std::vector<std::string_view> HandOver::keys_owed(const Context& context) const {
   const Store& store = replica_->store;
+  // A giver may have taken writes over in turn, from any member that has ended before it.
+  const auto is_owed = [&](const std::string& writer) {
+    if (writer == replica_->self || givers_.contains(writer)) return true;
+    const MemberId member = context.members.find(writer);
+    return !givers_.empty() && (!member.valid() || ends_in_order(context, member));
+  };
   std::vector<std::pair<std::uint64_t, std::string_view>> written;
   for (const auto& [key, entry] : store.entries()) {
-    const std::string& writer = store.known.name(entry.writer);
-    if (writer == replica_->self || givers_.contains(writer)) written.emplace_back(entry.time, key_of_people(key));
+    if (is_owed(store.known.name(entry.writer))) written.emplace_back(entry.time, key_of_people(key));
   }
   std::ranges::sort(written, std::greater());
   std::vector<std::string_view> latest;
   for (const auto& [time, key] : written) latest.push_back(key);
-  return {Errc::unreachable,
-          "no other member has confirmed the last writes of this member" +
-              (givers_.empty() ? ""
-                               : " or of those that have handed over to it (" +
-                                     base::listed(std::vector(givers_.begin(), givers_.end())) + ")") +
-              (latest.empty() ? "" : ", such as " + base::listed(latest, kKeysNamed)),
+  return latest;
+}
+
+Error HandOver::unconfirmed(const Context& context) const {
+  const std::vector<std::string_view> keys = keys_owed(context);
+  std::string cause = "no other member has confirmed the last writes of this member";
+  if (!givers_.empty())
+    cause += " or of those that have handed over to it (" +
+             base::listed(std::vector(givers_.begin(), givers_.end())) + ")";
+  if (!keys.empty()) cause += ", such as " + base::listed(keys, kKeysNamed);
+  const bool is_last = !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {
+    return context.members.is_self(id) || ends_in_order(context, id);
+  });
+  if (is_last) {
+    return {Errc::unreachable, cause,
+            "all others have stopped or left, so only members with a data directory still have keys; after their "
+            "start, write again what is missing"};
+  }
+  return {Errc::unreachable, cause,
           "look for them on another member (`hearsay kv history KEY`); if they are missing, write them there, or "
           "start this member again if it has a data directory"};
 }
 
 void HandOver::finish(Context& context) {
   const Fate fate = fate_of_writes(context);
-  const auto error = fate == Fate::may_be_lost ? std::optional(unconfirmed()) : std::nullopt;
+  const auto error = fate == Fate::may_be_lost ? std::optional(unconfirmed(context)) : std::nullopt;
   HandOverWrites::Answer answer;
   if (fate == Fate::end_with_cluster && !context.config.kv.keep)
     answer.keys_ending_here = replica_->store.tree().all().count;

@@ -59,7 +59,9 @@ class HandOver {
   // Invalid: there is no member to ask now.
   MemberId pick_peer(const component::Context& context);
   void ask(component::Context& context);
-  Error unconfirmed() const;
+  // The latest first.
+  std::vector<std::string_view> keys_owed(const component::Context& context) const;
+  Error unconfirmed(const component::Context& context) const;
   void finish(component::Context& context);
 
   const Replica* replica_;

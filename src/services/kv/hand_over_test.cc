@@ -129,6 +129,23 @@ TEST_P(KvHandOver, a_member_that_has_taken_writes_over_owes_them_in_turn) {
   EXPECT_THAT(hand_over(1), testing::EndsWith("such as result"));
 }
 
+TEST_P(KvHandOver, a_write_that_was_handed_over_twice_is_still_named) {
+  start(3);
+  link.pass(std::chrono::seconds(10));
+  const auto stop = [&](std::size_t number) {
+    EXPECT_EQ(hand_over(number), "done");
+    link.command(number, Goodbye{CommandId{7}});
+    link.kill(number);
+  };
+  link.cut(2);  // so the first hands over to the second
+  put(0, "first", "1");
+  EXPECT_EQ(hand_over(0), "done");
+  link.mend(2);
+  stop(0);
+  stop(1);
+  EXPECT_THAT(hand_over(2), testing::EndsWith("(n2), such as first"));
+}
+
 TEST_P(KvHandOver, two_members_that_end_together_do_not_rely_on_each_other) {
   start(3);
   link.pass(std::chrono::seconds(10));
