@@ -102,6 +102,36 @@ TEST_F(ZoneOfJobs, jobs_that_vanish_do_not_stay_alive_nor_cut_the_zone_off) {
   for (const std::string& name : vanished) EXPECT_NE(link.node(0).member(name)->status, Status::alive) << name;
 }
 
+TEST_F(ZoneOfJobs, a_killed_job_is_forgotten_although_each_later_one_is_forgotten_sooner) {
+  config.ephemeral = true;
+  const std::size_t killed = start_job();
+  link.pass(2s);
+  link.kill(killed);
+  for (int i = 0; i < 16; ++i) {
+    const std::size_t job = start_job();
+    link.pass(1s);
+    link.command(job, Leave{CommandId{8}});
+    link.pass(1s);
+    link.kill(job);
+    link.pass(2s);
+    ASSERT_NE(zone_at_server().state, ZoneInfo::State::cut_off) << i;
+  }
+  EXPECT_FALSE(link.node(0).member(name_of(killed)));
+}
+
+TEST_F(ZoneOfJobs, a_killed_ephemeral_job_does_not_come_back_with_its_zone) {
+  config.ephemeral = true;
+  const std::size_t killed = start_job();
+  link.pass(2s);
+  link.kill(killed);
+  link.pass(15s);
+  ASSERT_EQ(zone_at_server().state, ZoneInfo::State::cut_off);
+  start_job();
+  for (int i = 0; i < 100 && zone_at_server().state == ZoneInfo::State::cut_off; ++i) link.pass(100ms);
+  ASSERT_NE(zone_at_server().state, ZoneInfo::State::cut_off);
+  EXPECT_EQ(seen_by_server(What::failed), 1u);
+}
+
 TEST_F(ZoneOfJobs, a_zone_that_only_waits_longer_for_a_restart_keeps_its_members) {
   config.crash.pause_max = 10min;
   const std::size_t stopping = start_job();

@@ -345,6 +345,8 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
     claim.authority = component::authority_of(
         origin, known_as.valid() ? context.members.address(known_as) : Address::from_ip(node.addr, node.port));
   }
+  const bool is_of_our_zone =
+      node.state == wire::NodeState::unreachable && component::zone_tags_in(node.meta).zone == context.config.zone;
   switch (node.state) {
     default:  // a state that memberlist does not have yet
       context.counters.add(Count::dropped_merge_entry);
@@ -353,14 +355,14 @@ bool PushPull::merge(Context& context, const Origin& origin, const wire::PushNod
       if (!context.members.zones().is_on()) return false;
       if (node.incarnation.value == 0) {
         // The peer only remembers it. That may be old, but it is better than to know no other zone at all.
-        if (context.members.zones().remembers || component::zone_tags_in(node.meta).zone == context.config.zone)
-          return false;
+        if (context.members.zones().remembers || is_of_our_zone) return false;
         claim.kind = table::Claim::Kind::remembered;
         claim.body = alive;
         break;
       }
-      // The peer is about to forget it, and this node may have done so already.
-      if (!known_as.valid() && is_ephemeral(wire::decode_tags(node.meta))) return false;
+      // The peer is about to forget it, and this node may have done so already. But if this node brings their zone
+      // back, the peer keeps it, and waits for our roll call.
+      if (!known_as.valid() && !is_of_our_zone && is_ephemeral(wire::decode_tags(node.meta))) return false;
       known = true;  // as a rumor, it would reach the others after all
       claim.unheard = true;
       [[fallthrough]];

@@ -23,24 +23,31 @@ bool can_judge(const Context& context, MemberId member) {
          context.now.steady - row.last_contact < kHeardWithin * interval;
 }
 
-bool is_called(const Context& context, MemberId member, MemberId peer) {
+bool is_called(const Context& context, MemberId member, table::GatewayRank answering) {
   const table::MemberTable& members = context.members;
   // One that has said farewell is expected back for longer (join/reap). One that could not be a gateway may be
   // behind a firewall.
   return members.contains(member) && table::is_up(members.row(member).verdict) &&
-         !members.has_said_farewell(member) && members.zones().rank(member) >= members.zones().rank(peer) &&
+         !members.has_said_farewell(member) && members.zones().rank(member) >= answering &&
          context.now.steady - members.row(member).status_since >= kCalledFrom * context.config.zones.interval;
 }
 
 }  // namespace
 
 std::vector<MemberId> FarRollCall::begin_interval(Context& context, const Roster& zone, MemberId peer) {
+  const auto judges = [&](MemberId member) { return can_judge(context, member); };
+  if (judges(peer) || std::ranges::any_of(zone.members, judges)) {
+    pings_.clear();
+    return {};
+  }
+  // The count continues after a gap between two short lives.
+  if (!peer.valid()) return {};
+  // An ephemeral member is forgotten while its last answer still counts.
+  if (context.members.contains(peer)) answering_ = context.members.zones().rank(peer);
   const auto earlier = std::exchange(pings_, {});
-  if (!context.members.contains(peer) || can_judge(context, peer)) return {};
-  if (std::ranges::any_of(zone.members, [&](MemberId member) { return can_judge(context, member); })) return {};
   std::vector<MemberId> called;
   for (const MemberId member : zone.members) {
-    if (called.size() == kCalledMax || !is_called(context, member, peer)) continue;
+    if (called.size() == kCalledMax || !is_called(context, member, answering_)) continue;
     const auto before = earlier.find(member);
     const unsigned pings = before == earlier.end() ? 0 : before->second;
     if (pings < kPingsForVerdict) {

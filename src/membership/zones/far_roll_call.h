@@ -24,12 +24,13 @@ class FarRollCall {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(pings_);
+    archive(pings_, answering_);
   }
 
  private:
-  std::map<MemberId, unsigned>
-      pings_;  // counted instead of the time, so that a pause of this process accuses nobody
+  // Counted instead of the time, so that a pause of this process accuses nobody.
+  std::map<MemberId, unsigned> pings_;
+  table::GatewayRank answering_ = table::GatewayRank::willing;  // the rank of the member that has answered last
 };
 
 }  // namespace hearsay::zones

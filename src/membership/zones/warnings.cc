@@ -23,8 +23,11 @@ void check_names(const table::MemberTable& members, const Rosters& rosters, std:
       found.insert("the zones " + first.first->second + " and " + name +
                    " differ only by case, and count as two; if they are one, correct the setting zone and restart");
     }
-    if (zone.up == 1 && members.up() > 1 && members.contains(zone.gateways.front())) {
-      found.insert(std::string(members.name(zone.gateways.front())) + " is alone in zone " + name +
+    const MemberId gateway = zone.gateways.front();
+    const bool runs =
+        members.contains(gateway) && !members.has_said_farewell(gateway) && !members.is_unreachable(gateway);
+    if (zone.up == 1 && members.up() > 1 && runs) {
+      found.insert(std::string(members.name(gateway)) + " is alone in zone " + name +
                    ": if it fails, the zone only counts as cut off; check its setting zone, or add members");
     }
   }
