@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "hearsay/zones.h"
-#include "membership/join/reap.h"
 #include "support/link.h"
 
 namespace hearsay::zone_of_jobs_test {
@@ -181,26 +180,6 @@ TEST_F(ZoneOfJobs, a_job_in_a_zone_that_is_cut_off_tells_when_it_has_checked_the
   while (is_checking()) link.pass(1ms);
   stop(job);
   EXPECT_EQ(link.node(0).member(name_of(earlier))->status, Status::failed);
-}
-
-TEST_F(ZoneOfJobs, jobs_that_are_killed_in_a_zone_which_is_cut_off_do_not_pile_up_without_a_limit) {
-  const std::size_t earlier = start_job();
-  link.pass(2s);
-  link.kill(earlier);
-  link.pass(60s);
-  const std::size_t job = start_job();
-  for (std::size_t i = 0; i < join::kJoinedDuringCutMax + 10; ++i) {
-    link.pass(i < 10 ? 1s : 10ms);
-    link.kill(job);
-    if (i == 10) link.pass(6min);
-    config.name = "job-" + std::to_string(i);
-    link.revive(job, config);
-    link.join(job, 1);
-  }
-  ASSERT_EQ(zone_at_server().state, ZoneInfo::State::cut_off);
-  EXPECT_EQ(link.node(0).member("job-0")->status, Status::left);
-  EXPECT_EQ(link.node(0).member("job-20")->status, Status::alive);
-  EXPECT_EQ(link.node(0).member(name_of(earlier))->status, Status::alive) << "it may only be cut off";
 }
 
 TEST_F(ZoneOfJobs, the_last_two_leave_together_without_waiting_for_a_timeout) {

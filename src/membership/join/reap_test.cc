@@ -1,5 +1,7 @@
 #include "membership/join/reap.h"
 
+#include <deque>
+
 #include "support/component_fixture.h"
 
 namespace hearsay::join {
@@ -62,6 +64,31 @@ TEST_F(ReapTest, the_claim_still_names_the_member_when_its_outcome_is_offered) {
               EXPECT_EQ(std::get<table::ForgetClaim>(outcome.claim->body).name, name);
             }),
             1);
+}
+
+TEST_F(ReapTest, members_that_join_a_zone_which_stays_cut_off_do_not_pile_up_without_a_limit) {
+  config.zone = "servers";
+  rebuild();
+  std::deque<std::string> names;
+  const auto join = [&](std::size_t count) {
+    for (; count > 0; --count) {
+      auto job = alive(names.emplace_back("job" + std::to_string(names.size())), 1, 2);
+      job.port = static_cast<std::uint16_t>(names.size());
+      const auto outcome = submit(job);
+      table->set_zone(outcome.member, "jobs", true, std::nullopt);
+      auto now_context = context();
+      reap.on_outcome(now_context, outcome);
+    }
+  };
+  join(1);
+  table->set_cut_off("jobs", steady);
+  join(kJoinedDuringCutMax + 1);
+  EXPECT_EQ(table->count(Status::left), 0u) << "a large zone may just be starting";
+  steady += hours(1);
+  join(1);
+  EXPECT_EQ(table->count(Status::left), 2u);
+  EXPECT_EQ(table::status_of(table->row(id("job1"))), Status::left);
+  EXPECT_TRUE(table->is_unreachable(id("job0"))) << "it was there before the cut";
 }
 
 }  // namespace
