@@ -182,6 +182,18 @@ TEST_F(ZoneOfJobs, a_job_in_a_zone_that_is_cut_off_tells_when_it_has_checked_the
   EXPECT_EQ(link.node(0).member(name_of(earlier))->status, Status::failed);
 }
 
+TEST_F(ZoneOfJobs, a_killed_job_does_not_delay_the_leave_of_a_later_one) {
+  const std::size_t killed = start_job();
+  link.pass(2s);
+  link.kill(killed);
+  const std::size_t job = start_job();
+  link.pass(1500ms);
+  link.command(job, Leave{CommandId{8}});
+  link.pass(config.serf.broadcast_timeout / 2);
+  EXPECT_EQ(link.status(0, name_of(job)), "left");
+  EXPECT_TRUE(link.node(job).info().has_left);
+}
+
 TEST_F(ZoneOfJobs, the_last_two_leave_together_without_waiting_for_a_timeout) {
   const std::size_t first = start_job();
   const std::size_t last = start_job();

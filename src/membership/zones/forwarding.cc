@@ -25,6 +25,16 @@ bool fits_a_packet(const Context& context, const wire::ZoneRelay& relay) {
   return wire::relay_bytes(relay.from, relay.to) + relay.message.size() <= context.rumors.message_bytes_max();
 }
 
+bool is_alone_in_zone(const table::MemberTable& members) {
+  const table::Row& self = members.self_row();
+  if (members.near_up() == (table::is_up(self.verdict) ? 1 : 0)) return true;
+  // Gossip leaves out members whose port refuses. One that stays can wait for their return, or for their verdict.
+  const bool is_going = table::status_of(self) == Status::leaving || table::status_of(self) == Status::left;
+  return is_going && std::ranges::all_of(members.nearby(), [&](MemberId id) {
+           return members.is_self(id) || !table::is_up(members.row(id).verdict) || members.row(id).refuses;
+         });
+}
+
 // Sends the messages in as few datagrams as possible.
 void send_packed(Context& context, const component::Peer& peer, std::span<const Bytes> messages) {
   while (!messages.empty()) {
@@ -67,8 +77,7 @@ void Forwarding::forward_rumors(Context& context, const Address& from) {
 // The last node of a zone has nobody to gossip with. Its queue would never drain, and its leave would wait for
 // that.
 void Forwarding::drop_rumors_if_alone(Context& context) const {
-  const bool is_up = table::is_up(context.members.self_row().verdict);
-  if (context.members.near_up() != (is_up ? 1 : 0) || context.rumors.bytes() == 0) return;
+  if (context.rumors.bytes() == 0 || !is_alone_in_zone(context.members)) return;
   if (!topology_->neighbours(context).empty()) context.rumors.clear();
 }
 
