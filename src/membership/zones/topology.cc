@@ -281,7 +281,10 @@ void Topology::take_report(Context& context, MemberId sender, Time asked, const 
   } else {
     route.withdraw(sender);
   }
-  judge(context, found->first, route, !is_far && report.cut_off);
+  // Our gateways do not miss a zone in which they know nobody who is up. If we still do, we have missed the last
+  // verdicts of that zone, and must not take its members for reachable.
+  const bool is_given_up = report.hops == 0 && now >= later(route.deadline(config), config.timeout);
+  judge(context, found->first, route, !is_far && (report.cut_off || is_given_up));
 }
 
 // ---- cuts ----
