@@ -17,6 +17,22 @@ constexpr Duration kDoubtEchoes = std::chrono::seconds(3);
 using Kind = Outcome::Kind;
 using What = MemberChange::What;
 
+namespace {
+
+// REQUIRES: an AliveClaim.
+bool may_be_of_earlier_run(const Claim& claim, const Row& held) {
+  const auto& alive = std::get<AliveClaim>(claim.body);
+  const Evidence& evidence = claim.evidence;
+  const bool is_from_peer =
+      evidence.source == Evidence::Source::gossip || evidence.source == Evidence::Source::push_pull;
+  const bool is_second_hand =
+      evidence.heard_from.valid() && !same_ip(evidence.heard_from, Address::from_ip(alive.addr, alive.port));
+  return claim.kind != Claim::Kind::moved && is_from_peer && is_second_hand &&
+         alive.incarnation.value <= held.incarnation;
+}
+
+}  // namespace
+
 MemberTable::MemberTable(base::Interner& interner, const Config& config, const Versions& ours)
     : interner_(&interner), self_name_(config.name), family_(config.family), ours_(ours), zones_(config.zone) {
   configure(config);
@@ -162,6 +178,11 @@ Outcome MemberTable::apply(Now now, const Claim& claim, const AliveClaim& alive)
   Row& row = rows_[known.index];
   auto ruling = this->ruling(now.steady, known, alive.addr, alive.port);
   if (claim.kind == Claim::Kind::moved && ruling == AddressRuling::conflict) ruling = AddressRuling::take;
+  // A rumor of an earlier run may come late, as from a process that was paused. So the address is asked first,
+  // unless it is in another zone and could not answer.
+  if (ruling == AddressRuling::take && family_ == Family::swim && !is_far(known) &&
+      may_be_of_earlier_run(claim, row))
+    ruling = AddressRuling::conflict;
   const bool same_facts = ruling == AddressRuling::same && same_bytes(interner_->view(row.meta), alive.meta) &&
                           same_bytes(row.versions, alive.vsn);
   if (is_own) {

@@ -334,6 +334,21 @@ TEST_F(MemberTableTest, a_long_dead_member_may_return_at_another_address) {
   EXPECT_EQ(say(alive("n1", 1, kThere)).what, What::joined);
 }
 
+TEST_F(MemberTableTest, a_rumor_that_may_be_of_an_earlier_run_does_not_bring_a_dead_member_back) {
+  say(alive("n1", 5));
+  say(dead("n1", 5));
+  now += std::chrono::hours(1);
+  const auto hear = [&](std::uint32_t incarnation, ByteView from) {
+    Claim claim{alive("n1", incarnation, kThere), {}};
+    claim.evidence.source = Evidence::Source::gossip;
+    claim.evidence.heard_from = Address::from_ip(from, 7946);
+    return apply(claim).kind;
+  };
+  EXPECT_EQ(hear(1, kHere), Kind::conflict) << "so join/moves asks that address";
+  EXPECT_EQ(hear(5, kHere), Kind::conflict);
+  EXPECT_EQ(hear(1, kThere), Kind::accepted) << "it says so itself";
+}
+
 TEST_F(MemberTableTest, a_dead_member_that_meant_to_leave_has_left) {
   say(alive("n1", 1));
   EXPECT_EQ(say(IntentClaim{"n1", {5}, Intent::leaving}).what, What::leaving);
