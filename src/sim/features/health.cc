@@ -6,6 +6,7 @@
 #include <set>
 
 #include "hearsay/catalogue.h"
+#include "hearsay/state.h"
 #include "sim/agents.h"
 #include "sim/features/calm.h"
 
@@ -156,6 +157,11 @@ class ServiceHealth final : public Feature {
     Incarnation incarnation;  // of the run that has stopped
     Duration age{};           // for how long the observer has known that
   };
+  using RunId = std::pair<std::uint64_t, std::uint64_t>;  // generation and life of a member's values
+  struct Silent {
+    Duration since{};
+    RunId run;
+  };
   struct Stop {
     Duration since{};
     bool service_ends = false;
@@ -223,12 +229,26 @@ class ServiceHealth final : public Feature {
     if (agents_.runs(owner)) {
       silent_.erase({place, owner});
     } else if (is_out) {
-      silent_.try_emplace({place, owner}, agents_.clock());
-    } else if (const auto since = silent_.extract({place, owner});
-               since && agents_.clock() - acted_[owner] > kLastWordsMax &&
-               is_only_victim(agents_.plan(), owner, since.mapped(), agents_.clock())) {
-      agents_.found(place, "an instance stays out while its member is silent", name_of(owner));
+      silent_.try_emplace({place, owner}, Silent{agents_.clock(), run_known_to(place, owner)});
+    } else if (const auto entry = silent_.extract({place, owner})) {
+      const Silent& silent = entry.mapped();
+      if (agents_.clock() - acted_[owner] > kLastWordsMax && !has_met_new_run(place, owner, silent) &&
+          is_only_victim(agents_.plan(), owner, silent.since, agents_.clock()))
+        agents_.found(place, "an instance stays out while its member is silent", name_of(owner));
     }
+  }
+
+  // The first values of a run are its sign of life, and a comparison may bring them seconds late. If that run has
+  // crashed and nobody has noticed yet, the observer cannot tell it from a member that runs.
+  bool has_met_new_run(Place place, Place owner, const Silent& silent) const {
+    const auto member = agents_.node(place).member(name_of(owner));
+    return run_known_to(place, owner) != silent.run && !stops_.contains(owner) && member &&
+           member->status == Status::alive;
+  }
+
+  RunId run_known_to(Place place, Place owner) const {
+    const auto state = agents_.node(place).read(ReadState{name_of(owner)});
+    return state ? RunId(state->generation, state->life) : RunId();
   }
 
   void check_instances(Place place) {
@@ -258,8 +278,8 @@ class ServiceHealth final : public Feature {
   std::map<std::pair<Place, Place>, Duration> handed_out_;
   std::map<std::pair<Place, Place>, Duration> left_out_;
   std::map<std::pair<Place, Place>, Unchecked> unchecked_;
-  std::map<std::pair<Place, Place>, Duration> silent_;  // since when it leaves out a member that does not run
-  std::map<Place, Duration> acted_;                     // when each owner last handled an input
+  std::map<std::pair<Place, Place>, Silent> silent_;  // since when it leaves out a member that does not run
+  std::map<Place, Duration> acted_;                   // when each owner last handled an input
   std::optional<Duration> dead_max_;
   std::map<Place, Stop> stops_;  // members that were told to end
   unsigned stop_count_ = 0;
