@@ -100,9 +100,23 @@ class OldAge final : public Feature {
     });
   }
 
+  // A node without a majority cannot tell members that have ended from those behind a partition, and the operator
+  // has asked that it does not guess. Their names are still led then, so a further one must be refused. Whether
+  // they may stay suspects is checked by checkers/agreement.
+  bool waits_for_majority(Place place) const {
+    const Config& config = agents_.config(place);
+    const Node& node = agents_.node(place);
+    const auto led = std::ranges::count_if(node.read(ReadLeaders{}), &Leader::leads);
+    return config.family == Family::heartbeat && config.heartbeat.verdict == VerdictRule::majority &&
+           node.info().members[static_cast<std::size_t>(Status::suspect)] > 0 &&
+           static_cast<std::size_t>(led) >= kLeadersMax;
+  }
+
   std::string harm_of_the_past(Place place, const std::vector<Place>& together) {
     const Node& node = agents_.node(place);
-    if (has_many_leaders_ && (!new_leader_ || std::ranges::count(together, *new_leader_) > 0)) {
+    const bool expects_leader = has_many_leaders_ && (new_leader_ ? std::ranges::count(together, *new_leader_) > 0
+                                                                  : !waits_for_majority(together.front()));
+    if (expects_leader) {
       if (const auto leader = node.read(ReadLeader{kNewName}); !leader || !leader->leads())
         return "has no room for a new leader";
     }
