@@ -161,6 +161,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
        {922042, "a paused member passed on a rumor of an earlier run, and a crashed member was alive again"},
        {926981, "the first values of a run that had crashed unnoticed came late, and counted as a timer's doing"},
        {944152, "a member without a majority rightly kept the names of suspects as led, and so refused a new one"},
+       {948678,
+        "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
        "a member missed the last verdicts of a zone that then was empty, and took its members for reachable"},
   };
   for (const auto& [seed, why] : kFound) {

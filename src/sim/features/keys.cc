@@ -226,9 +226,11 @@ class KeyChanges final : public Feature {
     files_[place] = std::move(keys);
   }
 
-  // A node that is leaving refuses it.
+  // A node refuses it while it leaves, or saves a change of its own. That change overwrites the file, so the
+  // operator copies the file again for each attempt.
   void reload(Place place) {
     if (!given_.contains(place)) return;
+    write_file(place, given_[place]);
     agents_.ask(place, TakeKeys{given_[place]}, [this, place](const CommandDone&) {
       if (!given_.contains(place)) return;
       if (given_[place] == in_memory(place)) return void(given_.erase(place));
