@@ -163,6 +163,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
        {944152, "a member without a majority rightly kept the names of suspects as led, and so refused a new one"},
        {948678,
         "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
+       {954230,
+        "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
        "a member missed the last verdicts of a zone that then was empty, and took its members for reachable"},
   };
   for (const auto& [seed, why] : kFound) {

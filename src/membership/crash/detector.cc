@@ -120,11 +120,11 @@ bool Detector::on_message(Context& context, const Origin& origin, const wire::Ha
 bool Detector::on_message(Context& context, const Origin& origin, const wire::HailAnswer& answer) {
   end_tcp_probe(context, tcp_probes_.on_answer(context, origin.stream));
   restarts_.on_message(context, origin, answer);
-  return lifelines_.on_answer(context, origin, answer);
+  return lifelines_.on_answer(context, origin, answer, restarts_);
 }
 
 void Detector::on_message(Context& context, const Origin& origin, const wire::Farewell& farewell) {
-  const MemberId member = lifelines_.on_farewell(context, origin.stream);
+  const MemberId member = lifelines_.on_farewell(context, origin.stream, restarts_);
   if (farewell.returns && context.members.contains(member)) excuse(context, member, Evidence::Source::restarts);
 }
 

@@ -125,7 +125,8 @@ bool Lifelines::on_request(Context& context, const Origin& origin, const wire::H
   return true;
 }
 
-bool Lifelines::on_answer(Context& context, const Origin& origin, const wire::HailAnswer& answer) {
+bool Lifelines::on_answer(Context& context, const Origin& origin, const wire::HailAnswer& answer,
+                          const Restarts& restarts) {
   const auto line = find(origin.stream);
   if (line == lines_.end()) return false;
   line->refused = 0;
@@ -135,6 +136,7 @@ bool Lifelines::on_answer(Context& context, const Origin& origin, const wire::Ha
   if (line->open) {
     line->pause = {};
     line->opened = context.now.steady;
+    line->run = std::max(answer.began, restarts.last_start(line->member));  // its clock may have been set back
     // It is back or goes on. An old excuse would hide its next crash.
     context.members.end_excuse(line->member);
     return true;
@@ -145,13 +147,14 @@ bool Lifelines::on_answer(Context& context, const Origin& origin, const wire::Ha
   return false;
 }
 
-MemberId Lifelines::on_farewell(const Context& context, StreamId stream) {
+MemberId Lifelines::on_farewell(const Context& context, StreamId stream, const Restarts& restarts) {
   const auto line = find(stream);
   if (line == lines_.end()) return {};
+  const bool is_of_earlier_run = line->open && restarts.last_start(line->member) > line->run;
   line->stream = {};
   line->open = false;
   dial_later(context, *line);
-  return line->member;
+  return is_of_earlier_run ? MemberId{} : line->member;
 }
 
 Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId stream, StreamEnd how) {

@@ -16,6 +16,7 @@
 
 #include "membership/component/context.h"
 #include "membership/component/stream_end.h"
+#include "membership/crash/restarts.h"
 #include "wire/crash.h"
 
 namespace hearsay::crash {
@@ -46,9 +47,11 @@ class Lifelines {
   bool on_request(component::Context& context, const component::Origin& origin, const wire::Hail& hail,
                   bool may_stay);
   // Returns true if this is a lifeline of ours and stays open.
-  bool on_answer(component::Context& context, const component::Origin& origin, const wire::HailAnswer& answer);
-  // The member that sent this farewell; invalid if the stream is no lifeline.
-  MemberId on_farewell(const component::Context& context, StreamId stream);
+  bool on_answer(component::Context& context, const component::Origin& origin, const wire::HailAnswer& answer,
+                 const Restarts& restarts);
+  // The member that sent this farewell. Invalid if the stream is no lifeline, or if a partition has delayed the
+  // farewell until the member is known to run again.
+  MemberId on_farewell(const component::Context& context, StreamId stream, const Restarts& restarts);
   // The member that refused us, and how often in a row; invalid if none did. `lost`: its lifeline ended without a
   // farewell.
   struct Refused {
@@ -86,6 +89,7 @@ class Lifelines {
     Time dial = kNever;
     Time opened{};          // latest time
     Incarnation dialled{};  // the member's, at the latest attempt
+    std::uint64_t run = 0;  // a later start of the member (Restarts) is that of another run
     template <class Archive>
     void fields(Archive& archive) {
       archive(member, there, here, stream, open, lost, refused, pause, dial, opened);

@@ -38,7 +38,7 @@ class LifelinesTest : public tests::ComponentFixture {
   }
   bool answer(wire::HailAnswer what) {
     auto now_context = context();
-    return lifelines.on_answer(now_context, on_stream(tests::ip(2), stream.value), what);
+    return lifelines.on_answer(now_context, on_stream(tests::ip(2), stream.value), what, restarts);
   }
   Lifelines::Refused end(StreamEnd how) { return lifelines.on_stream_end(context(), stream, how); }
   void open_line_to_n2() {
@@ -58,6 +58,7 @@ class LifelinesTest : public tests::ComponentFixture {
     return said;
   }
 
+  Restarts restarts;
   Lifelines lifelines;
   StreamId stream;
   const wire::HailAnswer kept{"n2", true, tests::ip(1, 40'000), tests::ip(2)};
@@ -134,7 +135,7 @@ TEST_F(LifelinesTest, only_refusals_in_a_row_tell_that_it_is_gone) {
 
 TEST_F(LifelinesTest, after_a_goodbye_a_refusal_is_no_surprise) {
   open_line_to_n2();
-  EXPECT_EQ(lifelines.on_farewell(context(), stream), id("n2"));
+  EXPECT_EQ(lifelines.on_farewell(context(), stream, restarts), id("n2"));
   EXPECT_FALSE(lifelines.is_open(id("n2")));
   steady += milliseconds(250);
   EXPECT_EQ(dialled(), "10.0.0.2:7946 ");
@@ -142,7 +143,21 @@ TEST_F(LifelinesTest, after_a_goodbye_a_refusal_is_no_surprise) {
   steady = lifelines.next_deadline();
   dialled();
   EXPECT_FALSE(end(StreamEnd::refused).lost);
-  EXPECT_FALSE(lifelines.on_farewell(context(), StreamId{99}).valid());
+  EXPECT_FALSE(lifelines.on_farewell(context(), StreamId{99}, restarts).valid());
+}
+
+TEST_F(LifelinesTest, a_farewell_does_not_count_for_a_later_run) {
+  open_line_to_n2();
+  wire::HailAnswer of_next_run = kept;  // as the answer to a probe
+  of_next_run.began = 7;
+  auto now_context = context();
+  restarts.on_message(now_context, on_stream(tests::ip(2), 99), of_next_run);
+  EXPECT_FALSE(lifelines.on_farewell(context(), stream, restarts).valid());
+
+  steady += milliseconds(250);
+  EXPECT_EQ(dialled(), "10.0.0.2:7946 ");
+  EXPECT_TRUE(answer(of_next_run));
+  EXPECT_EQ(lifelines.on_farewell(context(), stream, restarts), id("n2"));
 }
 
 TEST_F(LifelinesTest, where_something_stands_between_there_is_no_line) {

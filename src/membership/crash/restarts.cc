@@ -42,6 +42,11 @@ void Restarts::on_message(Context& context, const Origin& origin, const wire::Ne
   submit(context, member, told.began, std::move(evidence));
 }
 
+std::uint64_t Restarts::last_start(MemberId member) const {
+  const auto known = began_.find(member.index);
+  return known == began_.end() ? 0 : known->second;
+}
+
 void Restarts::on_outcome(Context& context, const component::Outcome& outcome) {
   const bool is_up =
       context.members.contains(outcome.member) && table::is_up(context.members.row(outcome.member).verdict);

@@ -19,6 +19,8 @@ class Restarts {
   void on_message(component::Context& context, const component::Origin& origin, const wire::HailAnswer& answer);
   void on_message(component::Context& context, const component::Origin& origin, const wire::NewLife& told);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
+  // The latest start of the member that we know of; 0: none.
+  std::uint64_t last_start(MemberId member) const;
 
   template <class Archive>
   void fields(Archive& archive) {
