@@ -157,15 +157,14 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {824750, "a member of another zone was cut off until a failed one was forgotten, and brought it back"},
       {825523, "an agent refused the reload of the operator's keyring, overwrote the file, and ended"},
       {907665, "after a restart, a member looked for peers that had long been gone, and not for the living ones"},
-      {916966,
-       {922042, "a paused member passed on a rumor of an earlier run, and a crashed member was alive again"},
-       {926981, "the first values of a run that had crashed unnoticed came late, and counted as a timer's doing"},
-       {944152, "a member without a majority rightly kept the names of suspects as led, and so refused a new one"},
-       {948678,
-        "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
-       {954230,
-        "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
-       "a member missed the last verdicts of a zone that then was empty, and took its members for reachable"},
+      {916966, "a member missed the last verdicts of a zone, and took its members for reachable"},
+      {922042, "a paused member passed on a rumor of an earlier run, and a crashed member was alive again"},
+      {926981, "the first values of a run that had crashed unnoticed came late, and counted as a timer's doing"},
+      {944152, "a member without a majority rightly kept the names of suspects as led, and so refused a new one"},
+      {948678,
+       "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
+      {954230,
+       "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
