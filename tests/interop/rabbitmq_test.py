@@ -41,6 +41,7 @@ class Rabbit(Program):
 
 
 @pytest.mark.long
+@pytest.mark.timeout(600)  # on a new machine, it first downloads RabbitMQ and Erlang
 def test_rabbitmq_3_forms_a_cluster_and_4_is_refused_its_session(network_cluster):
     a, b = discovering(network_cluster, 2)
 
