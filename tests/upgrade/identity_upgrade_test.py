@@ -2,12 +2,9 @@
 import signal
 
 from support.cluster import HEARSAY, ROOT, wait_until
+from support.identities import run
 
 RELEASED = ROOT / "build/released/hearsay"
-
-
-def run(agent, line):
-    return agent.ask(*line.split()).stdout
 
 
 def test_identities_roles_and_invitations_survive_an_upgrade_and_a_downgrade(cluster):
@@ -51,6 +48,7 @@ def test_identities_roles_and_invitations_survive_an_upgrade_and_a_downgrade(clu
     join(n4, n1.json("invite", "--name", "n*", "--role", "web", "--uses", "2")["invitation"])
     n5 = start("n5", HEARSAY)
     join(n5, n2.json("invite", "--name", "n5", "--role", "web")["invitation"])
+    wait_until("n1 has heard of n5", lambda: n1.status_of("n5") == "alive")
     assert "5 of 5" in run(n1, "identity certify n3 --role web --wait all")
     assert permissions("n3") == ["kv:web/*", "rollout:web/*"]
     run(n3, "kv put web/b 2 --wait all")
