@@ -258,7 +258,7 @@ def test_a_short_job_does_not_end_before_it_has_checked_its_zone(cluster):
     server = cluster.hearsay("server", "--set", "zone=home", profile="lan").start()
     earlier = job(cluster, "earlier", server, "--set", "zone=jobs")
     earlier.kill()
-    wait_until("the zone is cut off", lambda: "cut off" in server.log_text(), 60)
+    wait_until("the zone is cut off", lambda: "zone jobs is cut off" in server.log_text(), 60)
     later = cluster.hearsay("later", "--join", server.address, "--set", "zone=jobs", profile="lan").start()
     later.ask("wait")
     time.sleep(0.3)

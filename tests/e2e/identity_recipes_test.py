@@ -1,4 +1,4 @@
-"""Follows each recipe of docs/operating.md in a cluster with identities, in which most members have a limited role."""
+"""Follows the recipes of docs/operating.md in a cluster with identities, in which most members have a limited role."""
 import re
 import shutil
 import signal
@@ -10,10 +10,10 @@ import pytest
 from support.cluster import ROOT, wait_until
 from support.identities import agent, closed_cluster, invite, refusal, run
 
-# The recipes that need other machines or programs, and where they are followed.
+# The recipes that are not followed here, and why.
 ELSEWHERE = {
-    "Run it as a service": "tests/package/guide_test.py",
-    "Upgrade, and go back": "tests/upgrade",
+    "Run it as a service": "no test installs by hand; tests/package/guide_test.py runs the same unit from the package",
+    "Upgrade, and go back": "tests/upgrade/identity_upgrade_test.py follows it",
     "Choose the settings of SWIM": "it needs no cluster",
 }
 
