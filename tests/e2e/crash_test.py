@@ -12,11 +12,10 @@ import time
 
 import pytest
 
-from support.cluster import ROOT, wait_until
+from support.cluster import ROOT, wait_for_lifelines, wait_until
 from support.loss import all_alive, started
 from support.marks import Marks
 
-WATCHERS = 3
 RESTARTS = ["--join", "10.77.0.11"]  # the first machine, so that restarted agents find the others
 
 both_families = pytest.mark.parametrize("family", ["swim", "heartbeat"])
@@ -28,10 +27,9 @@ def cluster(network_cluster):
 
 
 def watched(cluster, count, *flags):
-    """Starts agents and waits until each has its lifelines: up to three from others, and as many to others."""
+    """Starts agents and waits until each has its lifelines."""
     agents = started(cluster, count, flags=flags)
-    lines = 2 * min(WATCHERS, count - 1)
-    wait_until("everybody is watched", lambda: all(a.info()["node"]["streams_open"] >= lines for a in agents), 30)
+    wait_for_lifelines(agents)
     return agents
 
 

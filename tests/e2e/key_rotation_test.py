@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from support.cluster import wait_until
+from support.cluster import wait_for_lifelines, wait_until
 
 OLD = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 NEW = "/v38+/r5+Pf29fTz8vHw7+7t7Ovq6ejn5uXk4+Lh4N8="
@@ -162,6 +162,7 @@ def test_a_member_that_has_only_the_old_key_is_told_from_one_that_does_not_answe
 
 def test_a_member_that_hangs_or_has_ended_keeps_the_others_from_a_new_key(cluster):
     a, b, c, d = with_files(cluster, 4, [OLD], "--set", "swim.suspicion_mult=100")  # a silent member does not fail
+    wait_for_lifelines([a, b, c, d])  # without them, its crash below is found later than the command gives up
     a.ask("keys", "install", NEW)
     os.kill(d.process.pid, signal.SIGSTOP)
     hangs = a.ask("keys", "use", NEW, check=False)

@@ -41,6 +41,12 @@ def wait_until(what, condition, within=DETECTION_SECONDS):
         time.sleep(0.1)
 
 
+def wait_for_lifelines(agents):
+    """Waits until each agent has its lifelines: up to three from others, and as many to others."""
+    lines = 2 * min(3, len(agents) - 1)
+    wait_until("everybody is watched", lambda: all(a.info()["node"]["streams_open"] >= lines for a in agents), 30)
+
+
 def free_port(ip):
     """A port that is free for both TCP and UDP on this address."""
     family = socket.AF_INET6 if ":" in ip else socket.AF_INET
