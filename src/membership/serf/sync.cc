@@ -41,7 +41,7 @@ void Sync::write(Context& context, Bytes& out) {
     const Status status = table::status_of(row);
     state.status_times.push_back(
         {context.members.name(id), status == Status::leaving ? just_before(row.intent_time) : row.intent_time});
-    if (status == Status::left || status == Status::leaving) state.left_members.push_back(context.members.name(id));
+    if (table::is_leaving_or_left(row)) state.left_members.push_back(context.members.name(id));
   }
   if (missed_ != nullptr) {
     for (const FormerMember& one : *missed_) state.status_times.push_back({one.name, {}});

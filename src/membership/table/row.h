@@ -65,6 +65,9 @@ constexpr Status status_of(Verdict verdict, Intent intent) {
   return Status::failed;
 }
 constexpr Status status_of(const Row& row) { return status_of(row.verdict, row.intent); }
+constexpr bool is_leaving_or_left(const Row& row) {
+  return status_of(row) == Status::leaving || status_of(row) == Status::left;
+}
 
 constexpr bool is_up(Verdict verdict) { return verdict == Verdict::alive || verdict == Verdict::suspect; }
 

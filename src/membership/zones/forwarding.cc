@@ -29,8 +29,7 @@ bool is_alone_in_zone(const table::MemberTable& members) {
   const table::Row& self = members.self_row();
   if (members.near_up() == (table::is_up(self.verdict) ? 1 : 0)) return true;
   // Gossip leaves out members whose port refuses. One that stays can wait for their return, or for their verdict.
-  const bool is_going = table::status_of(self) == Status::leaving || table::status_of(self) == Status::left;
-  return is_going && std::ranges::all_of(members.nearby(), [&](MemberId id) {
+  return table::is_leaving_or_left(self) && std::ranges::all_of(members.nearby(), [&](MemberId id) {
            return members.is_self(id) || !table::is_up(members.row(id).verdict) || members.row(id).refuses;
          });
 }
