@@ -19,6 +19,13 @@ constexpr IdentityKey stolen_mark() {
   return mark;
 }
 
+// In the same place, this says that the member's writes stay.
+constexpr IdentityKey keeps_writes_mark() {
+  IdentityKey mark = stolen_mark();
+  mark.back() = 0xfe;
+  return mark;
+}
+
 std::string read_member_name(CheckedReader& in) {
   const std::string_view name = in.name();
   in.require(base::is_printable(name), Fault::malformed);
@@ -90,7 +97,8 @@ void read_certificate(CheckedReader& in, Record& record) {
 void write_revocation(ByteWriter& out, const Record& record) {
   out.raw(record.subject.signing);
   std::vector<IdentityKey> hashes = record.kept;
-  if (record.is_stolen) hashes.push_back(stolen_mark());
+  if (record.is_stolen || record.keeps_writes)
+    hashes.push_back(record.is_stolen ? stolen_mark() : keeps_writes_mark());
   write_hashes(out, hashes);
 }
 
@@ -98,7 +106,8 @@ void read_revocation(CheckedReader& in, Record& record) {
   record.subject.signing = read_identity_key(in);
   record.kept = read_hashes(in);
   record.is_stolen = !record.kept.empty() && record.kept.back() == stolen_mark();
-  if (record.is_stolen) record.kept.pop_back();
+  record.keeps_writes = !record.kept.empty() && record.kept.back() == keeps_writes_mark();
+  if (record.is_stolen || record.keeps_writes) record.kept.pop_back();
   in.require(std::ranges::is_sorted(record.kept) && record.issuer != record.subject.signing, Fault::malformed);
 }
 

@@ -58,6 +58,9 @@ struct Record {
   // The sorted hashes of the records that stay valid: those that the subject has signed, or was used for.
   std::vector<IdentityKey> kept{};
   bool is_stolen = false;  // not even the subject's other restrictions are accepted any more
+  // The member's signature still proves its earlier writes. Release 0.4 could not say whether a key was stolen, so
+  // this needs a word of its own. Never together with is_stolen.
+  bool keeps_writes = false;
 
   Retirement retirement{};
 };

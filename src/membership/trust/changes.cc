@@ -145,6 +145,7 @@ Result<Record> record_for(const Records& records, const Revoke& revoke) {
                 "run `hearsay identity require` first");
   Record record = revocation_for(records, (*found)->certificate.subject.signing);
   record.is_stolen = revoke.is_stolen;
+  record.keeps_writes = !revoke.is_stolen;
   return record;
 }
 
@@ -184,7 +185,10 @@ Result<Record> record_for(const Records& records, const ChangeOwner& change) {
 Record revocation_for(const Records& records, const IdentityKey& member) {
   const Holder* holder = records.holder(wire::key_id(member));
   const bool may_have_signed = holder != nullptr && holder->appointment;
-  return ending(Record::Kind::revocation, member, may_have_signed ? signed_by(records, member) : Entries());
+  Record record =
+      ending(Record::Kind::revocation, member, may_have_signed ? signed_by(records, member) : Entries());
+  record.keeps_writes = true;
+  return record;
 }
 
 Record cancellation_for(const Records& records, const Record& invitation) {
