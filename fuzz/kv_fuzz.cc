@@ -1,7 +1,9 @@
 // Messages of the shared configuration: a decoded message is the same after encoding and decoding. A store that
 // applies and answers it stays consistent.
 #include "fuzz/fuzz.h"
+#include "services/kv/proof.h"
 #include "services/kv/repair.h"
+#include "sim/toy_identity.h"
 
 using namespace hearsay;
 
@@ -31,10 +33,15 @@ bool same_again(const wire::Decoded<Message>& message, wire::Decoded<Message> (*
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const Bytes bytes = fuzz::exact({data, size});
   same_again(wire::decode_kv_view(bytes), wire::decode_kv_view);
-  const auto news = wire::decode_kv_news(bytes);
+  auto news = wire::decode_kv_news(bytes);
+  if (news) news->signature = {};  // it is only read if the proof of the whole message follows
   const auto ask = wire::decode_kv_ask(bytes);
   const auto answer = wire::decode_kv_answer(bytes);
   same_again(answer, wire::decode_kv_answer);
+  if (const auto proof = wire::decode_kv_proof(as_text(bytes))) {
+    REQUIRE(wire::signer_of_kv_proof(encode(*proof)) == proof->signer);
+    services::kv::signed_text_of(sim::ToyIdentity(), {.key = "key", .value = {}, .writer = "n1"}, *proof);
+  }
   services::kv::Store store(KvConfig{});
   std::vector<std::string> changed;
   constexpr std::uint64_t kLatest = UINT64_MAX / 2;

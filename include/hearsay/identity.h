@@ -118,7 +118,8 @@ struct Revoke {
   using Answer = IdentityChange;
   std::string member;  // a name, or Identity::key
   OwnerSignature owner{};
-  // Nothing that it has signed counts unless this member knows it, and its invitations end.
+  // No record that it has signed counts unless this member knows it, and its invitations end. Its signature no
+  // longer proves a write of a key.
   bool is_stolen = false;
 };
 // Only an owner can do this. A removed owner is treated like a revoked admitter. Errors: invalid_argument,

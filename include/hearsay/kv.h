@@ -147,6 +147,7 @@ struct KvUpdate {
   std::uint32_t siblings = 0;       // as in KvEntry
   std::optional<WallTime> ended{};  // of a former value: when its time to live was over
   std::uint32_t skipped = 0;        // in a watch: earlier changes of this key that a slow reader has missed
+  bool is_proven = false;           // with identities: this node has verified the signature of version.writer
 };
 // The history of a key, the latest value first, including the present one. It has values, deletions, and writes
 // that were already outdated when they arrived, as far as this node has seen them, and KvConfig::history_bytes_max
@@ -287,6 +288,9 @@ struct KeptKv {
   KvVersion version;
   std::uint64_t ends_ms = 0;  // since 1970; 0: never
   bool together = false;      // other entries have the same version
+  // With identities. If a driver does not save these two, the node fetches the proofs again after each start.
+  std::string proof{};      // any bytes, with which other members verify this entry
+  bool is_partial = false;  // other entries of its write may not have arrived
 };
 // The known writes of a member, even if their entries are gone: all up to `until`, and these later ones.
 struct KnownKv {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "wire/checked_reader.h"
+#include "wire/identity.h"
 
 namespace hearsay::wire {
 
@@ -11,20 +12,24 @@ namespace {
 constexpr std::uint8_t kHurry = 1;
 constexpr std::uint8_t kTellYours = 2;
 constexpr std::uint8_t kHasJustCome = 4;
-constexpr std::uint8_t kIsDeleted = 1, kIsTogether = 2, kEnds = 4;
+constexpr std::uint8_t kIsDeleted = 1, kIsTogether = 2, kEnds = 4, kIsPartial = 8;
+constexpr std::uint8_t kViewHasAllProofs = 8;
 constexpr std::uint8_t kTellsKnown = 1;
 constexpr std::uint8_t kKnownIsExact = 2;
 constexpr std::uint8_t kIsCatchingUp = 4;
 constexpr std::uint8_t kIsEnding = 8;
 constexpr std::uint8_t kOverflows = 16;
 constexpr std::uint8_t kLacksSeed = 32;
+constexpr std::uint8_t kAnswersWithProofs = 64;
+constexpr std::uint8_t kHasAllProofs = 1, kIsFull = 2;
 constexpr std::uint8_t kHandsOver = 2;
+constexpr std::uint8_t kAsksWithProofs = 4;
 constexpr std::size_t kRecordBytesMin = 1 + 2 + 1 + 1 + 1 + 4 + 8;
 constexpr std::size_t kKnownKvBytesMin = 1 + 1 + 4 + 8 + 4;
 
 void write(ByteWriter& out, const KvRecord& record) {
   out.u8(static_cast<std::uint8_t>((record.deleted ? kIsDeleted : 0) | (record.together ? kIsTogether : 0) |
-                                   (record.ends_ms != 0 ? kEnds : 0)));
+                                   (record.ends_ms != 0 ? kEnds : 0) | (record.is_partial ? kIsPartial : 0)));
   out.u16(static_cast<std::uint16_t>(record.key.size()));
   out.raw(record.key);
   write_name(out, record.writer);
@@ -49,6 +54,7 @@ KvRecord read_record(CheckedReader& in) {
   const std::uint8_t flags = in.u8();
   record.deleted = (flags & kIsDeleted) != 0;
   record.together = (flags & kIsTogether) != 0;
+  record.is_partial = (flags & kIsPartial) != 0;
   record.key = as_text(in.raw(in.u16()));
   record.writer = in.name();
   record.life = in.u32();
@@ -130,6 +136,38 @@ KnownKv read_known(CheckedReader& in) {
   return known;
 }
 
+void write(ByteWriter& out, const std::vector<KnownKv>& rows) {
+  out.u32(static_cast<std::uint32_t>(rows.size()));
+  for (const KnownKv& known : rows) write(out, known);
+}
+
+std::vector<KnownKv> read_known_rows(CheckedReader& in) {
+  std::vector<KnownKv> rows(in.count(in.u32(), kKnownKvBytesMin));
+  for (KnownKv& known : rows) {
+    if (in.good()) known = read_known(in);
+  }
+  return rows;
+}
+
+void write_proofs(ByteWriter& out, const std::vector<KvRecord>& records) {
+  for (const KvRecord& record : records) {
+    out.u16(static_cast<std::uint16_t>(record.proof.size()));
+    out.raw(record.proof);
+  }
+}
+
+void read_proofs(CheckedReader& in, std::vector<KvRecord>& records) {
+  for (KvRecord& record : records) record.proof = as_text(in.raw(in.u16()));
+}
+
+void write(ByteWriter& out, const KvDeletionPlace& place) {
+  out.u64(place.ends_ms);
+  out.u16(static_cast<std::uint16_t>(place.key.size()));
+  out.raw(place.key);
+}
+
+KvDeletionPlace read_deletion_place(CheckedReader& in) { return {in.u64(), as_text(in.raw(in.u16()))}; }
+
 }  // namespace
 
 std::size_t encoded_bytes(const KvRecord& record) {
@@ -142,7 +180,8 @@ void encode(ByteWriter& out, const KvView& message) {
   write_name(out, message.sender);
   out.u64(message.hash);
   out.u64(message.known);
-  out.u8((message.hurry ? kHurry : 0) | (message.asks ? kTellYours : 0) | (message.behind ? kHasJustCome : 0));
+  out.u8((message.hurry ? kHurry : 0) | (message.asks ? kTellYours : 0) | (message.behind ? kHasJustCome : 0) |
+         (message.has_all_proofs ? kViewHasAllProofs : 0));
   out.u64(message.clock_ms);
   out.u32(message.entries);
   if (!message.settings) return;
@@ -154,12 +193,14 @@ void encode(ByteWriter& out, const KvNews& message) {
   begin_hearsay(out, HearsayType::kv_news);
   out.u64(message.before);
   write(out, message.records);
+  out.raw(message.signature);
 }
 
 void encode(ByteWriter& out, const KvAsk& message) {
   begin_hearsay(out, HearsayType::kv_ask);
   write_name(out, message.sender);
-  out.u8(static_cast<std::uint8_t>((message.known ? kTellsKnown : 0) | (message.hands_over ? kHandsOver : 0)));
+  out.u8(static_cast<std::uint8_t>((message.known ? kTellsKnown : 0) | (message.hands_over ? kHandsOver : 0) |
+                                   (message.with_proofs ? kAsksWithProofs : 0)));
   out.u16(static_cast<std::uint16_t>(message.ranges.size()));
   for (const KvAsk::Range& range : message.ranges) {
     out.u64(range.first);
@@ -175,6 +216,11 @@ void encode(ByteWriter& out, const KvAsk& message) {
   out.u16(message.symbols_from);
   out.u16(message.symbols_to);
   write(out, message.wanted);
+  if (message.with_proofs) {
+    write_proofs(out, message.records);
+    write(out, message.deletions_beyond);
+    write(out, message.deletions_from);
+  }
   for (const std::uint64_t hash : message.writer_hashes) out.u64(hash);
 }
 
@@ -183,11 +229,9 @@ void encode(ByteWriter& out, const KvAnswer& message) {
   out.u8(static_cast<std::uint8_t>(
       (message.tells_known ? kTellsKnown : 0) | (message.known_is_exact ? kKnownIsExact : 0) |
       (message.is_catching_up ? kIsCatchingUp : 0) | (message.is_ending ? kIsEnding : 0) |
-      (message.overflows ? kOverflows : 0) | (message.lacks_seed ? kLacksSeed : 0)));
-  if (message.tells_known) {
-    out.u32(static_cast<std::uint32_t>(message.known.size()));
-    for (const KnownKv& known : message.known) write(out, known);
-  }
+      (message.overflows ? kOverflows : 0) | (message.lacks_seed ? kLacksSeed : 0) |
+      (message.with_proofs ? kAnswersWithProofs : 0)));
+  if (message.tells_known) write(out, message.known);
   out.u16(static_cast<std::uint16_t>(message.ranges.size()));
   for (const auto& hashes : message.ranges) {
     for (const std::uint64_t hash : hashes) out.u64(hash);
@@ -206,6 +250,11 @@ void encode(ByteWriter& out, const KvAnswer& message) {
     out.u32(symbol.count);
   }
   out.u32(message.done);
+  if (message.with_proofs) {
+    write_proofs(out, message.records);
+    out.u8((message.has_all_proofs ? kHasAllProofs : 0) | (message.is_full ? kIsFull : 0));
+    write(out, message.next_deletion);
+  }
   if (!message.tells_known) return;
   out.u64(message.horizon);
   write(out, message.same_writers);
@@ -222,6 +271,7 @@ Decoded<KvView> decode_kv_view(ByteView body) {
   message.hurry = (flags & kHurry) != 0;
   message.asks = (flags & kTellYours) != 0;
   message.behind = (flags & kHasJustCome) != 0;
+  message.has_all_proofs = (flags & kViewHasAllProofs) != 0;
   message.clock_ms = in.u64();
   message.entries = in.u32();
   if (in.left() >= 2 * sizeof(std::uint64_t)) message.settings = KvView::Settings{in.u64(), in.u64()};
@@ -240,6 +290,7 @@ Decoded<KvNews> decode_kv_news(ByteView body) {
                    record.time > message.before,
                Fault::malformed);
   }
+  if (in.left() == sizeof(Signature) + kProofBytes) message.signature = in.raw(sizeof(Signature));
   return in.result(std::move(message));
 }
 
@@ -270,6 +321,12 @@ Decoded<KvAsk> decode_kv_ask(ByteView body) {
   message.symbols_from = in.u16();
   message.symbols_to = in.u16();
   message.wanted = read_ids(in);
+  message.with_proofs = (flags & kAsksWithProofs) != 0;
+  if (message.with_proofs) {
+    read_proofs(in, message.records);
+    message.deletions_beyond = read_known_rows(in);
+    message.deletions_from = read_deletion_place(in);
+  }
   if (in.left() >= kKvWriterGroups * sizeof(std::uint64_t)) message.writer_hashes.resize(kKvWriterGroups);
   for (std::uint64_t& hash : message.writer_hashes) hash = in.u64();
   in.require(message.symbols_from <= message.symbols_to && message.symbols_to <= kKvSymbolsMax, Fault::malformed);
@@ -287,12 +344,7 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
   message.lacks_seed = (flags & kLacksSeed) != 0;
   message.known_is_exact = (flags & kKnownIsExact) != 0;
   message.is_catching_up = (flags & kIsCatchingUp) != 0;
-  if (message.tells_known) {
-    message.known.resize(in.count(in.u32(), kKnownKvBytesMin));
-    for (KnownKv& known : message.known) {
-      if (in.good()) known = read_known(in);
-    }
-  }
+  if (message.tells_known) message.known = read_known_rows(in);
   message.ranges.resize(in.count(in.u16(), kKvChildren * 8));
   for (auto& hashes : message.ranges) {
     for (std::uint64_t& hash : hashes) hash = in.u64();
@@ -311,6 +363,14 @@ Decoded<KvAnswer> decode_kv_answer(ByteView body) {
     symbol.count = in.u32();
   }
   message.done = in.u32();
+  message.with_proofs = (flags & kAnswersWithProofs) != 0;
+  if (message.with_proofs) {
+    read_proofs(in, message.records);
+    const std::uint8_t proof_flags = in.u8();
+    message.has_all_proofs = (proof_flags & kHasAllProofs) != 0;
+    message.is_full = (proof_flags & kIsFull) != 0;
+    message.next_deletion = read_deletion_place(in);
+  }
   if (message.tells_known &&
       in.left() >= (1 + message.known.size()) * sizeof(std::uint64_t) + kKvWriterGroups / 8) {
     message.horizon = in.u64();

@@ -43,8 +43,8 @@ inline constexpr std::size_t kKvSiblingBytes = 17;
 
 // 48: "this is the hash of all entries that I hold, and of the writes that I know". sender (length u8, name), hash
 // u64, known u64, flags u8 (1: there is news that no rumor carries; 2: tell me yours; 4: I have just started, and
-// may lack what others hold), the sender's clock u64 (ms since 1970), entries u32. Optionally, hashes of kv.signers
-// u64 and of kv.siblings u64 follow; 0 means that there are none.
+// may lack what others hold; 8: all my values have proofs), the sender's clock u64 (ms since 1970), entries u32.
+// Optionally, hashes of kv.signers u64 and of kv.siblings u64 follow; 0 means that there are none.
 struct KvView {
   std::string_view sender;
   std::uint64_t hash = 0;
@@ -60,10 +60,11 @@ struct KvView {
     bool operator==(const Settings&) const = default;
   };
   std::optional<Settings> settings{};
+  bool has_all_proofs = false;
 };
 
-// An entry: flags u8 (1 deleted, 2 others have the same version, 4 it expires), key (length u16), writer (length
-// u8), life u32, time u64, ms since 1970 u64 if it expires, value (length u32) if it is not deleted.
+// An entry: flags u8 (1 deleted, 2 others have the same version, 4 it expires, 8 partial), key (length u16), writer
+// (length u8), life u32, time u64, ms since 1970 u64 if it expires, value (length u32) if it is not deleted.
 struct KvRecord {
   std::string_view key;
   std::string_view value;
@@ -73,25 +74,40 @@ struct KvRecord {
   std::string_view writer;
   std::uint32_t life = 0;
   std::uint64_t time = 0;
+  // With identities.
+  bool is_partial = false;   // as in KeptKv
+  std::string_view proof{};  // a KvProof (kv_proof.h), which travels in a later part of the message; empty: none
 };
+// Without the proof.
 std::size_t encoded_bytes(const KvRecord& record);
 
 // 49: a rumor with one write. The time of its writer's last write u64 (0: this is the first), count u32, entries.
-// In clusters with identities, the proof of all this follows.
+// In clusters with identities, the signature for the entries' proofs follows (64 bytes; not from release 0.4), and
+// then the proof of the whole message.
 struct KvNews {
   std::uint64_t before = 0;
   std::vector<KvRecord> records;
+  ByteView signature{};
+};
+
+// A place among the remembered deletions, in the order in which they will be forgotten: ms since 1970 u64, key
+// (length u16).
+struct KvDeletionPlace {
+  std::uint64_t ends_ms = 0;
+  std::string_view key{};
 };
 
 // 50, on a stream: "where do we differ?"
 // - sender (length u8, name), flags u8 (1: tell me which writes you know; 2: I end, so pass on what you get from
-// me);
+// me; 4: it has the part for proofs);
 // - count u16, ranges whose hashes are wanted: first position u64, level u8;
 // - count u16, ranges whose entries are wanted, except those that the sender has: first u64, last u64, count u32, a
 //   hash u64 of each entry that it has;
 // - count u32, entries that the receiver lacks;
 // - wanted symbols: the first u16, and the one after the last u16;
 // - count u32, hashes u64 of wanted entries;
+// - with flag 4: the proof (length u16) of each entry above; count u32, the writes that the sender knows of the
+//   writers whose other deletions it wants, as in the answer; the place from which it wants them;
 // - optionally a hash u64 for each group of writers: what the sender believes that the receiver knows.
 struct KvAsk {
   struct Range {
@@ -113,21 +129,26 @@ struct KvAsk {
   std::uint16_t symbols_to = 0;
   std::vector<std::uint64_t> wanted;
   std::vector<std::uint64_t> writer_hashes;  // none, or kKvWriterGroups
+  bool with_proofs = false;
+  std::vector<KnownKv> deletions_beyond;
+  KvDeletionPlace deletions_from;
 };
 
 // 51, the answer. Whatever does not fit is left out at the end, and is asked for again.
 // - flags u8 (1: the writes that the sender knows follow: count u32, then writer (length u8, name), life u32, until
 //   u64, count u32 and pairs of u64; 2: the sender has really seen all of these, so one that it lacks is deleted;
 //   4: the sender has just started, and is still fetching entries itself; 8: the sender is about to end; 16: it
-//   lacks entries for which there was no room);
+//   lacks entries for which there was no room; 32: none of its seeds has answered; 64: it has the part for proofs);
 // - count u16, the 16 hashes u64 of the next level for each range;
 // - count u16, for each list the last position u64 that the entries here reach, count u32 and the hashes u64 of
 //   those that the sender lacks;
 // - count u32, entries; the hash u64 of all entries of the sender; count u16, symbols;
 // - how many of the entries wanted by hash are here, or no longer exist, u32;
+// - with flag 64: the proof (length u16) of each entry above; flags u8 (1: all values of the sender have proofs; 2:
+//   entries were left out for lack of room); the place of the next wanted deletion, with 0 ms if there is none;
 // - optionally, with flag 1: the horizon u64 (services/kv/known.h); 32 bytes with a bit for each group of writers
-// that
-//   is left out above because its hash is the one in the question; KnownKv::last_held u64 of each writer above.
+//   that is left out above because its hash is the one in the question; KnownKv::last_held u64 of each writer
+//   above.
 struct KvAnswer {
   struct List {
     std::uint64_t until = 0;
@@ -148,6 +169,10 @@ struct KvAnswer {
   std::uint32_t done = 0;
   std::uint64_t horizon = 0;
   KvWriterGroups same_writers;
+  bool with_proofs = false;
+  bool has_all_proofs = false;
+  bool is_full = false;
+  KvDeletionPlace next_deletion;
 };
 
 // Writes the whole user message, including memberlist's type byte.

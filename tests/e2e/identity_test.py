@@ -50,7 +50,7 @@ def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_d
     run(n1, "identity certify n3 --role web --wait all")
     n1.end(signal.SIGTERM)
     n2.start()
-    # n2 refuses the old write. This one is too large for a rumor, so it shows that a comparison has worked.
+    # n2 refuses the old write, which n3 could have backdated. This one is too large for a rumor, so it shows that a comparison has worked.
     run(n3, "kv put web/large " + "x" * 5000)
     wait_until("n2 has compared with n3", lambda: n2.ask("kv", "repair", "n3", check=False).returncode < 2 and "web/large" in run(n2, "kv list"), 60)
     n1.start()
@@ -59,11 +59,21 @@ def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_d
         wait_until(f"{one.name} has the key", lambda: one.ask("kv", "get", "app/limit", check=False).stdout == "250")
 
 
-def test_a_member_with_a_limited_role_cannot_take_over_the_writes_of_one_that_leaves(cluster):
-    n1, n2, n3 = closed_cluster(cluster, "full", "web")
+def test_members_with_limited_roles_take_over_writes_and_pass_them_on(cluster):
+    n1, n2, n3, n4 = closed_cluster(cluster, "full", "web", "web")
+    run(n1, "kv put db/old 1 --wait all")
     n1.kill()
-    run(n2, "kv put web/result done")
-    assert "no other member has confirmed the last writes of this member, such as web/result" in refusal(n2, "leave")
+    n4.kill()
+    run(n2, "kv put db/large " + "x" * 5000)
+    run(n2, "kv delete db/old")
+    run(n2, "leave")
+    n3.end(signal.SIGTERM)  # the proofs come back from its disk
+    n3.start()
+    n4.start()
+    wait_until("n4 has caught up", lambda: [one["key"] for one in n4.json("kv", "list")["entries"]] == ["db/large"], 60)
+    assert "n2 (proven)" in run(n4, "kv history db/large")
+    history = n4.json("kv", "history", "db/old")["values"]
+    assert [(one["writer"], one["proven"]) for one in history] == [("n2", True), ("n1", True)]
 
 
 def test_a_wrong_invitation_gets_its_error_and_changes_nothing(cluster):

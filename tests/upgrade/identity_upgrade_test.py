@@ -1,5 +1,7 @@
 """A cluster with identities goes from the last release to the present program, one machine at a time, and back."""
 import signal
+import sqlite3
+from contextlib import closing
 
 from support.cluster import HEARSAY, ROOT, wait_until
 from support.identities import run
@@ -61,3 +63,33 @@ def test_identities_roles_and_invitations_survive_an_upgrade_and_a_downgrade(clu
     cluster.agree({agent.name: "alive" for agent in cluster.agents})
     for agent in cluster.agents:
         wait_until(f"{agent.name} has the keys", lambda: agent.ask("kv", "list", check=False).stdout.count("web/") == 2)
+
+
+def test_keys_of_the_last_release_get_proofs_and_then_travel_through_limited_members(cluster):
+    config = cluster.directory / "roles.toml"
+    config.write_text('[[access_role]]\nname = "web"\nwrite = ["kv:web/*"]\n')
+    n1, n2, n3 = (cluster.hearsay(name, "--data-dir", cluster.directory / f"data-{name}", "--config", config, program=RELEASED).start()
+                  for name in ("n1", "n2", "n3"))
+    run(n1, f"identity init --key {cluster.directory}/owner.pem")
+    run(n1, "identity require")
+    for agent in (n2, n3):
+        run(agent, "join --invitation " + n1.json("invite", "--name", agent.name, "--role", "web")["invitation"])
+    cluster.agree({agent.name: "alive" for agent in cluster.agents})
+    n3.kill()
+    run(n1, "kv put db/address 10.0.0.7 --wait 2")
+    for agent in (n1, n2):
+        agent.end(signal.SIGTERM)
+        agent.program = HEARSAY
+        agent.start()
+
+    def saved_proofs():
+        with closing(sqlite3.connect(f"file:{cluster.directory}/data-n2/kv.db?mode=ro", uri=True)) as file:
+            has_table = file.execute("SELECT 1 FROM sqlite_schema WHERE name = 'proofs'").fetchall()
+            return has_table and file.execute("SELECT key FROM proofs").fetchall()
+
+    wait_until("n2 has the countersignature of n1", saved_proofs, 60)
+    n1.kill()
+    n3.program = HEARSAY
+    n3.start()
+    wait_until("n3 has the key", lambda: n3.ask("kv", "get", "db/address", check=False).stdout == "10.0.0.7", 60)
+    assert "(proven)" not in run(n3, "kv history db/address")

@@ -71,6 +71,7 @@ std::vector<std::string> waiting_protections(const Identities& all) {
           "rollouts and force-leave need a permission",
           "the epoch of a revoked leader is remembered",
           "owners can be added and removed",
+          "members with limited roles pass on all writes",
           "retired identities are shut out, and take no room"};
 }
 

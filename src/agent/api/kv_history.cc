@@ -11,6 +11,7 @@ namespace {
 
 api::KvPastValue past_value_view(const KvUpdate& one) {
   api::KvPastValue out{.deleted = !one.value && !one.ended, .stamp = stamp_view(one.version)};
+  out.proven = one.is_proven;
   if (one.value) out.content = api::kv_value_of(*one.value);
   if (!one.value && one.ended) out.ended = time_text(*one.ended);
   return out;

@@ -93,7 +93,8 @@ HEARSAY_STRUCT(KvPastValue, "A value that a key had.",
   (KvValue, content, "", kInline),
   (Text, ended, "Instead of a value: it expired at this time.", kOmitEmpty),
   (bool, deleted, "Instead of a value: it was deleted.", kOmitEmpty),
-  (KvStamp, stamp, "", kInline));
+  (KvStamp, stamp, "", kInline),
+  (bool, proven, "With identities: this member has verified the writer's signature.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvHistory, "The values that a key had.",
   (Text, key, "The key."),

@@ -65,7 +65,8 @@ void declare_revoke(CLI::App& app, CertificateOptions& options) {
   declare_member_change(app, options);
   app.add_flag(
       "--stolen", options.is_stolen,
-      "for an admitter: end its invitations, and refuse its revocations that this agent does not know yet");
+      "somebody else may have its key: its signature no longer proves writes. For an admitter, also end its "
+      "invitations, and refuse its revocations that this agent does not know yet");
 }
 
 int run_revoke(const ApiClient& client, const CertificateOptions& options, Terminal& terminal) {

@@ -30,6 +30,10 @@ const std::string& time_of(const api::KvPastValue& past) {
   return past.ended.empty() ? past.stamp.written : past.ended;
 }
 
+Cell past_writer(const api::KvPastValue& past) {
+  return {printable(past.stamp.writer) + (past.proven ? " (proven)" : "")};
+}
+
 Cell past_value(const api::KvPastValue& past) {
   if (!past.ended.empty()) return {"(its time was over)", Style::dim};
   if (past.deleted) return {"(deleted)", Style::dim};
@@ -69,10 +73,7 @@ int print_values(const ApiClient& client, const Route& route, const std::string&
   if (options.json) return print_json(terminal, answer->json);
   Table table({"Written (UTC)", "Writer", "Value", "Version"});
   for (const auto& one : values)
-    table.add({{second_of(time_of(one))},
-               {printable(one.stamp.writer)},
-               past_value(one),
-               {printable(one.stamp.version)}});
+    table.add({{second_of(time_of(one))}, past_writer(one), past_value(one), {printable(one.stamp.version)}});
   terminal.out(table.render(terminal));
   return kDone;
 }
@@ -100,7 +101,7 @@ int print_changes(const ApiClient& client, const KvValuesOptions& options, Termi
       const std::string when = time_of(values[i]);
       if (when < since) continue;
       changes.emplace(when, std::vector<Cell>{{second_of(time_of(values[i]))},
-                                              {printable(values[i].stamp.writer)},
+                                              past_writer(values[i]),
                                               {printable(key.key)},
                                               past_value(values[i]),
                                               i + 1 < values.size() ? past_value(values[i + 1]) : Cell{""}});

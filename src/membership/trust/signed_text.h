@@ -20,6 +20,7 @@ enum class Purpose : std::uint8_t {
   invitation_key,
   anchor,
   redemption,
+  kv_write,
 };
 
 inline Bytes text_for(Purpose purpose, const IdentityKey& cluster, ByteView bytes) {

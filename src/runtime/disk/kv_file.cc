@@ -16,15 +16,13 @@
 #include "base/hash.h"
 #include "runtime/disk/file.h"
 #include "runtime/disk/json.h"
+#include "runtime/disk/kv_connection.h"
 #include "runtime/net/socket.h"
 
 namespace hearsay::disk {
 namespace {
 
 constexpr std::uint64_t kKvFormat = 1;
-constexpr int kRowBytesMax = 4 << 20;
-// How long to wait for a lock of another program. Ordinary backups take none that blocks us.
-constexpr int kLockPatienceMs = 1000;
 // SQLite shrinks the write-ahead log to this size. If the log has more than twice as much, something is wrong.
 constexpr off_t kLogKeptBytes = off_t{16} << 20;
 constexpr off_t kLogBytesMax = 2 * kLogKeptBytes;
@@ -64,12 +62,38 @@ CREATE TABLE IF NOT EXISTS former (
   ended_ms INTEGER NOT NULL,  -- its time to live was over then; 0: a write deleted it
   sum INTEGER NOT NULL
 );
+CREATE TABLE IF NOT EXISTS proofs (  -- with identities. Older releases change `entries` and leave these rows
+  key TEXT PRIMARY KEY,
+  proof BLOB NOT NULL,
+  partial INTEGER NOT NULL,   -- 1: other entries of its write may not have arrived
+  sum INTEGER NOT NULL        -- of this row and that in `entries`; if it does not fit, the entry has no proof
+) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS proven (  -- the rows of `former` whose writers were proven
+  number INTEGER PRIMARY KEY,
+  sum INTEGER NOT NULL        -- as in `former`
+);
 CREATE TABLE IF NOT EXISTS meta (
   format INTEGER PRIMARY KEY, -- the greatest counts; all have these three columns
   life INTEGER NOT NULL,      -- of this node's store; 0: it has written nothing itself
   sum INTEGER NOT NULL        -- may be text: the sum, a space, and the number of entries
 );
 )";
+
+constexpr const char* kDeleteOrphans =
+    "DELETE FROM proofs WHERE key NOT IN (SELECT key FROM entries);"
+    "DELETE FROM proven WHERE number NOT IN (SELECT number FROM former)";
+
+// Files of old versions lack the tables for proofs.
+constexpr const char* kSelectEntries =
+    "SELECT key, value, time, writer, life, ends_ms, together, sum, NULL, 0, 0 FROM entries";
+constexpr const char* kSelectEntriesWithProofs =
+    "SELECT key, value, time, writer, life, ends_ms, together, entries.sum, proof, partial, proofs.sum "
+    "FROM entries LEFT JOIN proofs USING (key)";
+constexpr const char* kSelectFormer =
+    "SELECT number, key, value, time, writer, life, ended_ms, sum, 0 FROM former ORDER BY number";
+constexpr const char* kSelectFormerWithProofs =
+    "SELECT number, key, value, time, writer, life, ended_ms, former.sum, proven.sum = former.sum "
+    "FROM former LEFT JOIN proven USING (number) ORDER BY number";
 
 std::int64_t sum_of(const KeptKv& entry) {
   base::Hasher hash;
@@ -81,6 +105,14 @@ std::int64_t sum_of(const KeptKv& entry) {
   hash.add(std::uint64_t{entry.version.life});
   hash.add(entry.ends_ms);
   hash.add(std::uint64_t{entry.together});
+  return static_cast<std::int64_t>(hash.value());
+}
+
+std::int64_t sum_of_proof(std::int64_t sum_of_entry, std::string_view proof, bool is_partial) {
+  base::Hasher hash;
+  hash.add(static_cast<std::uint64_t>(sum_of_entry));
+  hash.add(proof);
+  hash.add(std::uint64_t{is_partial});
   return static_cast<std::int64_t>(hash.value());
 }
 
@@ -156,101 +188,6 @@ std::string unchanging(const std::string& path) {
 
 }  // namespace
 
-class KvFile::Connection {
- public:
-  // A prepared statement that can run many times.
-  class Statement {
-   public:
-    Statement(const Connection& file, const char* sql) {
-      sqlite3_prepare_v3(file.db_, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement_, nullptr);
-    }
-    ~Statement() { sqlite3_finalize(statement_); }
-    Statement(const Statement&) = delete;
-    Statement& operator=(const Statement&) = delete;
-
-    // True if it was done. Always false if the statement could not be prepared.
-    template <class... Values>
-    bool run(const Values&... values) {
-      [[maybe_unused]] int at = 0;  // there may be no values
-      const bool is_done = ((bind(++at, values) == SQLITE_OK) && ...) && sqlite3_step(statement_) == SQLITE_DONE;
-      sqlite3_reset(statement_);
-      return is_done;
-    }
-    // Moves to the next row. False at the end, and on an error (Connection::failed).
-    bool next() { return sqlite3_step(statement_) == SQLITE_ROW; }
-    std::uint64_t number(int column) const {
-      return static_cast<std::uint64_t>(sqlite3_column_int64(statement_, column));
-    }
-    std::int64_t signed_number(int column) const { return sqlite3_column_int64(statement_, column); }
-    std::string bytes(int column) const {
-      const void* data = sqlite3_column_blob(statement_, column);
-      const auto size = static_cast<std::size_t>(sqlite3_column_bytes(statement_, column));
-      return data == nullptr ? std::string() : std::string(static_cast<const char*>(data), size);
-    }
-    bool is_null(int column) const { return sqlite3_column_type(statement_, column) == SQLITE_NULL; }
-
-   private:
-    // The caller keeps `text` alive while the statement runs.
-    int bind(int at, const std::string& text) {
-      return sqlite3_bind_text(statement_, at, text.data(), static_cast<int>(text.size()), nullptr);
-    }
-    int bind(int at, const std::optional<std::string>& value) {
-      if (!value) return sqlite3_bind_null(statement_, at);
-      return sqlite3_bind_blob(statement_, at, value->data(), static_cast<int>(value->size()), nullptr);
-    }
-    int bind(int at, std::int64_t value) { return sqlite3_bind_int64(statement_, at, value); }
-    int bind(int at, std::uint64_t value) { return bind(at, static_cast<std::int64_t>(value)); }
-    int bind(int at, std::uint32_t value) { return bind(at, std::int64_t{value}); }
-
-    sqlite3_stmt* statement_ = nullptr;
-  };
-
-  Connection(const std::string& path, int flags, const char* system = nullptr) {
-    sqlite3_open_v2(path.c_str(), &db_, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, system);
-    sqlite3_busy_timeout(db_, kLockPatienceMs);
-    sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kRowBytesMax);
-    // Somebody may have put a file here whose schema runs code of its own.
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_VIEW, 0, nullptr);
-  }
-  ~Connection() { sqlite3_close_v2(db_); }
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
-
-  bool run(const char* sql) const { return sqlite3_exec(db_, sql, nullptr, nullptr, nullptr) == SQLITE_OK; }
-  // The result of the last operation, with SQLite's detailed reason.
-  int code() const { return sqlite3_extended_errcode(db_); }
-  int changed_rows() const { return sqlite3_changes(db_); }
-  bool failed() const { return code() != SQLITE_OK && code() != SQLITE_DONE && code() != SQLITE_ROW; }
-  // errno of the last error; 0: unknown. After a failed COMMIT, only SQLite's log file still has it.
-  int system_error() const {
-    int error = sqlite3_system_errno(db_);
-    sqlite3_file* log = nullptr;
-    if (error == 0 && sqlite3_file_control(db_, nullptr, SQLITE_FCNTL_JOURNAL_POINTER, &log) == SQLITE_OK &&
-        log != nullptr && log->pMethods != nullptr)
-      log->pMethods->xFileControl(log, SQLITE_FCNTL_LAST_ERRNO, &error);
-    return error;
-  }
-  std::string message() const { return sqlite3_errmsg(db_); }
-  // True if a transaction of another program prevents moving the log's contents into the file.
-  bool is_log_held() const {
-    int all = 0;
-    int taken_over = 0;
-    return sqlite3_wal_checkpoint_v2(db_, nullptr, SQLITE_CHECKPOINT_PASSIVE, &all, &taken_over) == SQLITE_OK &&
-           taken_over < all;
-  }
-  bool was_moved() const {
-    int moved = 0;
-    sqlite3_file_control(db_, nullptr, SQLITE_FCNTL_HAS_MOVED, &moved);
-    return moved != 0;
-  }
-
- private:
-  sqlite3* db_ = nullptr;
-};
-
 class KvFile::Writer {
  public:
   Writer(std::unique_ptr<Connection> file, std::int64_t entries) : file_(std::move(file)), entries_(entries) {}
@@ -266,7 +203,8 @@ class KvFile::Writer {
         std::ranges::all_of(what.known, [&](const KnownKv& known) { return put(known); }) &&
         (!what.horizon || put_horizon(*what.horizon)) &&
         std::ranges::all_of(what.former, [&](const FormerKv& former) { return put(former); }) &&
-        std::ranges::all_of(what.former_forgotten, [&](auto number) { return drop_.run(number); }) && commit_.run();
+        std::ranges::all_of(what.former_forgotten, [&](auto number) { return forget_former(number); }) &&
+        commit_.run();
     if (is_kept) life_ = what.life;
     if (!is_kept) entries_ = before;
     return is_kept;
@@ -282,14 +220,22 @@ class KvFile::Writer {
   bool forget(const std::string& key) {
     if (!forget_.run(key)) return false;
     entries_ -= file_->changed_rows();
-    return true;
+    return forget_proof_.run(key);
   }
+  bool forget_former(std::uint64_t number) { return drop_.run(number) && drop_proven_.run(number); }
   bool put(const KeptKv& entry) {
     if (!forget(entry.key)) return false;
     ++entries_;
     const KvVersion& version = entry.version;
+    const std::int64_t sum = sum_of(entry);
     return put_entry_.run(entry.key, entry.value, version.time, version.writer, version.life, entry.ends_ms,
-                          std::int64_t{entry.together}, sum_of(entry));
+                          std::int64_t{entry.together}, sum) &&
+           put_proof(entry, sum);
+  }
+  bool put_proof(const KeptKv& entry, std::int64_t sum_of_entry) {
+    if (entry.proof.empty() && !entry.is_partial) return true;
+    return put_proof_.run(entry.key, std::optional(entry.proof), std::int64_t{entry.is_partial},
+                          sum_of_proof(sum_of_entry, entry.proof, entry.is_partial));
   }
   bool put(const KnownKv& known) {
     if (known.is_empty())
@@ -305,8 +251,10 @@ class KvFile::Writer {
   }
   bool put(const FormerKv& former) {
     const KvUpdate& what = former.what;
+    const std::int64_t sum = sum_of(former);
     return put_former_.run(former.number, what.key, what.value, what.version.time, what.version.writer,
-                           what.version.life, ended_ms(what), sum_of(former));
+                           what.version.life, ended_ms(what), sum) &&
+           (!what.is_proven || put_proven_.run(former.number, sum));
   }
 
   const std::unique_ptr<Connection> file_;
@@ -322,6 +270,10 @@ class KvFile::Writer {
   Statement forget_held_{*file_, "DELETE FROM last_held WHERE writer = ? AND life = ?"};
   Statement put_former_{*file_, "INSERT OR REPLACE INTO former VALUES (?, ?, ?, ?, ?, ?, ?, ?)"};
   Statement drop_{*file_, "DELETE FROM former WHERE number = ?"};
+  Statement put_proof_{*file_, "INSERT OR REPLACE INTO proofs VALUES (?, ?, ?, ?)"};
+  Statement forget_proof_{*file_, "DELETE FROM proofs WHERE key = ?"};
+  Statement put_proven_{*file_, "INSERT OR REPLACE INTO proven VALUES (?, ?)"};
+  Statement drop_proven_{*file_, "DELETE FROM proven WHERE number = ?"};
   Statement commit_{*file_, "COMMIT"};
 };
 
@@ -453,8 +405,7 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) {
   }
   // Former values come first, because the store adds entries to them that have ended meanwhile.
   if (tables.contains("former")) {
-    Statement former(file,
-                     "SELECT number, key, value, time, writer, life, ended_ms, sum FROM former ORDER BY number");
+    Statement former(file, tables.contains("proven") ? kSelectFormerWithProofs : kSelectFormer);
     while (former.next()) {
       if (piece->former.size() >= kPieceEntries || bytes >= kPieceBytes) add_piece();
       FormerKv& one = piece->former.emplace_back();
@@ -465,12 +416,13 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) {
       if (former.number(6) != 0) one.what.ended = WallTime(std::chrono::milliseconds(former.number(6)));
       if (former.signed_number(7) != sum_of(one))
         return damaged("a former value of " + clean_text(one.what.key) + " is not as it was written");
+      one.what.is_proven = former.number(8) != 0;
       bytes += one.what.key.size() + one.what.value.value_or("").size();
     }
     if (file.failed()) return fault(kCannot, file);
   }
   {
-    Statement entries(file, "SELECT key, value, time, writer, life, ends_ms, together, sum FROM entries");
+    Statement entries(file, tables.contains("proofs") ? kSelectEntriesWithProofs : kSelectEntries);
     while (entries.next()) {
       if (piece->entries.size() >= kPieceEntries || bytes >= kPieceBytes) add_piece();
       KeptKv& entry = piece->entries.emplace_back();
@@ -481,7 +433,12 @@ Result<KvFile::Pieces> KvFile::read(const Connection& file) {
       entry.together = entries.number(6) != 0;
       if (entries.signed_number(7) != sum_of(entry))
         return damaged("the entry " + clean_text(entry.key) + " is not as it was written");
-      bytes += entry.key.size() + entry.value.value_or("").size();
+      const bool is_partial = entries.number(9) != 0;
+      if (entries.signed_number(10) == sum_of_proof(entries.signed_number(7), entries.bytes(8), is_partial)) {
+        entry.proof = entries.bytes(8);
+        entry.is_partial = is_partial;
+      }
+      bytes += entry.key.size() + entry.value.value_or("").size() + entry.proof.size();
     }
     if (file.failed()) return fault(kCannot, file);
   }
@@ -524,7 +481,7 @@ Result<void> KvFile::open_to_write() {
   // Syncs every transaction before it counts as done, and shrinks the log after a large one.
   const std::string limit = "PRAGMA journal_size_limit=" + std::to_string(kLogKeptBytes);
   if (!file->run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL") || !file->run(limit.c_str()) ||
-      !file->run("BEGIN") || !file->run(kSchema) || !file->run("COMMIT")) {
+      !file->run("BEGIN") || !file->run(kSchema) || !file->run(kDeleteOrphans) || !file->run("COMMIT")) {
     auto why = fault("cannot write ", *file);
     file.reset();
     // Removes the empty file. At the next start it would count as a lost one.

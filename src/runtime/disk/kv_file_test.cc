@@ -17,8 +17,8 @@
 namespace hearsay {
 
 static bool operator==(const KeptKv& a, const KeptKv& b) {
-  return std::tie(a.key, a.value, a.version, a.ends_ms, a.together) ==
-         std::tie(b.key, b.value, b.version, b.ends_ms, b.together);
+  return std::tie(a.key, a.value, a.version, a.ends_ms, a.together, a.proof, a.is_partial) ==
+         std::tie(b.key, b.value, b.version, b.ends_ms, b.together, b.proof, b.is_partial);
 }
 
 namespace disk {
@@ -151,6 +151,26 @@ TEST_F(KvFileTest, a_file_of_a_version_that_kept_no_former_values_is_read) {
   EXPECT_EQ(joined(file.load().value()).entries.size(), 1u);
   ASSERT_TRUE(file.write({1, 9, {}, {}, {}, {{1, {"a", "0", {7, "n1", 3}}}}}));
   EXPECT_EQ(kept().former.size(), 1u);
+}
+
+TEST_F(KvFileTest, proofs_are_kept_and_go_with_their_entries) {
+  KvToKeep what{
+      .number = 1, .life = 7, .entries = {entry("a", "1"), entry("b", "2")}, .forgotten = {}, .known = {}};
+  for (KeptKv& one : what.entries) one.proof = std::string("\0\xff", 2) + one.key;
+  what.entries[1].is_partial = true;
+  what.former = {{1, {.key = "a", .value = "0", .version = {1, "n1", 7}, .is_proven = true}}, {2, {"a", "x", {}}}};
+  KvFile file(path_, "data_dir");
+  ASSERT_TRUE(file.load() && file.write(what));
+  EXPECT_EQ(kept().entries, what.entries);
+  EXPECT_TRUE(kept().former.at(0).what.is_proven);
+  EXPECT_FALSE(kept().former.at(1).what.is_proven);
+
+  const std::string old_rows = as_others("CREATE TABLE old AS SELECT * FROM proofs");
+  ASSERT_TRUE(file.write({2, 7, {entry("a", "3", 2)}, {"b"}, {}, {}, {1}}));
+  EXPECT_EQ(as_others("SELECT count(*) FROM proofs; SELECT count(*) FROM proven"), "0|0|");
+  // An older release would have left the rows.
+  EXPECT_EQ(old_rows + as_others("INSERT INTO proofs SELECT * FROM old"), "");
+  EXPECT_THAT(kept().entries, ElementsAre(entry("a", "3", 2)));
 }
 
 TEST_F(KvFileTest, much_comes_in_pieces) {

@@ -5,6 +5,7 @@
 
 #include "base/listed.h"
 #include "services/identity/listing.h"
+#include "services/kv/questions.h"
 #include "services/leader/questions.h"
 
 namespace hearsay::services::identity {
@@ -30,6 +31,17 @@ template <class Message, class Take>
 bool decode_and(Context& context, ByteView body, Take take) {
   const auto message = wire::decode_identity<Message>(body);
   return readable(context, message) != nullptr && take(*message);
+}
+
+// The keys whose signatures others must be able to verify.
+std::set<wire::KeyId> needed_keys(const ServiceRegistry& registry, const trust::Records& records, Time now) {
+  std::set<wire::KeyId> keys = answer_in<ListLeaderAuthors>(registry.read(ListLeaderAuthors{}, now));
+  // When room is short, writers go too. Full writers then countersign their entries.
+  if (records.bytes() <= kCrowdedRecordBytes) {
+    const auto provers = answer_in<kv::ListProvers>(registry.read(kv::ListProvers{}, now));
+    keys.insert(provers.begin(), provers.end());
+  }
+  return keys;
 }
 
 }  // namespace
@@ -266,7 +278,7 @@ void IdentityService::on_time(Context& context) {
   parts_->spreading.on_time(context);
   parts_->joining.on_time(context);
   if (now >= parts_->retiring.next_deadline())
-    parts_->retiring.review(context, answer_in<ListLeaderAuthors>(registry_->read(ListLeaderAuthors{}, now)));
+    parts_->retiring.review(context, needed_keys(*registry_, parts_->keys.records, now));
   if (now >= parts_->saving.next_deadline()) written_ = parts_->keys.records.last_sequence();
   parts_->saving.on_time(context);
 }

@@ -1,11 +1,94 @@
 #include "services/kv/authors.h"
 
 #include <algorithm>
-#include <set>
+#include <span>
+#include <utility>
+
+#include "services/kv/answering.h"
+#include "services/kv/proof.h"
 
 namespace hearsay::services::kv {
 
 using component::Context;
+
+namespace {
+
+// Honest messages have about kPieceProofsAim signatures. A few writes may have more than one.
+constexpr std::size_t kSignaturesMax = 2 * kPieceProofsAim;
+
+// Verifies the proofs of one message. The entries of a write share their signature, which is verified once.
+class ProofVerifier {
+ public:
+  ProofVerifier(const trust::Keys& keys, const wire::Record& sender, std::uint64_t now_ms)
+      : keys_(keys), sender_(sender), now_ms_(now_ms) {}
+
+  bool is_proven(const wire::KvRecord& record) {
+    const auto proof = wire::decode_kv_proof(record.proof);
+    const trust::Holder* signer = proof ? keys_.records.holder(proof->signer) : nullptr;
+    if (signer == nullptr || refusal_of(facts_about(record, *proof, signer->certificate))) return false;
+    auto text = signed_text_of(keys_.crypto, record, *proof);
+    if (!text) return false;
+    Checked next{proof->signer, proof->signature, *std::move(text)};
+    if (next == last_) return last_fits_;
+    if (++signatures_ > kSignaturesMax) return false;
+    last_ = std::move(next);
+    last_fits_ = keys_.crypto.verify(signer->certificate.subject.signing,
+                                     text_for(trust::Purpose::kv_write, keys_.records.cluster(), last_.text),
+                                     last_.signature);
+    return last_fits_;
+  }
+
+ private:
+  struct Checked {
+    wire::KeyId signer = 0;
+    Signature signature{};
+    Bytes text;
+    bool operator==(const Checked&) const = default;
+  };
+
+  ProofFacts facts_about(const wire::KvRecord& record, const wire::KvProof& proof,
+                         const wire::Record& signer) const {
+    const auto subject = proof.is_countersigned ? std::nullopt : std::optional(trust::kv_subject(record.key));
+    return {.right = trust::right_of(keys_.records, proof.signer, subject),
+            .is_countersigned = proof.is_countersigned,
+            .signer_is_writer = signer.name == record.writer,
+            .signer_is_sender = signer.name == sender_.name,
+            .has_expired_early =
+                record.deleted && proof.expiry && !may_have_expired(record.time, proof.expiry->ends_ms, now_ms_)};
+  }
+
+  const trust::Keys& keys_;
+  const wire::Record& sender_;
+  std::uint64_t now_ms_;
+  Checked last_;
+  bool last_fits_ = false;
+  std::size_t signatures_ = 0;
+};
+
+bool is_own_permitted_write(const wire::Record& sender, Records write) {
+  return write.front().writer == sender.name && std::ranges::all_of(write, [&](const wire::KvRecord& record) {
+           return trust::allows(sender.role, trust::kv_subject(record.key));
+         });
+}
+
+// False: the write is refused.
+bool sift_write(ProofVerifier& verifier, const wire::Record& sender, bool is_full,
+                std::span<wire::KvRecord> write) {
+  bool is_proven = true;
+  for (wire::KvRecord& record : write) {
+    if (verifier.is_proven(record)) continue;
+    record.proof = {};
+    is_proven = false;
+  }
+  const bool is_vouched = is_full || is_own_permitted_write(sender, write);
+  // The other entries of the write have probably been replaced. But the sender may also keep them back.
+  const bool is_partial =
+      !before_if_whole(write) && (!is_vouched || std::ranges::any_of(write, &wire::KvRecord::is_partial));
+  for (wire::KvRecord& record : write) record.is_partial = is_partial;
+  return is_proven || is_vouched;
+}
+
+}  // namespace
 
 bool is_full_writer(const Context& context, MemberId member) {
   if (context.keys == nullptr) return true;
@@ -27,38 +110,91 @@ std::vector<MemberId> full_writers(const Context& context) {
   return found;
 }
 
-void sign_news(const Context& context, Bytes& message) {
+// ---- rumors ----
+
+Bytes signed_news(const Context& context, std::uint64_t before, const std::vector<wire::KvRecord>& write) {
   constexpr std::size_t kTypeBytes = 3;
+  const auto proof = wire::decode_kv_proof(write.front().proof);
+  Bytes message;
+  base::ByteWriter out(message);
+  encode(out, wire::KvNews{before, write, proof ? ByteView(proof->signature) : ByteView()});
+  // Release 0.4 knows only this second signature.
   if (context.keys != nullptr)
-    base::ByteWriter(message).raw(context.keys->prove(trust::Purpose::kv, ByteView(message).subspan(kTypeBytes)));
+    out.raw(context.keys->prove(trust::Purpose::kv, ByteView(message).subspan(kTypeBytes)));
+  return message;
 }
 
-bool is_permitted(const Context& context, ByteView body, const wire::KvNews& news) {
-  if (context.keys == nullptr) return true;
+std::optional<std::vector<std::string>> proofs_of_news(const Context& context, ByteView body,
+                                                       const wire::KvNews& news) {
+  std::vector<std::string> proofs(news.records.size());
+  if (context.keys == nullptr) return proofs;
+  trust::Keys& keys = *context.keys;
   const std::size_t end = body.size() - std::min(body.size(), wire::kProofBytes);
-  const wire::Record* author =
-      context.keys->author(trust::Purpose::kv, body.first(end), body.subspan(end), news.records.front().writer);
-  return author != nullptr && context.keys->is_confirmed(context.now.steady, *author) &&
-         std::ranges::all_of(news.records, [&](const auto& one) {
-           return context.keys->permits(*author, trust::kv_subject(one.key));
-         });
+  const std::string_view writer = news.records.front().writer;
+  const wire::Record* author = nullptr;
+  if (news.signature.empty()) {
+    author = keys.author(trust::Purpose::kv, body.first(end), body.subspan(end), writer);
+  } else {
+    Bytes signature = to_bytes(body.subspan(end, sizeof(wire::KeyId)));
+    base::ByteWriter(signature).raw(news.signature);
+    const WriteToSign write(keys.crypto, news.records, news.before);
+    author = keys.author(trust::Purpose::kv_write, write.text(), signature, writer);
+    proofs = write.proofs(signature);
+  }
+  const auto is_permitted = [&](const wire::KvRecord& record) {
+    return keys.permits(*author, trust::kv_subject(record.key));
+  };
+  if (author == nullptr || !keys.is_confirmed(context.now.steady, *author) ||
+      !std::ranges::all_of(news.records, is_permitted))
+    return std::nullopt;
+  return proofs;
 }
 
-Vouched keep_permitted(const Context& context, const component::Origin& origin,
-                       std::vector<wire::KvRecord>& records) {
-  if (context.keys == nullptr) return Vouched::all_writes;
-  if (origin.sender == nullptr || !context.keys->is_confirmed(context.now.steady, *origin.sender)) {
+// ---- comparisons ----
+
+std::optional<ProofRefusal> refusal_of(const ProofFacts& facts) {
+  if (!facts.is_countersigned && !facts.signer_is_writer) return ProofRefusal::wrong_name;
+  if (facts.right == trust::Right::none) return ProofRefusal::not_permitted;
+  // It could have signed this just now, with any date. Another member has got it only while it was permitted.
+  if (facts.right == trust::Right::former && facts.signer_is_sender) return ProofRefusal::lacks_witness;
+  if (facts.has_expired_early) return ProofRefusal::has_expired_early;
+  return std::nullopt;
+}
+
+bool is_confirmed_sender(const Context& context, const component::Origin& origin) {
+  return context.keys == nullptr ||
+         (origin.sender != nullptr && context.keys->is_confirmed(context.now.steady, *origin.sender));
+}
+
+Sifted sift(const Context& context, const component::Origin& origin, const Store& store, std::uint64_t now_ms,
+            std::vector<wire::KvRecord>& records) {
+  if (context.keys == nullptr) {  // this node cannot verify yet, and fetches the proofs when it can
+    for (wire::KvRecord& record : records) record.proof = {};
+    return {};
+  }
+  Sifted sifted;
+  if (origin.sender == nullptr || !trust::allows_all_keys(origin.sender->role))
+    sifted.limited_to = origin.sender == nullptr ? MemberRole{"none", {}} : origin.sender->role;
+  if (!is_confirmed_sender(context, origin)) {
     records.clear();
-    return Vouched::too_little;
+    return sifted;
   }
-  if (trust::allows_all_keys(origin.sender->role)) return Vouched::all_writes;
-  std::erase_if(records, [&](const wire::KvRecord& one) { return one.writer != origin.sender->name; });
-  std::set<std::uint64_t> refused;  // the entries of a write count together or not at all
-  for (const wire::KvRecord& one : records) {
-    if (!trust::allows(origin.sender->role, trust::kv_subject(one.key))) refused.insert(one.time);
+  ProofVerifier verifier(*context.keys, *origin.sender, now_ms);
+  std::vector<wire::KvRecord> kept;
+  for (std::span<wire::KvRecord> rest = records; !rest.empty();) {
+    const auto write = rest.first(size_of_first_write(rest));
+    rest = rest.subspan(write.size());
+    if (sift_write(verifier, *origin.sender, !sifted.limited_to, write)) {
+      kept.insert(kept.end(), write.begin(), write.end());
+      continue;
+    }
+    const bool is_needed = store.would_change(write);
+    for (const wire::KvRecord& record : write)
+      (is_needed ? sifted.removed.refused : sifted.removed.outranked).push_back(record.key);
+    if (is_needed) ++context.keys->unproven;
   }
-  std::erase_if(records, [&](const wire::KvRecord& one) { return refused.contains(one.time); });
-  return refused.empty() ? Vouched::own_writes : Vouched::too_little;
+  records = std::move(kept);
+  return sifted;
 }
 
 }  // namespace hearsay::services::kv

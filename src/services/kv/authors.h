@@ -1,11 +1,17 @@
-// Whose writes count in a cluster with identities (docs/decisions/0070).
+// Whose writes count in a cluster with identities (docs/decisions/0076).
 //
-// A rumor is signed by its writer, so any member can pass it on. A comparison carries no signatures, and its claims
-// can delete entries. So there a peer is believed only about its own permitted writes, unless it is a full writer:
-// one that may write every key anyway. Without identities, all members are full writers.
+// Each entry has a proof (proof.h), so any member can pass it on. A full writer, which is one that may write every
+// key, is believed without proofs, and so is every member about its own permitted writes. Without identities, all
+// members are full writers.
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "membership/component/context.h"
+#include "membership/trust/authorship.h"
+#include "services/kv/taking.h"
 #include "wire/kv.h"
 
 namespace hearsay::services::kv {
@@ -14,17 +20,37 @@ bool is_full_writer(const component::Context& context, MemberId member);
 // The other full writers that are up: those of this node's zone, if it has any.
 std::vector<MemberId> full_writers(const component::Context& context);
 
-// Appends the proof to a whole KvNews message.
-void sign_news(const component::Context& context, Bytes& message);
-bool is_permitted(const component::Context& context, ByteView body, const wire::KvNews& news);
-// What a sender has vouched for.
-enum class Vouched : std::uint8_t {
-  all_writes,  // it is a full writer
-  own_writes,  // all of its own that it has sent, and no others
-  too_little,  // some of its own writes were refused, so its list of them must not be believed either
+// ---- rumors ----
+
+// The whole message for a write of this node, whose entries have their proofs.
+Bytes signed_news(const component::Context& context, std::uint64_t before,
+                  const std::vector<wire::KvRecord>& write);
+// The proofs for the entries of a rumor; empty ones if it has none, but is permitted. None: it is refused.
+std::optional<std::vector<std::string>> proofs_of_news(const component::Context& context, ByteView body,
+                                                       const wire::KvNews& news);
+
+// ---- comparisons ----
+
+// What is known about a proof that fits its entry, before its signature is verified.
+struct ProofFacts {
+  trust::Right right = trust::Right::none;  // to write the key; of a countersigner, to write every key
+  bool is_countersigned = false;
+  bool signer_is_writer = false;  // these two compare names, because a machine may have had several keys
+  bool signer_is_sender = false;
+  bool has_expired_early = false;  // the value was dropped, although by our clock it has time left
 };
-// Removes the writes that the sender cannot vouch for.
-Vouched keep_permitted(const component::Context& context, const component::Origin& origin,
-                       std::vector<wire::KvRecord>& records);
+enum class ProofRefusal : std::uint8_t { wrong_name, not_permitted, lacks_witness, has_expired_early };
+// None: the proof counts if its signature fits.
+std::optional<ProofRefusal> refusal_of(const ProofFacts& facts);
+
+struct Sifted {
+  std::optional<MemberRole> limited_to;  // the sender's role, unless it is a full writer
+  NotTaken removed;
+};
+// Whether this node knows that the sender is not revoked.
+bool is_confirmed_sender(const component::Context& context, const component::Origin& origin);
+// Removes the writes that the sender can neither prove nor vouch for, and the proofs that do not count.
+Sifted sift(const component::Context& context, const component::Origin& origin, const Store& store,
+            std::uint64_t now_ms, std::vector<wire::KvRecord>& records);
 
 }  // namespace hearsay::services::kv

@@ -28,17 +28,13 @@ constexpr Duration kEndsWithin = std::chrono::seconds(15);
 constexpr std::size_t kKeysNamed = 10;
 constexpr std::size_t kNamesMax = 16;
 
-bool is_going(const table::Row& row) {
-  return table::status_of(row) == Status::left || table::status_of(row) == Status::leaving;
-}
-
 // Whether no member will ever miss the writes, because all others leave, or run Serf. An ephemeral member writes
 // for a cluster that outlives it, even if that has no member at the moment.
 bool is_last_store(const Context& context) {
   if (is_still_joining(context) || context.config.ephemeral) return false;
   return std::ranges::all_of(context.members.order(), [&](MemberId id) {
     const table::Row& row = context.members.row(id);
-    return context.members.is_self(id) || is_going(row) || row.is_plain || row.was_plain;
+    return context.members.is_self(id) || table::is_leaving_or_left(row) || row.is_plain || row.was_plain;
   });
 }
 
@@ -54,8 +50,18 @@ void HandOver::on_write() {
 void HandOver::take_over(std::string_view giver) {
   owes_ = true;
   witnesses_.clear();
+  if (givers_.contains(giver)) return;
   if (givers_.size() >= kNamesMax) givers_.erase(givers_.begin());
-  givers_.emplace(giver);
+  givers_[std::string(giver)];
+}
+
+void HandOver::on_copied(std::string_view member, const std::vector<KnownKv>& claims) {
+  if (const auto giver = givers_.find(member); giver != givers_.end()) giver->second = claims;
+}
+
+std::span<const KnownKv> HandOver::copied_from(std::string_view member) const {
+  const auto giver = givers_.find(member);
+  return giver == givers_.end() ? std::span<const KnownKv>() : giver->second;
 }
 
 void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
@@ -64,14 +70,14 @@ void HandOver::on_view(const Context& context, const wire::KvView& theirs) {
   if (!owes_ || theirs.hash != store.tree().all().hash || theirs.known != store.known.hash()) return;
   if (witnesses_.contains(theirs.sender)) return;
   std::erase_if(witnesses_, [&](const std::string& name) {
-    return !members.find(name).valid() || is_going(members.row(members.find(name)));
+    return !members.find(name).valid() || table::is_leaving_or_left(members.row(members.find(name)));
   });
   if (witnesses_.size() < kNamesMax && !component::is_ephemeral(members, members.find(theirs.sender)))
     witnesses_.emplace(theirs.sender);
 }
 
 bool HandOver::ends_in_order(const Context& context, MemberId member) const {
-  return is_going(context.members.row(member)) || context.members.has_said_farewell(member) ||
+  return table::is_leaving_or_left(context.members.row(member)) || context.members.has_said_farewell(member) ||
          std::ranges::count(ending_, member) > 0;
 }
 
@@ -120,13 +126,13 @@ MemberId HandOver::pick_peer(const Context& context) {
     return !members.is_self(id) && table::is_up(members.row(id).verdict) && !members.is_unreachable(id) &&
            component::speaks_hearsay(context, id) && std::ranges::find(unfit_, id) == unfit_.end();
   };
-  // With identities, only a full writer can pass the writes on. A member that is leaving is the last choice.
-  // Where members come and go, many that still count as alive have ended.
+  // A member that is leaving is the last choice. Where members come and go, many that still count as alive have
+  // ended.
   const auto merit = [&](MemberId id) {
     const table::Row& row = members.row(id);
     const bool was_heard = row.last_contact != Time{} && context.now.steady - row.last_contact < kHeardLately;
-    return std::tuple(table::status_of(row) == Status::alive && !row.refuses, is_full_writer(context, id),
-                      !component::is_ephemeral(members, id), !members.is_far(id), was_heard);
+    return std::tuple(table::status_of(row) == Status::alive && !row.refuses, !component::is_ephemeral(members, id),
+                      !members.is_far(id), was_heard);
   };
   std::vector<MemberId> best;
   for (const MemberId id : members.order()) {
@@ -167,8 +173,9 @@ void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
     return writer == Known::kNobody || ours.is_behind(writer, answer.horizon) ||
            answer.same_writers[ours.group_of(writer)] || theirs.has_all_of(row);
   });
-  if (missing_->empty() && context.members.contains(peer_) && !is_full_writer(context, peer_)) {
-    // It has them now, but the others would not take them from it.
+  if (missing_->empty() && !answer.with_proofs && context.members.contains(peer_) &&
+      !is_full_writer(context, peer_)) {
+    // It has them now, but release 0.4 keeps no proofs, so the others would not take them from it.
     on_stream_end(context);
   } else if (missing_->empty()) {
     owes_ = false;
@@ -207,9 +214,9 @@ std::vector<std::string_view> HandOver::keys_owed(const Context& context) const 
 Error HandOver::unconfirmed(const Context& context) const {
   const std::vector<std::string_view> keys = keys_owed(context);
   std::string cause = "no other member has confirmed the last writes of this member";
-  if (!givers_.empty())
-    cause += " or of those that have handed over to it (" +
-             base::listed(std::vector(givers_.begin(), givers_.end())) + ")";
+  std::vector<std::string> givers;
+  for (const auto& [name, copied] : givers_) givers.push_back(name);
+  if (!givers.empty()) cause += " or of those that have handed over to it (" + base::listed(givers) + ")";
   if (!keys.empty()) cause += ", such as " + base::listed(keys, kKeysNamed);
   const bool is_last = !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {
     return context.members.is_self(id) || ends_in_order(context, id);

@@ -9,8 +9,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +31,10 @@ class HandOver {
   void on_write();
   // This member ends, and relies on us.
   void take_over(std::string_view giver);
+  // This node has copied all from a member. It does not believe what a limited one claims to know
+  // (Repair::claims). But it tells that member, which would otherwise wait for these writes in vain.
+  void on_copied(std::string_view member, const std::vector<KnownKv>& claims);
+  std::span<const KnownKv> copied_from(std::string_view member) const;
   void on_view(const component::Context& context, const wire::KvView& theirs);
   bool is_ending(Time now) const { return !commands_.empty() || now < ending_until_; }
 
@@ -66,8 +72,8 @@ class HandOver {
 
   const Replica* replica_;
   base::Rng rng_;
-  bool owes_ = false;                          // it has written or taken over something since its last hand-over
-  std::set<std::string, std::less<>> givers_;  // the latest ones
+  bool owes_ = false;  // it has written or taken over something since its last hand-over
+  std::map<std::string, std::vector<KnownKv>, std::less<>> givers_;  // the latest ones, with their claims
   // Members that have had the same entries since then, but do not know that we rely on them.
   std::set<std::string, std::less<>> witnesses_;
   std::vector<CommandId> commands_;

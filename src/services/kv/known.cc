@@ -47,9 +47,8 @@ Known::Writer Known::writer(std::string_view name, std::uint32_t life) {
 
 // ---- writes ----
 
-bool Known::has(Writer writer, std::uint64_t time) const {
-  const KnownKv& ours = row(writer);
-  return time <= ours.until || std::ranges::binary_search(ours.later, time, {}, &KnownKv::Later::time);
+bool has_write(const KnownKv& row, std::uint64_t time) {
+  return time <= row.until || std::ranges::binary_search(row.later, time, {}, &KnownKv::Later::time);
 }
 
 bool Known::has_all_of(const KnownKv& theirs) const {

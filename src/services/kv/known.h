@@ -4,7 +4,7 @@
 // If a peer offers an entry that is known here, but not held, the entry was replaced or deleted. It is dead,
 // however long ago that was. So a member that was away for a year cannot bring back deleted entries, although
 // nobody remembers the deletions. A held entry need not be known. But an entry that was held and is gone must be
-// known.
+// known, unless other entries of its write may be missing (Entry::is_partial).
 //
 // Others delete what a node knows and does not hold, so a write must never become known by mistake
 // (docs/decisions/0058). To forget a write can therefore lose no entry. Writers without values are *past* writers,
@@ -31,6 +31,8 @@ inline constexpr std::size_t kLaterMax = 4096;
 // Limit for later writes of all writers, learned from other nodes.
 inline constexpr std::size_t kAllLaterMax = 65536;
 
+bool has_write(const KnownKv& row, std::uint64_t time);
+
 class Known {
  public:
   using Writer = std::uint32_t;  // an index into this object only; trim() frees those without writes and entries
@@ -52,7 +54,7 @@ class Known {
 
   // ---- writes ----
 
-  bool has(Writer writer, std::uint64_t time) const;
+  bool has(Writer writer, std::uint64_t time) const { return has_write(row(writer), time); }
   bool has_all_of(const KnownKv& theirs) const;
   bool has_all_of(const Known& other) const;
   // `before`: the writer's previous write; 0: there was none.

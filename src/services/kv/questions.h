@@ -1,7 +1,10 @@
 // What other services ask the store.
 #pragma once
 
+#include <set>
 #include <string_view>
+
+#include "wire/identity.h"
 
 namespace hearsay::services::kv {
 
@@ -17,6 +20,12 @@ struct IsPermitted {
   using Answer = bool;
   std::string_view key;
   std::string_view value;
+};
+
+// The keys that have signed the proofs of the entries. Their certificates are needed to pass those on.
+struct ListProvers {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::set<wire::KeyId>;
 };
 
 }  // namespace hearsay::services::kv

@@ -1,8 +1,9 @@
 #include "services/kv/repair.h"
-#include "services/kv/authors.h"
 
 #include <algorithm>
-#include <boost/unordered/unordered_flat_set.hpp>
+#include <iterator>
+
+#include "services/kv/missing_proofs.h"
 
 namespace hearsay::services::kv {
 
@@ -10,120 +11,16 @@ using component::Context;
 
 namespace {
 
-// Collects entries together with all others of the same write.
-class Records {
- public:
-  Records(const Store& store, std::vector<wire::KvRecord>& out) : store_(store), out_(out) {}
-  bool full() const { return bytes_ >= kPieceBytesAim; }
-  void add(const std::string& key) {
-    const Entry* entry = store_.find(key);
-    if (entry == nullptr) return;
-    if (entry->together && !writes_.insert({entry->time, entry->writer}).second) return;
-    for (const std::string_view one : store_.together_with(key, *entry)) {
-      const auto place = store_.entries().find(one);
-      out_.push_back(store_.record_of(place->first, place->second));
-      bytes_ += encoded_bytes(out_.back());
-    }
-  }
-
- private:
-  const Store& store_;
-  std::vector<wire::KvRecord>& out_;
-  std::set<std::pair<std::uint64_t, Known::Writer>> writes_;
-  std::size_t bytes_ = 0;
-};
-
 // If this many differences are expected, the tree costs less than a sketch, which might not be enough.
 constexpr std::uint64_t kSymbolsWorth = 2500;
 
 // Messages of this size take a while on a slow line.
 constexpr std::size_t kMuch = kPieceBytesAim / 16;
 
-// Roughly how many entries one answer may check. The message's size does not limit that, because entries of a write
-// that is already included add no bytes.
-constexpr std::size_t kLooksMax = std::size_t{1} << 18;
-
-wire::KvAnswer::List list_for(const Store& store, const wire::KvAsk::List& asked, Records& records,
-                              std::size_t& looks) {
-  boost::unordered_flat_set<std::uint64_t> theirs(asked.ids.begin(), asked.ids.end());
-  wire::KvAnswer::List told{asked.last, {}};
-  bool full = false;
-  store.tree().each(asked.first, asked.last, [&](const HashTree::Item& item) {
-    ++looks;
-    if (theirs.erase(item.id) > 0 || full) return !full || !theirs.empty();
-    if (records.full() && item.position > asked.first) {
-      full = true;
-      told.until = item.position - 1;
-      return !theirs.empty();
-    }
-    records.add(*item.key);
-    return true;
-  });
-  told.lacking.assign(theirs.begin(), theirs.end());
-  std::ranges::sort(told.lacking);
-  return told;
-}
+// With proofs an answer holds few writes, and the other ids would be sent again and again.
+constexpr std::size_t kWantedWithProofsMax = 4 * kPieceProofsAim;
 
 }  // namespace
-
-wire::KvAnswer answer_to(const Store& store, const wire::KvAsk& ask, const std::vector<std::string_view>& also) {
-  wire::KvAnswer answer;
-  answer.tells_known = ask.known;
-  if (ask.known) {
-    answer.same_writers = store.known.equal_groups(ask.writer_hashes);
-    answer.known = store.known.all(~answer.same_writers);
-    answer.horizon = store.known.horizon();
-  }
-  answer.known_is_exact = true;
-  for (const wire::KvAsk::Range& range : ask.ranges) {
-    const unsigned level = range.level + 1u;
-    auto& hashes = answer.ranges.emplace_back();
-    const std::uint64_t width = HashTree::reach(level) + 1;
-    const std::uint64_t first = range.first & ~HashTree::reach(range.level);
-    for (std::size_t i = 0; i < hashes.size(); ++i) hashes[i] = store.tree().sum(first + i * width, level).hash;
-  }
-  Records records(store, answer.records);
-  for (const std::string_view key : std::set<std::string_view>(also.begin(), also.end())) {
-    if (!records.full()) records.add(std::string(key));
-  }
-  std::size_t looks = 0;
-  for (const wire::KvAsk::List& list : ask.lists) {
-    if (records.full() || looks > kLooksMax) break;
-    answer.lists.push_back(list_for(store, list, records, looks));
-  }
-  for (const std::uint64_t id : ask.wanted) {
-    if (records.full()) break;
-    if (const HashTree::Item* item = store.tree().find(id); item != nullptr) records.add(*item->key);
-    ++answer.done;
-  }
-  answer.hash = store.tree().all().hash;
-  const auto& symbols = store.sketch().symbols();
-  for (std::size_t i = ask.symbols_from; i < ask.symbols_to; ++i)
-    answer.symbols.push_back(i < symbols.size() ? symbols[i] : wire::KvSymbol{});
-  return answer;
-}
-
-NotTaken take_all(Store& store, const std::vector<wire::KvRecord>& records, std::uint64_t now_ms,
-                  std::uint64_t latest, std::vector<std::string>& changed) {
-  NotTaken rest;
-  for (auto first = records.begin(); first != records.end();) {
-    const auto last =
-        !first->together ? first + 1 : std::find_if(first, records.end(), [&](const wire::KvRecord& one) {
-          return one.time != first->time || one.writer != first->writer || one.life != first->life;
-        });
-    const auto taken =
-        first->time > latest ? Store::Taken::no_room : store.take({first, last}, {}, now_ms, changed);
-    const bool is_outranked = taken == Store::Taken::dead || taken == Store::Taken::older;
-    // Lists what is accepted, so that a new reason to refuse a write cannot be forgotten here.
-    const bool is_accepted = is_outranked || taken == Store::Taken::news || taken == Store::Taken::held;
-    for (; first != last; ++first) {
-      if (is_outranked) rest.outranked.push_back(first->key);
-      if (!is_accepted) rest.refused.push_back(first->key);
-      if (taken == Store::Taken::refused) rest.not_signed.push_back(first->key);
-    }
-  }
-  return rest;
-}
 
 void Repair::begin(Context& context, const Store& store, MemberId peer, CommandId command,
                    std::uint64_t differences) {
@@ -143,7 +40,15 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   complete_ = true;
   has_missed_ = false;
   peer_was_new_ = false;
-  trusts_peer_ = true;
+  peer_role_.reset();
+  peer_has_proofs_ = false;
+  peer_has_all_proofs_ = false;
+  unproven_.clear();
+  stage_ = Stage::values;
+  deletions_beyond_.clear();
+  deletions_from_ = {};
+  has_got_proofs_ = false;
+  claims_.clear();
   refused_.clear();
   not_signed_.clear();
   doubts_anew_ = false;
@@ -188,9 +93,12 @@ void Repair::ask(Context& context, const Store& store) {
   }
   question.symbols_from = static_cast<std::uint16_t>(symbols_to_ == 0 ? 0 : symbols_.size());
   question.symbols_to = symbols_to_;
-  question.wanted.assign(wanted_.begin(),
-                         wanted_.begin() + std::min<std::ptrdiff_t>(std::ssize(wanted_), wire::kKvIdsMax));
-  Records records(store, question.records);
+  const std::size_t wanted = std::min(wanted_.size(), peer_has_proofs_ ? kWantedWithProofsMax : wire::kKvIdsMax);
+  question.wanted.assign(wanted_.begin(), wanted_.begin() + static_cast<std::ptrdiff_t>(wanted));
+  question.with_proofs = context.keys != nullptr;
+  question.deletions_beyond = deletions_beyond_;
+  question.deletions_from = {deletions_from_.first, deletions_from_.second};
+  Piece records(store, question.records);
   while (!to_send_.empty() && !records.full()) {
     records.add(*to_send_.begin());
     to_send_.erase(to_send_.begin());
@@ -224,7 +132,7 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   const Known::Writer writer = theirs_.find(store.known.name(entry->writer), store.known.life(entry->writer));
   // A signed entry needs a signed deletion. A peer's claim is not enough.
   if (theirs_stage_ != Theirs::told || writer == Known::kNobody || !theirs_.has(writer, entry->time) ||
-      store.is_guarded(key) || !trusts_peer_) {
+      store.is_guarded(key) || !may_peer_delete(key)) {
     to_send_.insert(key);
     return;
   }
@@ -327,20 +235,23 @@ void Repair::look_at(const Store& store, const wire::KvAnswer& answer) {
 }
 
 bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
-                       std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed) {
+                       std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed,
+                       Sifted sifted) {
   stream_ = {};
+  look_at_sender(answer, sifted);
   now_ms_ = now_ms;
   peer_was_new_ = peer_was_new_ || answer.is_catching_up;
   is_only_witness_ = context.members.up() <= 2 || (context.keys != nullptr && full_writers(context).size() <= 1);
   look_at_known(answer, latest);
-  if (bytes >= kPieceBytesAim) gone_.clear();  // later values may have been left out
+  if (bytes >= kPieceBytesAim || answer.is_full) gone_.clear();  // later values may have been left out
   for (const wire::KvRecord& record : answer.records) {
     if (const auto gone = gone_.find(record.key); gone != gone_.end() && record.time >= gone->second.time)
       gone_.erase(gone);
   }
   found_.bytes += bytes;
   const std::size_t before = changed.size();
-  NotTaken rest = take_all(store, answer.records, now_ms, latest, changed);
+  NotTaken rest = take_all(store, answer.records, now_ms, latest, changed, std::move(sifted.removed));
+  if (fill_in_proofs(context, store, answer.records)) has_got_proofs_ = true;
   complete_ = complete_ && rest.refused.empty();
   for (const std::string_view key : rest.refused) {
     if (refused_.size() < kNotSignedMax) refused_.emplace(key);
@@ -389,26 +300,11 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
         look_at(context, store, std::string(*item->key), changed);
     }
   }
-  if (to_ask_.empty() && to_send_.empty() && wanted_.empty() && symbols_to_ == 0) {
-    for (const auto& [key, gone] : std::exchange(gone_, {})) {
-      const Entry* entry = store.find(key);
-      if (entry == nullptr || entry->deleted || !gone.is_about(*entry)) continue;
-      if (found_.sent > 0) --found_.sent;  // the other side did not take it
-      drop(store, key, changed);
-    }
-    found_.differs = store.tree().all().hash != answer.hash;
-    if (complete_ && theirs_stage_ == Theirs::told) {
-      // Merges first, because the peer may have held a writer's value for longer than we have.
-      store.known.merge(theirs_.all(), latest);
-      if (trusts_peer_ && their_horizon_ <= latest) store.known.raise_horizon(their_horizon_);
-    }
-    std::erase_if(doubts_, [&](const auto& doubt) {
-      const Entry* entry = store.find(doubt.first);
-      return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
-    });
-    doubts_anew_ = doubts_anew_ && !doubts_.empty();
-    found_.took = context.now.steady - began_;
-    end();
+  deletions_from_ = {answer.next_deletion.ends_ms, std::string(answer.next_deletion.key)};
+  if (deletions_from_.first == 0) deletions_beyond_.clear();
+  while (!has_questions() && stage_ != Stage::done) begin_next_stage(context, store);
+  if (!has_questions()) {
+    finish(context, store, answer.hash, latest, changed);
     return true;
   }
   if (found_.round_trips >= kRoundTripsMax) {
@@ -424,6 +320,80 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
     next_ = context.after(std::chrono::nanoseconds(1'000'000'000 / kPieceBytesPerSecond) * bytes);
   }
   return false;
+}
+
+void Repair::look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted) {
+  // It was narrowed during this comparison, so what it has said before may no longer be believed.
+  if (theirs_stage_ != Theirs::assumed && sifted.limited_to != peer_role_) miss_answer();
+  peer_role_ = sifted.limited_to;
+  peer_has_proofs_ = answer.with_proofs;
+  peer_has_all_proofs_ = answer.has_all_proofs;
+  for (const auto* keys : {&sifted.removed.refused, &sifted.removed.outranked}) {
+    for (const std::string_view key : *keys) gone_.erase(std::string(key));  // it has an entry for this key
+  }
+  if (unproven_.empty() && !sifted.removed.refused.empty()) unproven_ = sifted.removed.refused.front();
+}
+
+// A member that may write a key could delete it anyway. A limited one of release 0.4 is not believed, because there
+// a write could become known without having arrived.
+bool Repair::may_peer_delete(std::string_view key) const {
+  return !peer_role_ || (peer_has_proofs_ && trust::allows(*peer_role_, trust::kv_subject(key)));
+}
+
+bool Repair::has_questions() const {
+  return !to_ask_.empty() || !to_send_.empty() || !wanted_.empty() || symbols_to_ != 0 ||
+         !deletions_beyond_.empty();
+}
+
+void Repair::begin_next_stage(const Context& context, const Store& store) {
+  switch (stage_) {
+    case Stage::values:
+      stage_ = Stage::deletions;
+      if (!peer_has_proofs_ || theirs_stage_ != Theirs::told || theirs_.hash() == store.known.hash()) return;
+      for (const KnownKv& row : theirs_.all()) {
+        if (!store.known.has_all_of(row))
+          deletions_beyond_.push_back(store.known.row_to_save({row.writer, row.life}));
+      }
+      return;
+    case Stage::deletions:
+      stage_ = Stage::proofs;
+      if (peer_has_all_proofs_) std::ranges::copy(ids_without_proof(context, store), std::back_inserter(wanted_));
+      return;
+    case Stage::proofs:
+    case Stage::done:
+      stage_ = Stage::done;
+  }
+}
+
+void Repair::finish(const Context& context, Store& store, std::uint64_t their_hash, std::uint64_t latest,
+                    std::vector<std::string>& changed) {
+  for (const auto& [key, gone] : std::exchange(gone_, {})) {
+    const Entry* entry = store.find(key);
+    if (entry == nullptr || entry->deleted || !gone.is_about(*entry)) continue;
+    if (found_.sent > 0) --found_.sent;  // the other side did not take it
+    drop(store, key, changed);
+  }
+  found_.differs = store.tree().all().hash != their_hash;
+  if (complete_ && theirs_stage_ == Theirs::told) learn_known(store.known, latest);
+  std::erase_if(doubts_, [&](const auto& doubt) {
+    const Entry* entry = store.find(doubt.first);
+    return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
+  });
+  doubts_anew_ = doubts_anew_ && !doubts_.empty();
+  found_.took = context.now.steady - began_;
+  end();
+}
+
+void Repair::learn_known(Known& ours, std::uint64_t latest) {
+  std::vector<KnownKv> rows = theirs_.all();
+  // A write that is known and not held counts as deleted, so a limited member is believed only about its own.
+  const auto is_claim = [this](const KnownKv& row) { return peer_role_ && row.writer != peer_; };
+  std::ranges::copy_if(rows, std::back_inserter(claims_),
+                       [&](const KnownKv& row) { return is_claim(row) && !ours.has_all_of(row); });
+  std::erase_if(rows, is_claim);
+  // Merges first, because the peer may have held a writer's value for longer than we have.
+  ours.merge(rows, latest);
+  if (!peer_role_ && their_horizon_ <= latest) ours.raise_horizon(their_horizon_);
 }
 
 void Repair::on_time(Context& context, const Store& store) {

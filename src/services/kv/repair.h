@@ -10,24 +10,29 @@
 // An entry that the other side knows and lacks is sent as well. If the answer has neither its deletion nor a later
 // value, it is dropped. If the other side's known writes may be wrong (KvAnswer::known_is_exact), that needs a
 // second member or a long wait.
+//
+// With identities, a limited member cannot make others believe in a deletion just by knowing it. So after the
+// values, the node fetches the signed deletions that it does not know, and then the proofs that it lacks.
 #pragma once
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "membership/component/context.h"
 #include "services/copying.h"
+#include "services/kv/answering.h"
+#include "services/kv/authors.h"
 #include "services/kv/store.h"
+#include "services/kv/taking.h"
 
 namespace hearsay::services::kv {
 
 // Ranges with at most this many entries are compared entry by entry.
 inline constexpr std::uint32_t kListMax = 32;
-// The target size of a message. When its entries reach it, the rest is left for the next one.
-inline constexpr std::size_t kPieceBytesAim = std::size_t{1} << 20;
 // Limit for the bytes that we request per second.
 inline constexpr std::size_t kPieceBytesPerSecond = std::size_t{16} << 20;
 inline constexpr std::size_t kRangesAsked = 1024;
@@ -41,20 +46,6 @@ inline constexpr std::size_t kNotSignedMax = 65536;
 // A peer must answer within this time, unless the question is large.
 inline constexpr Duration kSilenceMax = std::chrono::seconds(3);
 
-// The answer to a question, together with the entries that this node has for the keys `also`, deleted or not. The
-// result has views into the store.
-wire::KvAnswer answer_to(const Store& store, const wire::KvAsk& ask,
-                         const std::vector<std::string_view>& also = {});
-// Keys of entries that were refused.
-struct NotTaken {
-  std::vector<std::string_view> refused;     // for any reason; they may be accepted later
-  std::vector<std::string_view> outranked;   // this node has later entries
-  std::vector<std::string_view> not_signed;  // without a valid signature
-};
-// Applies entries, and keeps those together that were written together. The result has views into `records`.
-NotTaken take_all(Store& store, const std::vector<wire::KvRecord>& records, std::uint64_t now_ms,
-                  std::uint64_t latest, std::vector<std::string>& changed);
-
 class Repair {
  public:
   bool runs() const { return !peer_.empty(); }
@@ -64,9 +55,9 @@ class Repair {
              std::uint64_t differences = 0);
   bool owns(StreamId stream) const { return stream_.value != 0 && stream == stream_; }
   // Handles the answer to the last question, which had `bytes` bytes. True: the comparison has ended, and found()
-  // has its result.
+  // has its result. `sifted`: what sift() has said about the answer.
   bool on_answer(component::Context& context, Store& store, const wire::KvAnswer& answer, std::size_t bytes,
-                 std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed);
+                 std::uint64_t now_ms, std::uint64_t latest, std::vector<std::string>& changed, Sifted sifted = {});
   // Ends the comparison: we stopped it, or nobody answers.
   void end() { peer_.clear(), stream_ = {}, next_ = kNever, theirs_ = Known(); }
   void on_time(component::Context& context, const Store& store);
@@ -88,12 +79,6 @@ class Repair {
   void fields(Archive& archive) {
     archive(peer_, stream_, next_, began_);
   }
-  // The peer is no full writer (authors.h), so what it lacks is never taken for deleted.
-  void distrust_peer() {
-    // If its role has just been narrowed, we hold its list of everybody's writes, which will not arrive any more.
-    if (trusts_peer_ && theirs_stage_ != Theirs::assumed) miss_answer();
-    trusts_peer_ = false;
-  }
   // The entries of an answer were dropped, so this comparison neither makes writes known nor finds them deleted.
   void miss_answer() {
     complete_ = false;
@@ -102,12 +87,19 @@ class Repair {
   }
   // How far the comparison that has just ended has made this store a copy of the cluster's.
   Copy copy() const {
-    return has_missed_ ? Copy::failed : trusts_peer_ && !peer_was_new_ ? Copy::complete : Copy::partial;
+    return has_missed_ ? Copy::failed : can_vouch_for_all() && !peer_was_new_ ? Copy::complete : Copy::partial;
   }
   // Whether that comparison has brought all that the peer has.
   bool took_all() const { return complete_; }
   const Address& address() const { return at_; }
-  bool trusts_peer() const { return trusts_peer_; }
+  bool is_peer_limited() const { return peer_role_.has_value(); }
+  // Whether the peer's word or its proofs were enough for all its entries.
+  bool can_vouch_for_all() const { return !peer_role_ || (peer_has_proofs_ && unproven_.empty()); }
+  // The first key that was refused because the peer could not prove it; empty: none.
+  const std::string& unproven() const { return unproven_; }
+  bool has_got_proofs() const { return has_got_proofs_; }
+  // Writes that a limited peer claims to know. This node has all that the peer has of them, but does not know them.
+  const std::vector<KnownKv>& claims() const { return claims_; }
 
  private:
   // What theirs_ is.
@@ -116,6 +108,8 @@ class Repair {
     told,     // the peer's, as of its first answer
     lost,     // empty, because the peer knows less than it did
   };
+  // What is fetched.
+  enum class Stage : std::uint8_t { values, deletions, proofs, done };
   struct Part {
     std::uint64_t first = 0;
     std::uint64_t last = UINT64_MAX;
@@ -144,6 +138,15 @@ class Repair {
   // Handles an entry that the other side lacks. It is sent, unless the other side knows that it is dead.
   void look_at(component::Context& context, Store& store, const std::string& key,
                std::vector<std::string>& changed);
+  void look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted);
+  // Whether it is enough that the peer knows an entry of this key, and lacks it.
+  bool may_peer_delete(std::string_view key) const;
+  bool has_questions() const;
+  void begin_next_stage(const component::Context& context, const Store& store);
+  void finish(const component::Context& context, Store& store, std::uint64_t their_hash, std::uint64_t latest,
+              std::vector<std::string>& changed);
+  // Call only if all that the peer has was taken.
+  void learn_known(Known& ours, std::uint64_t latest);
 
   std::string peer_;
   Address at_;
@@ -165,7 +168,15 @@ class Repair {
   bool theirs_is_exact_ = false;
   std::map<std::string, Doubt, std::less<>> gone_;  // dropped at the end, unless the other side has something later
   std::uint64_t now_ms_ = 0;                        // of the last answer
-  bool trusts_peer_ = true;
+  Stage stage_ = Stage::values;
+  std::vector<KnownKv> deletions_beyond_;                 // as in KvAsk; empty: no deletions are wanted
+  std::pair<std::uint64_t, std::string> deletions_from_;  // as in KvAsk
+  std::optional<MemberRole> peer_role_;                   // none: it is a full writer
+  bool peer_has_proofs_ = false;                          // it uses identities, and not with release 0.4
+  bool peer_has_all_proofs_ = false;
+  bool has_got_proofs_ = false;  // for entries that were here already
+  std::string unproven_;
+  std::vector<KnownKv> claims_;
   bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;
   bool has_missed_ = false;

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/listed.h"
+#include "services/kv/missing_proofs.h"
 
 namespace hearsay::services::kv {
 
@@ -74,6 +75,7 @@ void Replica::tell_view(Context& context, MemberId to, bool hurry, bool asks) co
   view.asks = asks;
   view.settings = shared_settings.to_send();
   view.behind = newcomer.is_behind();
+  view.has_all_proofs = has_all_proofs(context, store);
   context.out.send_bare(component::peer_of(context.members, to), view);
 }
 

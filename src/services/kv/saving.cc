@@ -40,7 +40,8 @@ void add_entries(KvToKeep& to, const Store& store, const std::vector<std::string
       continue;
     }
     to.entries.push_back({key, entry->deleted ? std::nullopt : std::optional(entry->value),
-                          store.version_of(*entry), entry->ends_ms, entry->together});
+                          store.version_of(*entry), entry->ends_ms, entry->together, entry->proof,
+                          entry->is_partial});
   }
   for (const auto& [key, entry] : written) to.entries.push_back(*entry);
   if (writes.empty()) return;
@@ -64,7 +65,7 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
       const Entry* held = store.find(entry.key);
       if (held == nullptr) continue;
       store.remember(entry.key, *held);
-      store.known.add(held->writer, held->time);  // so that it stays deleted after a crash
+      store.make_known(*held);  // so that it stays deleted after a crash
     }
   }
   // A write that is known without its entry counts as deleted. So the known writes are only saved together with all

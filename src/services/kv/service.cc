@@ -10,15 +10,6 @@ namespace hearsay::services::kv {
 using component::Context;
 using wire::HearsayType;
 
-namespace {
-
-bool is_unconfirmed(const Context& context, const component::Origin& origin) {
-  return context.keys != nullptr && origin.sender != nullptr &&
-         !context.keys->is_confirmed(context.now.steady, *origin.sender);
-}
-
-}  // namespace
-
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
@@ -93,6 +84,7 @@ void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   replica_.restore(context, *restored.what);
   writing_.restore(*restored.what);
   replica_.forget_past_writers(context);
+  late_signing_.plan(context, replica_.store);
   hand_over_.on_write();
   ends_ = replica_.next_end(context);
   spreading_.wake(context);
@@ -140,6 +132,12 @@ std::optional<KvEntry> Kv::read(const ReadKv& question, Time /*now*/) const {
   return seen.is_there() ? std::optional(replica_.store.read(seen)) : std::nullopt;
 }
 
+std::set<wire::KeyId> Kv::read(const ListProvers& /*question*/, Time /*now*/) const {
+  std::set<wire::KeyId> keys;
+  for (const auto& [key, proven] : replica_.store.provers()) keys.insert(key);
+  return keys;
+}
+
 // ---- messages of other nodes ----
 
 bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, ByteView body) {
@@ -149,7 +147,10 @@ bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, By
     context.out.notify({context.now, Warning{"this member has no room for a write of another, so its keys are "
                                              "incomplete: raise kv.bytes_max and reload, or delete keys"}});
   }
-  save(context);  // also invisible changes, such as the deletion of an entry that was not here
+  // Also for invisible changes, such as the deletion of an entry that was not here.
+  save(context);
+  if (type != HearsayType::kv_view) ends_ = replica_.next_end(context);
+  late_signing_.plan(context, replica_.store);
   // A write can become known although no entry changes: a comparison may have brought it before its rumor.
   holders_.answer(context);
   return takes_on;
@@ -188,22 +189,25 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
   }
   std::vector<std::string> keys;
   if (type == HearsayType::kv_news) {
-    const auto news = wire::decode_kv_news(body);
+    auto news = wire::decode_kv_news(body);
     if (readable(context, news) == nullptr) return false;
     // Each rumor comes several times, and is verified once.
     if (context.keys != nullptr && replica_.store.has_applied(news->records)) return false;
-    if (!is_permitted(context, body, *news) || !spreading_.on_news(context, origin, *news, keys)) return false;
+    const auto proofs = proofs_of_news(context, body, *news);
+    if (!proofs) return false;
+    for (std::size_t i = 0; i < proofs->size(); ++i) news->records[i].proof = (*proofs)[i];
+    if (!spreading_.on_news(context, origin, *news, keys)) return false;
     ++writes_;
     on_changed(context, keys);
     return false;
   }
   if (type == HearsayType::kv_ask) {
-    auto ask = wire::decode_kv_ask(body);
-    if (ask) keep_permitted(context, origin, ask->records);
-    const Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady),
-                            lacks_seed(context) && !has_first_copy(context)};
-    if (readable(context, ask) == nullptr || !spreading_.on_ask(context, origin, *ask, standing, keys))
-      return false;
+    const auto ask = wire::decode_kv_ask(body);
+    if (readable(context, ask) == nullptr) return false;
+    Standing standing{may_lack_entries(context), hand_over_.is_ending(context.now.steady),
+                      lacks_seed(context) && !has_first_copy(context)};
+    if (ask->hands_over && origin.may_be_from(ask->sender)) standing.copied = hand_over_.copied_from(ask->sender);
+    if (!spreading_.on_ask(context, origin, *ask, standing, keys)) return false;
     if (ask->hands_over && !standing.is_ending) hand_over_.take_over(ask->sender);
     writes_ += keys.size();
     if (!keys.empty()) on_changed(context, keys);
@@ -216,35 +220,27 @@ bool Kv::hear(Context& context, const Origin& origin, HearsayType type, ByteView
     hand_over_.on_answer(context, *answer);
     return true;
   }
-  if (spreading_.repair().command().value != 0 && is_unconfirmed(context, origin)) {
+  if (spreading_.repair().command().value != 0 && origin.sender != nullptr &&
+      !is_confirmed_sender(context, origin)) {
     end_repair(context, Error{Errc::wrong_state,
                               "this member does not know yet whether " + spreading_.repair().peer() +
                                   " was revoked while it was away",
                               "try again in five seconds"});
     return true;
   }
-  const Vouched vouched = keep_permitted(context, origin, answer->records);
-  if (vouched != Vouched::all_writes) {
-    spreading_.distrust_peer();
-    std::erase_if(answer->known, [&](const KnownKv& one) { return !origin.may_be_from(one.writer); });
-  }
-  // A refused write must not become known: others would take it for deleted, and drop it.
-  if (vouched == Vouched::too_little) {
-    answer->known.clear();
-    spreading_.miss_answer();
-  }
-  on_answer(context, *answer, body.size());
+  on_answer(context, origin, *answer, body.size());
   return true;
 }
 
-void Kv::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes) {
-  writing_.on_known(answer.known);
+void Kv::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answer, std::size_t bytes) {
   std::vector<std::string> keys;
-  const bool was_last = spreading_.on_answer(context, answer, bytes, keys);
+  const bool was_last = spreading_.on_answer(context, origin, answer, bytes, keys);
+  if (!spreading_.repair().is_peer_limited()) writing_.on_known(answer.known);
   writes_ += keys.size();
   if (!keys.empty()) on_changed(context, keys);
   if (!was_last) return;
   const Repair& repair = spreading_.repair();
+  if (repair.took_all()) hand_over_.on_copied(repair.found().peer, repair.claims());
   // Such a peer must be asked again, when it has reached the cluster.
   last_copy_.set(repair.address(), answer.lacks_seed ? Copy::failed : repair.copy());
   Overflow& overflow = replica_.store.overflow;
@@ -310,7 +306,8 @@ void Kv::compare_with(Context& context, MemberId peer) {
 
 Time Kv::next_deadline() const {
   return first_of(notice_, ends_, spreading_.next_deadline(), replica_.newcomer.next_deadline(),
-                  writing_.next_deadline(), saving_.next_deadline(replica_.store), hand_over_.next_deadline());
+                  writing_.next_deadline(), saving_.next_deadline(replica_.store), hand_over_.next_deadline(),
+                  late_signing_.next_deadline());
 }
 
 void Kv::on_time(Context& context) {
@@ -324,6 +321,7 @@ void Kv::on_time(Context& context) {
   }
   spreading_.continue_repair(context);
   replica_.newcomer.on_time(context);
+  if (late_signing_.on_time(context, replica_.store)) spreading_.hurry(context);       // others want the proofs
   if (now >= writing_.next_deadline() && writing_.on_clock()) write_waiting(context);  // nobody has sent its clock
   save(context);
   spreading_.on_time(context);

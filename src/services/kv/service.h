@@ -1,7 +1,7 @@
 // The configuration that all members store completely (hearsay/kv.h). This class passes commands, messages and the
 // time to the parts that do the work. A write passes through these:
 //
-//   writing.h         it waits for its turn, is checked, and gets its version
+//   writing.h         it waits for its turn, is checked, and gets its version and its proof (proof.h)
 //   saving.h          the disk stores it. It is only applied and gossiped after that, so a crash undoes nothing
 //                     that others know
 //   replica.h         the entries of this node, and its clock
@@ -12,6 +12,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@
 #include "services/comparing.h"
 #include "services/kv/hand_over.h"
 #include "services/kv/holder_queries.h"
+#include "services/kv/missing_proofs.h"
 #include "services/kv/questions.h"
 #include "services/kv/replica.h"
 #include "services/kv/saving.h"
@@ -80,6 +82,7 @@ class Kv final : public Service {
   bool read(const IsPermitted& one, Time /*now*/) const {
     return replica_.store.is_permitted({.key = one.key, .value = one.value, .writer = {}});
   }
+  std::set<wire::KeyId> read(const ListProvers& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override {
     registry_ = &registry;
@@ -93,6 +96,7 @@ class Kv final : public Service {
   void compare_with(Context& context, MemberId peer) override;
   Copy copy_from(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
+  void on_identities_changed(Context& context) override { late_signing_.plan(context, replica_.store); }
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void on_reconfigured(const Config& config) override {
@@ -118,7 +122,7 @@ class Kv final : public Service {
   // Whether a new member must not take a copy of this store for the whole.
   bool may_lack_entries(const Context& context) const;
   bool hear(Context& context, const Origin& origin, wire::HearsayType type, ByteView body);
-  void on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes);
+  void on_answer(Context& context, const Origin& origin, wire::KvAnswer& answer, std::size_t bytes);
   void end_repair(Context& context, std::optional<Error> fault);
   void tell_application(Context& context);
   void continue_hand_over(Context& context) {
@@ -133,6 +137,7 @@ class Kv final : public Service {
   Watches watches_;
   HolderQueries holders_;
   HandOver hand_over_;
+  LateSigning late_signing_;
   LastCopy last_copy_;
   ChangedKeys changed_;        // not yet reported to the application
   std::uint64_t changes_ = 0;  // number of all changes, also of those that are not named

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "services/kv/authors.h"
+#include "services/kv/missing_proofs.h"
+#include "services/kv/siblings.h"
 #include "services/service.h"
 
 namespace hearsay::services::kv {
@@ -24,6 +26,7 @@ constexpr unsigned kPassedOverMax = 3;
 // Somebody may still wait for the confirmation of a deletion of this age.
 constexpr std::uint64_t kFreshDeletionMs = 60'000;
 constexpr std::size_t kFreshDeletionsMax = 256;
+constexpr Duration kUnprovenWarningPause = std::chrono::minutes(10);
 
 // A comparison brings only the deletions of values that the asker has, but makes all of them known there. The asker
 // would then confirm a deletion that it cannot apply to an older value which is still on its way.
@@ -56,11 +59,8 @@ void Spreading::tell(Context& context, std::uint64_t before, const std::vector<w
   std::size_t bytes = 0;
   for (const wire::KvRecord& record : write) bytes += encoded_bytes(record);
   // If many rumors are waiting, comparisons are faster, and leave room for other rumors.
-  if (bytes < context.rumors.message_bytes_max() && context.rumors.size() < context.config.limits.rumors_max / 8) {
-    base::ByteWriter writer(message);
-    encode(writer, wire::KvNews{before, write});
-    sign_news(context, message);
-  }
+  if (bytes < context.rumors.message_bytes_max() && context.rumors.size() < context.config.limits.rumors_max / 8)
+    message = signed_news(context, before, write);
   if (message.empty() || message.size() > context.rumors.message_bytes_max()) return hurry(context);
   context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, message);
 }
@@ -148,8 +148,6 @@ void Spreading::compare(Context& context) {
   const bool is_behind = replica_->newcomer.is_behind();
   pick_hearsay_peers(context, replica_->rng, hurry ? kHurryPeers : 1, picked_);
   for (const MemberId peer : picked_) replica_->tell_view(context, peer, hurry, is_behind);
-  if (hurry && !is_full_writer(context, context.members.self()) && prefer_full_writer(context))
-    replica_->tell_view(context, picked_.front(), true, true);
   if (hurry && !(is_behind && picked_.empty())) --hurries_;
   // Our message only makes others ask. To learn that an entry was deleted, we must ask ourselves.
   if (repair_.doubts()) prefer_full_writer(context);
@@ -180,7 +178,8 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
     passed_over = 0;
     review_overflow(context, *replica_);
     // Only the answer to a question says whether that member lacks nothing.
-    if (replica_->store.overflow.lasts() && !repair_.runs()) begin_repair(context, sender, {});
+    const bool needs_proofs = theirs.has_all_proofs && !has_all_proofs(context, replica_->store);
+    if ((replica_->store.overflow.lasts() || needs_proofs) && !repair_.runs()) begin_repair(context, sender, {});
     return replica_->newcomer.on_equal(context, sender, theirs.behind);
   }
   if (repair_.runs() || theirs.asks) return;  // the peer begins the comparison itself
@@ -192,14 +191,6 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
     return wake(context);
   }
   passed_over = 0;
-  if (!is_full_writer(context, sender)) {
-    // What it has from other writers must come from a full writer, and so must what it lacks.
-    if (prefer_full_writer(context)) replica_->tell_view(context, picked_.front(), false, true);
-    if (!is_full_writer(context, context.members.self())) return;
-    if (theirs.hash == ours &&
-        std::exchange(told_back_, context.now.steady) + context.config.state.sync_interval < context.now.steady)
-      replica_->tell_view(context, sender, false);
-  }
   repairs_with_newcomer_ = theirs.behind;
   replica_->newcomer.on_answer(context);
   const auto [fewer, more] = std::minmax({replica_->store.tree().all().count, theirs.entries});
@@ -208,15 +199,16 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
 
 // ---- repairs ----
 
-bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk& ask, Standing standing,
+bool Spreading::on_ask(Context& context, const Origin& origin, wire::KvAsk ask, const Standing& standing,
                        std::vector<std::string>& changed) {
   if (!origin.is_stream() || origin.answers_us() || !answers_.spend(context.now.steady)) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
+  Sifted sifted = sift(context, origin, replica_->store, replica_->now_ms(context), ask.records);
   replica_->warnings.on_records(context, replica_->clock, ask.records);
   const NotTaken rest = take_all(replica_->store, ask.records, replica_->now_ms(context),
-                                 replica_->clock.latest(context.now), changed);
+                                 replica_->clock.latest(context.now), changed, std::move(sifted.removed));
   context.counters.add(Count::dropped_unsigned, rest.not_signed.size());
   replica_->witness(context, ask.records);
   std::vector<std::string_view> also = rest.outranked;
@@ -226,6 +218,9 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
   answer.is_ending = standing.is_ending;
   answer.lacks_seed = standing.lacks_seed;
   answer.overflows = replica_->store.overflow.lasts();
+  answer.with_proofs = context.keys != nullptr;
+  answer.has_all_proofs = has_all_proofs(context, replica_->store);
+  answer.known.insert(answer.known.end(), standing.copied.begin(), standing.copied.end());
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, answer);
@@ -233,12 +228,18 @@ bool Spreading::on_ask(Context& context, const Origin& origin, const wire::KvAsk
   return true;
 }
 
-bool Spreading::on_answer(Context& context, const wire::KvAnswer& answer, std::size_t bytes,
+bool Spreading::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answer, std::size_t bytes,
                           std::vector<std::string>& changed) {
+  Sifted sifted = sift(context, origin, replica_->store, replica_->now_ms(context), answer.records);
+  // Its entries were removed. They must not become known: others would take them for deleted, and drop them.
+  if (!is_confirmed_sender(context, origin) || !origin.may_be_from(repair_.peer())) {
+    answer.known.clear();
+    repair_.miss_answer();
+  }
   replica_->warnings.on_records(context, replica_->clock, answer.records);
   replica_->newcomer.on_answer(context);
   const bool ended = repair_.on_answer(context, replica_->store, answer, bytes, replica_->now_ms(context),
-                                       replica_->clock.latest(context.now), changed);
+                                       replica_->clock.latest(context.now), changed, std::move(sifted));
   replica_->witness(context, answer.records);
   return ended;
 }
@@ -269,7 +270,7 @@ void Spreading::end_repair(const Context& context, bool answered) {
   silent_ = answered ? "" : peer;
   if (repair_.differed()) ++repairs_;
   if (answered && !repair_.found().differs) review_overflow(context, *replica_);
-  if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.trusts_peer())
+  if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.can_vouch_for_all())
     replica_->newcomer.on_equal(context, member, repairs_with_newcomer_);
 }
 
@@ -281,7 +282,24 @@ void Spreading::after_repair(Context& context) {
   // would only repeat this comparison, as fast as the network allows.
   const KvRepair& found = repair_.found();
   const bool was_in_vain = found.differs && found.received == 0 && found.dropped == 0;
-  if ((repair_.differed() && !was_in_vain) || repair_.doubts_anew()) hurry(context);
+  if ((repair_.differed() && !was_in_vain) || repair_.doubts_anew() || repair_.has_got_proofs()) hurry(context);
+  // A full writer is believed about the writes that are gone, and needs no proofs.
+  const bool is_open = repair_.is_peer_limited() && (found.differs || !repair_.claims().empty());
+  if (is_open && context.now.steady >= next_full_writer_ && prefer_full_writer(context)) {
+    next_full_writer_ = context.after(context.config.state.sync_interval);
+    replica_->tell_view(context, picked_.front(), false, true);
+  }
+  warn_of_unproven(context);
+}
+
+void Spreading::warn_of_unproven(Context& context) {
+  const std::string key(key_of_people(repair_.unproven()));
+  // Once may be chance: the certificate of a new writer can come after its write.
+  if (key.empty() || std::exchange(unproven_, key) != key || context.now.steady < next_warning_) return;
+  next_warning_ = context.after(kUnprovenWarningPause);
+  context.out.notify({context.now, Warning{repair_.found().peer + " has a write of " + key +
+                                           " that this member refuses, because nothing proves that it was "
+                                           "permitted; if it is wanted, write it again on a member that may"}});
 }
 
 }  // namespace hearsay::services::kv

@@ -6,6 +6,7 @@
 // Until somebody has written an entry, nothing is sent.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct Standing {
   bool is_catching_up = false;
   bool is_ending = false;
   bool lacks_seed = false;
+  std::span<const KnownKv> copied{};  // for an asker that hands over: HandOver::copied_from
 };
 
 class Spreading {
@@ -56,11 +58,12 @@ class Spreading {
   // ---- repairs ----
 
   // Another member compares its entries with ours. True: it was answered.
-  bool on_ask(component::Context& context, const component::Origin& origin, const wire::KvAsk& ask,
-              Standing standing, std::vector<std::string>& changed);
-  // Handles the answer to our last question, which had `bytes` bytes. True: the comparison has ended.
-  bool on_answer(component::Context& context, const wire::KvAnswer& answer, std::size_t bytes,
-                 std::vector<std::string>& changed);
+  bool on_ask(component::Context& context, const component::Origin& origin, wire::KvAsk ask,
+              const Standing& standing, std::vector<std::string>& changed);
+  // Handles the answer to our last question, which had `bytes` bytes. Removes what is refused from it. True: the
+  // comparison has ended.
+  bool on_answer(component::Context& context, const component::Origin& origin, wire::KvAnswer& answer,
+                 std::size_t bytes, std::vector<std::string>& changed);
   // The member to compare with, as named by a user; "": a random one. Errors: those of RepairKv.
   Result<MemberId> pick_for_repair(component::Context& context, const std::string& peer);
   // REQUIRES: no comparison is running.
@@ -78,19 +81,20 @@ class Spreading {
   void fields(Archive& archive) {
     archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_near_, passed_over_far_, answers_);
   }
-  void distrust_peer() { repair_.distrust_peer(); }
-  void miss_answer() { repair_.miss_answer(); }
 
  private:
   // With identities: picks one full writer (authors.h), if there is any.
   bool prefer_full_writer(const component::Context& context);
   void compare(component::Context& context);
+  void warn_of_unproven(component::Context& context);
   // One of the picked members. The one that last gave no answer is only chosen if there is no other.
   MemberId pick_to_ask(const component::Context& context) const;
 
   Replica* replica_;
-  Time told_back_{};    // when a member that is no full writer was last made to ask us
-  Time tick_ = kNever;  // when to compare
+  Time next_full_writer_{};  // none is asked before then
+  Time next_warning_{};
+  std::string unproven_;  // the last key that a peer could not prove
+  Time tick_ = kNever;    // when to compare
   ComparePauses pauses_;
   unsigned hurries_ = 0;  // how many of the next comparisons are quick ones
   Time changed_at_{};

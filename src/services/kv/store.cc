@@ -6,6 +6,7 @@
 #include "base/base64.h"
 #include "base/hash.h"
 #include "services/kv/siblings.h"
+#include "wire/kv_proof.h"
 
 namespace hearsay::services::kv {
 
@@ -19,12 +20,6 @@ std::uint64_t number_of(std::uint64_t time) {
   return (time >> 16) * 1024 + std::min<std::uint64_t>(time & 0xffff, 1023);
 }
 
-// Then its end is by that clock too, and ours cannot judge it. A time with a counter does not count: the writer has
-// only followed a later write of somebody else.
-bool is_dated_by_later_clock(const Entry& entry, std::uint64_t now_ms) {
-  return (entry.time & 0xffff) == 0 && entry.time >> 16 > now_ms + kEndToleratedMs;
-}
-
 bool names_a_key_twice(std::span<const wire::KvRecord> write) {
   if (write.size() < 2) return false;
   std::vector<std::string_view> keys;
@@ -34,6 +29,13 @@ bool names_a_key_twice(std::span<const wire::KvRecord> write) {
 }
 
 }  // namespace
+
+bool may_have_expired(std::uint64_t time, std::uint64_t ends_ms, std::uint64_t now_ms) {
+  // Then its end is by that clock too, and ours cannot judge it. A time with a counter does not count: the writer
+  // has only followed a later write of somebody else.
+  const bool is_dated_by_later_clock = (time & 0xffff) == 0 && time >> 16 > now_ms + kEndToleratedMs;
+  return ends_ms <= now_ms + kEndToleratedMs || is_dated_by_later_clock;
+}
 
 std::uint64_t position_of(std::string_view key) {
   base::Hasher hash;
@@ -115,6 +117,7 @@ void Store::lift(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ -= bytes_of(key, entry);
   known.release(entry.writer, !entry.deleted);
+  uncount_proof(entry);
   if (entry.ends_ms != 0) ends_.erase({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
@@ -133,6 +136,7 @@ void Store::settle(Entries::iterator place) {
   auto& [key, entry] = *place;
   bytes_ += bytes_of(key, entry);
   known.hold(entry.writer, entry.time, !entry.deleted);
+  count_proof(entry);
   if (entry.ends_ms != 0) ends_.insert({entry.ends_ms, key});
   if (!entry.deleted) {
     const std::uint64_t position = position_of(key);
@@ -141,6 +145,42 @@ void Store::settle(Entries::iterator place) {
     sketch_.add(id);
   }
   if (entry.together) together_[{entry.time, entry.writer}].push_back(&key);
+}
+
+void Store::count_proof(const Entry& entry) {
+  Proven& proven = provers_[wire::signer_of_kv_proof(entry.proof)];
+  ++proven.entries;
+  if (!entry.deleted) ++proven.values;
+  if (entry.proof.empty()) ++added_without_proof_;
+}
+
+void Store::uncount_proof(const Entry& entry) {
+  const auto prover = provers_.find(wire::signer_of_kv_proof(entry.proof));
+  if (!entry.deleted) --prover->second.values;
+  if (--prover->second.entries == 0) provers_.erase(prover);
+}
+
+void Store::set_proof(std::string_view key, std::string proof) {
+  auto& [name, entry] = *entries_.find(key);
+  uncount_proof(entry);
+  entry.proof = std::move(proof);
+  count_proof(entry);
+  note_unsaved(name);
+}
+
+void Store::make_known(const Entry& entry) {
+  if (!entry.is_partial) known.add(entry.writer, entry.time);
+}
+
+bool Store::would_change(std::span<const wire::KvRecord> write) const {
+  const wire::KvRecord& first = write.front();
+  const bool is_known = knows(first.writer, first.life, first.time);
+  return std::ranges::any_of(write, [&](const wire::KvRecord& record) {
+    const Entry* held = find(record.key);
+    const bool removes_a_value = record.deleted && held != nullptr && !held->deleted;
+    if (is_known && !is_guarded(record.key) && !removes_a_value) return false;
+    return held == nullptr || outranks(record, *held);
+  });
 }
 
 bool Store::has_room(std::span<const wire::KvRecord> write) const {
@@ -164,6 +204,8 @@ Entry Store::entry_of(const wire::KvRecord& record, Known::Writer writer) {
   entry.writer = writer;
   entry.deleted = record.deleted;
   entry.together = record.together;
+  entry.is_partial = record.is_partial;
+  entry.proof = record.proof;
   return entry;
 }
 
@@ -188,8 +230,7 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     if (is_same(record, held)) {
       // For one of the two nodes, the entry has already expired, and its clock may be wrong. So our clock must
       // agree. Otherwise a clock that is ahead would delete the entries of all members.
-      const bool agrees =
-          held->ends_ms == 0 || held->ends_ms <= now_ms + kEndToleratedMs || is_dated_by_later_clock(*held, now_ms);
+      const bool agrees = may_have_expired(held->time, held->ends_ms, now_ms);
       if (record.deleted && !held->deleted && agrees) news.push_back(&record);
       has_ended = has_ended || (held->deleted && !record.deleted);
       continue;
@@ -246,7 +287,7 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
   }
   if (before) {
     known.add(writer, first.time, *before);
-  } else if (is_older) {
+  } else if (is_older && !first.is_partial) {
     known.add(writer, first.time);
   }
   if (!news.empty()) return Taken::news;
@@ -260,7 +301,7 @@ void Store::put(std::string_view key, Entry next, From from) {
   if (place == entries_.end()) {
     place = entries_.emplace(std::string(key), std::move(next)).first;
   } else {
-    known.add(place->second.writer, place->second.time);
+    make_known(place->second);
     remember(key, place->second);
     lift(place);
     next.unsaved = place->second.unsaved;
@@ -286,6 +327,8 @@ void Store::restore(const KeptKv& kept) {
                                                   !kept.value, kept.together})
                          .first;
   Entry& entry = place->second;
+  entry.is_partial = kept.is_partial;
+  entry.proof = kept.proof;
   entry.created = entry.changed = std::max(number_of(entry.time), number_of(changed_ms(entry) << 16));
   latest_ = std::max(latest_, entry.changed);
   // The disk does not have these numbers, but the history tells since when the key has had a value.
@@ -301,7 +344,7 @@ void Store::expire(std::uint64_t now_ms, std::vector<std::string>& ended) {
     lift(place);
     Entry& entry = place->second;
     if (entry.deleted) {
-      known.add(entry.writer, entry.time);
+      make_known(entry);
       const std::string key = place->first;
       const bool noted = entry.unsaved;
       entries_.erase(place);
@@ -342,7 +385,8 @@ std::uint64_t Store::take_back(std::uint64_t latest, std::uint64_t now_ms, Known
       remember(key, former);
       entry.time = is_guarded(key) ? now_ms << 16 : ++number;  // signed values have an order of their own
       entry.writer = writer;
-      entry.together = false;
+      entry.together = entry.is_partial = false;
+      entry.proof = {};
       settle(place++);
     }
     if (!noted) note_unsaved(key);
@@ -362,7 +406,7 @@ std::vector<std::string> Store::taken_back() const {
 void Store::drop(std::string_view key) {
   const auto place = entries_.find(key);
   if (place == entries_.end()) return;
-  known.add(place->second.writer, place->second.time);
+  make_known(place->second);
   remember(key, place->second);
   dropped_ = next_number(0);
   lift(place);
@@ -385,7 +429,9 @@ wire::KvRecord Store::record_of(const std::string& key, const Entry& entry) cons
           entry.deleted ? 0 : entry.ends_ms,
           known.name(entry.writer),
           known.life(entry.writer),
-          entry.time};
+          entry.time,
+          entry.is_partial,
+          entry.proof};
 }
 
 std::vector<std::string_view> Store::together_with(const std::string& key, const Entry& entry) const {

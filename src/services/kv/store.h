@@ -17,6 +17,7 @@
 #include "services/kv/known.h"
 #include "services/kv/overflow.h"
 #include "services/kv/sketch.h"
+#include "wire/identity.h"
 #include "wire/kv.h"
 
 namespace hearsay::services::kv {
@@ -30,6 +31,9 @@ inline constexpr std::uint64_t kTakenBack = std::uint64_t{1} << 32;
 // Accepts another node's expiry of an entry up to this much before our own clock would expire it.
 inline constexpr std::uint64_t kEndToleratedMs = 5000;
 
+// Whether another node may be right that the value of this write has expired.
+bool may_have_expired(std::uint64_t time, std::uint64_t ends_ms, std::uint64_t now_ms);
+
 struct Entry {
   std::string value;
   std::uint64_t time = 0;
@@ -39,14 +43,19 @@ struct Entry {
   bool deleted = false;
   bool together = false;  // other entries have the same version
   bool unsaved = false;
+  // A limited member has brought it without the other entries of its write. That write must not become known
+  // through it, because then those would count as deleted.
+  bool is_partial = false;
   std::uint64_t created = 0;  // as in KvEntry
   std::uint64_t changed = 0;
+  std::string proof{};  // a verified wire::KvProof; empty: none
 };
 
 class Store {
  public:
   using Entries = std::map<std::string, Entry, std::less<>>;
   using Place = Entries::const_iterator;
+  using Ends = std::set<std::pair<std::uint64_t, std::string_view>>;  // Entry::ends_ms, and the key
 
   explicit Store(const KvConfig& config) : known(config.keep), keep_(config.keep) { configure(config); }
   void configure(const KvConfig& config);
@@ -67,6 +76,12 @@ class Store {
   // with visible changes to `changed`. REQUIRES: not empty, and all with the same version.
   Taken take(std::span<const wire::KvRecord> write, std::optional<std::uint64_t> before, std::uint64_t now_ms,
              std::vector<std::string>& changed, From from = From::others);
+  // False if this store has these entries or later ones, or knows that they are dead.
+  bool would_change(std::span<const wire::KvRecord> write) const;
+  // REQUIRES: the entry is here.
+  void set_proof(std::string_view key, std::string proof);
+  // Call before an entry goes, so that it cannot come back.
+  void make_known(const Entry& entry);
   // Restores a saved entry. Call before anything else.
   void restore(const KeptKv& kept);
   // Adds an entry to the history before it is replaced. May be called some time earlier, so that the disk gets both
@@ -134,6 +149,15 @@ class Store {
   // The keys of all entries with the same version, including this one.
   std::vector<std::string_view> together_with(const std::string& key, const Entry& entry) const;
 
+  // How many entries have the proof of each signer. Those without one count for the signer 0.
+  struct Proven {
+    std::uint32_t entries = 0;
+    std::uint32_t values = 0;
+  };
+  const std::map<wire::KeyId, Proven>& provers() const { return provers_; }
+  std::uint64_t added_without_proof() const { return added_without_proof_; }
+
+  const Ends& ends() const { return ends_; }
   const HashTree& tree() const { return tree_; }
   const Sketch& sketch() const { return sketch_; }
   std::uint64_t bytes() const { return bytes_; }
@@ -178,11 +202,15 @@ class Store {
   // lift() removes an entry from the tree and the lists, settle() adds it again.
   void lift(Entries::iterator place);
   void settle(Entries::iterator place);
+  void count_proof(const Entry& entry);
+  void uncount_proof(const Entry& entry);
 
   Entries entries_;
   HashTree tree_;
   Sketch sketch_;
-  std::set<std::pair<std::uint64_t, std::string_view>> ends_;  // the keys are those of entries_
+  Ends ends_;  // the keys are those of entries_
+  std::map<wire::KeyId, Proven> provers_;
+  std::uint64_t added_without_proof_ = 0;
   // For writes with several entries.
   std::map<std::pair<std::uint64_t, Known::Writer>, std::vector<const std::string*>> together_;
   std::vector<std::string> unsaved_;

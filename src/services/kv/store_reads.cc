@@ -3,6 +3,7 @@
 
 #include "services/kv/siblings.h"
 #include "services/kv/store.h"
+#include "wire/kv_proof.h"
 
 namespace hearsay::services::kv {
 
@@ -62,6 +63,7 @@ KvEntry Store::read(const Seen& seen, bool value) const {
 
 KvUpdate Store::update_of(std::string_view key, const Entry& entry, std::uint32_t siblings) const {
   KvUpdate update{std::string(key_of_people(key)), {}, version_of(entry), siblings};
+  update.is_proven = wire::is_kv_proof_of_writer(entry.proof);
   if (is_visible(entry)) {
     update.value = value_of(entry);
   } else if (const std::uint64_t changed = changed_ms(entry); changed > entry.time >> 16) {

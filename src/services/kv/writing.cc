@@ -6,6 +6,7 @@
 
 #include "services/kv/checks.h"
 #include "services/kv/clock_faults.h"
+#include "services/kv/proof.h"
 #include "services/kv/siblings.h"
 #include "services/service.h"
 
@@ -22,6 +23,11 @@ std::uint64_t to_ms(Duration duration) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
+void sign_write(const trust::Keys& keys, Write& write) {
+  std::vector<std::string> proofs = WriteToSign(keys.crypto, records_of(write), write.before).sign(keys);
+  for (std::size_t i = 0; i < proofs.size(); ++i) write.entries[i].proof = std::move(proofs[i]);
+}
+
 }  // namespace
 
 std::vector<wire::KvRecord> records_of(const Write& write) {
@@ -34,7 +40,8 @@ std::vector<wire::KvRecord> records_of(const Write& write) {
                        .ends_ms = entry.ends_ms,
                        .writer = entry.version.writer,
                        .life = entry.version.life,
-                       .time = entry.version.time});
+                       .time = entry.version.time,
+                       .proof = entry.proof});
   }
   return records;
 }
@@ -127,6 +134,7 @@ Write Writing::prepare(const Context& context, Waiting waiting) {
     write.entries.push_back(std::move(entry));
   }
   for (KeptKv& entry : write.entries) entry.together = write.entries.size() > 1;
+  if (context.keys != nullptr) sign_write(*context.keys, write);
   return write;
 }
 

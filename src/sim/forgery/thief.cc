@@ -3,6 +3,7 @@
 #include "hearsay/leader.h"
 #include "membership/trust/changes.h"
 #include "services/identity/file.h"
+#include "services/kv/proof.h"
 #include "services/state/proof.h"
 #include "wire/envelope.h"
 #include "wire/identity_messages.h"
@@ -70,10 +71,19 @@ Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime 
   Bytes news = encoded(wire::KvNews{0, {{name, "1", false, false, 0, as.name, number_, ms << 16}}});
   base::ByteWriter(news).raw(keys.prove(Purpose::kv, ByteView(news).subspan(3)));
 
+  // The same with a signature for the entry's proof.
+  wire::KvNews proven{0, {{name, "2", false, false, 0, as.name, number_, (ms << 16) + 1}}};
+  const Bytes signature =
+      keys.prove(Purpose::kv_write, services::kv::WriteToSign(keys.crypto, proven.records, 0).text());
+  proven.signature = ByteView(signature).last(sizeof(Signature));
+  Bytes proven_news = encoded(proven);
+  base::ByteWriter(proven_news).raw(signature);
+
   wire::LeaderNews leader{{{.epoch = kEpochMax, .address = "10.0.0.9:1", .member = as.name, .name = name}}};
   const Bytes leader_proof = keys.prove(Purpose::leader, encoded(leader));
   leader.leads[0].proof = as_text(leader_proof);
-  return {encoded(wire::User{encoded(event)}), encoded(wire::User{encoded(query)}), news, encoded(leader)};
+  return {encoded(wire::User{encoded(event)}), encoded(wire::User{encoded(query)}), news, proven_news,
+          encoded(leader)};
 }
 
 Thief::Messages Thief::facts(const Mask& as) {

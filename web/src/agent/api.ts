@@ -589,6 +589,7 @@ export interface KvPastValue {
   version: string;
   written: string;
   writer: string;
+  proven?: boolean;
 }
 export interface KvRefusal {
   member: string;

@@ -1,0 +1,139 @@
+// Members with limited roles pass on each other's writes, while no member is up that may write every key.
+#include <gtest/gtest.h>
+
+#include "hearsay/hand_over.h"
+#include "hearsay/kv.h"
+#include "sim/theft/identity_cluster.h"
+
+namespace hearsay::signed_writes_test {
+
+using namespace std::chrono_literals;
+using sim::Place;
+
+constexpr Place kFull = 0, kWriter = 1, kRelay = 2, kLate = 3;
+
+// n0 is the admitter, and n1 may write the keys that begin with "app/". n2 and n3 may write none of them.
+class SignedWrites : public sim::IdentityCluster {
+ protected:
+  void SetUp() override {
+    found();
+    add(ask(kFull, Invite{"n1", {"app", {"kv:app/*"}}}).text);
+    for (const char* name : {"n2", "n3"}) add(ask(kFull, Invite{name, reader}).text);
+    cluster.run_for(10s);
+    ASSERT_EQ(cluster.node(kLate).members().size(), 4u);
+  }
+
+  // n3 returns without any entries, and finds only n2.
+  void leave_only_the_relay() {
+    cluster.run_for(30s);
+    for (const Place place : {kFull, kWriter, kLate}) cluster.crash(place);
+    cluster.restart(kLate, Incarnation{100});
+    cluster.run_for(60s);
+  }
+  std::string value_at(Place place, const std::string& key) {
+    const auto entry = cluster.node(place).read(ReadKv{key});
+    return entry ? entry->value : "(none)";
+  }
+  bool is_proven_at(Place place, const std::string& key) {
+    return cluster.node(place).read(ReadKvHistory{key}).at(0).is_proven;
+  }
+  std::uint64_t entries_at(Place place) { return cluster.node(place).info().of<KvFigures>().entries; }
+
+  const MemberRole reader{"reader", {"kv:nothing"}};
+  const std::string large = std::string(5000, 'x');  // no rumor carries it
+};
+
+TEST_P(SignedWrites, a_limited_member_passes_on_writes_of_any_size) {
+  ask(kWriter, WriteKv{{"app/small", "1"}});
+  ask(kWriter, WriteKv{{"app/large", large}});
+  ask(kFull, WriteKv{std::vector<KvChange>{{"a", "1"}, {"b", "1"}, {"c", "1"}}});
+  ask(kFull, WriteKv{{"b", "2"}});
+  leave_only_the_relay();
+  EXPECT_EQ(value_at(kLate, "app/large"), large);
+  EXPECT_EQ(value_at(kLate, "app/small") + value_at(kLate, "a") + value_at(kLate, "b") + value_at(kLate, "c"),
+            "1121");
+  for (const char* key : {"app/small", "app/large", "a", "b"}) EXPECT_TRUE(is_proven_at(kLate, key)) << key;
+  EXPECT_EQ(warnings[kLate].find("refuses"), std::string::npos) << warnings[kLate];
+}
+
+TEST_P(SignedWrites, many_writes_come_in_pieces) {
+  for (int number = 0; number < 700; ++number)
+    attempt(kWriter, WriteKv{{"app/" + std::to_string(number), "1"}}, 20ms);
+  leave_only_the_relay();
+  EXPECT_EQ(entries_at(kLate), 700u);
+}
+
+TEST_P(SignedWrites, a_member_that_never_had_the_value_passes_on_its_deletion_and_its_expiry) {
+  ask(kFull, WriteKv{std::vector<KvChange>{{"deleted", "1"}, {"expired", "1"}}});
+  cluster.run_for(10s);
+  cut_off(kLate);
+  cluster.crash(kRelay);
+  ask(kFull, WriteKv{{"deleted", std::nullopt}});
+  ask(kFull, WriteKv{{"expired", "2", 5s}});
+  cluster.run_for(120s);
+  cluster.restart(kRelay, Incarnation{100});
+  cluster.run_for(60s);
+  ASSERT_EQ(value_at(kLate, "deleted") + value_at(kLate, "expired"), "11");
+  for (const Place place : {kFull, kWriter}) cluster.crash(place);
+  cluster.network().heal();
+  cluster.run_for(180s);
+  EXPECT_EQ(entries_at(kLate) + entries_at(kRelay), 0u);
+}
+
+TEST_P(SignedWrites, what_was_permitted_stays_valid_after_a_narrower_role) {
+  ask(kWriter, WriteKv{{"app/a", large}});
+  cluster.run_for(10s);
+  ask(kFull, Certify{"n1", reader});
+  leave_only_the_relay();
+  EXPECT_EQ(value_at(kLate, "app/a"), large);
+}
+
+TEST_P(SignedWrites, what_was_permitted_stays_valid_after_a_revocation) {
+  ask(kWriter, WriteKv{{"app/a", large}});
+  cluster.run_for(10s);
+  ask(kFull, Revoke{"n1"});
+  leave_only_the_relay();
+  EXPECT_EQ(value_at(kLate, "app/a"), large);
+  EXPECT_TRUE(is_proven_at(kLate, "app/a"));
+}
+
+TEST_P(SignedWrites, a_full_writer_countersigns_what_a_stolen_key_had_written) {
+  ask(kWriter, WriteKv{{"app/a", large}});
+  cluster.run_for(10s);
+  ask(kFull, Revoke{"n1", {}, true});
+  leave_only_the_relay();
+  EXPECT_EQ(value_at(kLate, "app/a"), large);
+  EXPECT_FALSE(is_proven_at(kLate, "app/a"));
+}
+
+TEST_P(SignedWrites, a_narrowed_member_cannot_bring_a_write_that_nobody_has_seen_and_that_is_said) {
+  ask(kWriter, WriteKv{{"app/a", "before"}});
+  cluster.run_for(10s);
+  cut_off(kWriter);
+  ask(kFull, Certify{"n1", reader});
+  cluster.run_for(10s);
+  ask(kWriter, WriteKv{{"app/a", "after"}});
+  cluster.network().heal();
+  cluster.run_for(300s);
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "before");
+  EXPECT_NE((warnings[kFull] + warnings[kRelay] + warnings[kLate]).find("n1 has a write of app/a"),
+            std::string::npos);
+}
+
+TEST_P(SignedWrites, a_limited_member_hands_over_to_a_limited_one) {
+  cut_off(kRelay);
+  ask(kFull, WriteKv{{"other", "1"}});
+  ask(kFull, WriteKv{{"other", "2"}});  // so n2 cannot come to know the first write
+  cluster.run_for(20s);
+  for (const Place place : {kFull, kLate}) cluster.crash(place);
+  cluster.network().heal();
+  cluster.run_for(120s);
+  ask(kWriter, WriteKv{{"app/a", large}});
+  const CommandDone& done = attempt(kWriter, HandOverWrites{}, 6s);
+  EXPECT_TRUE(done.answer.has_value()) << (done.error ? describe(*done.error) : "no end");
+  EXPECT_EQ(value_at(kRelay, "app/a"), large);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SignedWrites, testing::Values(1, 2, 3));
+
+}  // namespace hearsay::signed_writes_test
