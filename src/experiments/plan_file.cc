@@ -38,6 +38,8 @@ const std::vector<Key>& keys() {
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.identities); }},
       {"cluster.thief", "true or false",
        [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.thief); }},
+      {"cluster.limited_roles", "true or false",
+       [](ClusterPlan& plan, const Given& given) { return read_flag(given, plan.limited_roles); }},
       {"cluster.disk_delay", kDurationKind,
        [](ClusterPlan& plan, const Given& given) { return read_duration(given, plan.disk_delay); }},
       {"cluster.voters", kCountKind,

@@ -35,6 +35,7 @@ std::string plan_words(const sim::ClusterPlan& plan) {
   if (plan.data_dirs) words += " --data-dirs";
   if (plan.identities) words += " --identities";
   if (plan.thief) words += " --thief";
+  if (plan.limited_roles) words += " --limited-roles";
   if (plan.voters > 0) words += " --voters " + std::to_string(plan.voters);
   if (plan.services > 0) words += " --services " + std::to_string(plan.services);
   if (plan.disk_delay != usual_plan.disk_delay)

@@ -68,6 +68,8 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
   if (plan.patience < Duration{}) complain("cluster.patience", "it is negative", "choose for example 30s");
   if (plan.thief && !plan.identities)
     complain("cluster.thief", "there is no identity to steal", "switch identities on");
+  if (plan.limited_roles && !plan.identities)
+    complain("cluster.limited_roles", "only identities have roles", "switch identities on");
   if (plan.identities && !can_have_identities(plan))
     complain("cluster.identities", "identities need the swim family, and nodes that all join at the start",
              "leave out joined, join storms, churn and changes of keys");

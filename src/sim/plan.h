@@ -46,6 +46,7 @@ struct ClusterPlan {
   std::size_t services = 0;                            // the first nodes offer an instance of one service
   bool identities = false;                             // the nodes adopt identities once all have joined
   bool thief = false;                                  // ... and somebody lies with a stolen one
+  bool limited_roles = false;                          // ... and only the first one may write every key
 };
 bool has_data_dirs(const ClusterPlan& plan);
 bool has_fault(const ClusterPlan& plan, Fault::What what);

@@ -402,6 +402,7 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   if (!plan.identities)
     std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
   plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
+  plan.limited_roles = plan.identities && base::Rng(seed).fork("roles").chance(0.6);
   base::Rng versions = base::Rng(seed).fork("rollouts");
   // A rollout waits for members that are gone for good (docs/rollouts.md).
   const bool rolls_out = versions.chance(0.25) && !has_fault(plan, Fault::What::churn);

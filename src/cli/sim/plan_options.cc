@@ -37,6 +37,8 @@ void add_plan_options(CLI::App& app, experiments::PlanSource& plan) {
   add_switch("--data-dirs", "cluster.data_dirs",
              "the nodes keep data directories and handle events and queries, as agents do");
   add_switch("--thief", "cluster.thief", "somebody lies with a stolen key; needs --identities");
+  add_switch("--limited-roles", "cluster.limited_roles",
+             "only the first node may write every key; needs --identities");
   add_switch("--identities", "cluster.identities",
              "the nodes adopt identities once all have joined; implies --data-dirs");
   add_key("--voters", "cluster.voters", "N", "the first N nodes elect a leader: 1, or 3 to 9; implies --data-dirs");

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "sim/agents.h"
 #include "sim/features/feature.h"
+#include "sim/features/roles.h"
 #include "sim/toy_identity.h"
 
 namespace hearsay::sim {
@@ -56,9 +57,19 @@ class Adopted final : public Feature {
     agents_.ask(0, AdoptMembers{}, [this](const CommandDone&) {
       if (agents_.clock() > Duration{}) return;
       agents_.ask(0, RequireIdentities{}, [this](const CommandDone& done) {
-        if (done.error) agents_.later(0, std::chrono::milliseconds(100), [this] { adopt(); });
+        if (done.error) return agents_.later(0, std::chrono::milliseconds(100), [this] { adopt(); });
+        if (agents_.plan().limited_roles) limit_roles();
       });
     });
+  }
+
+  void limit_roles() {
+    for (Place place = 1; place < agents_.plan().nodes; ++place) {
+      agents_.ask(0, Certify{name_of(place), limited_role_of(agents_.plan(), place)},
+                  [this](const CommandDone& done) {
+                    if (done.error) agents_.on_refused(0, *done.error);
+                  });
+    }
   }
 
   bool has_begun_ = false;

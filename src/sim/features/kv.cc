@@ -2,13 +2,13 @@
 #include "hearsay/kv.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "sim/agents.h"
 #include "sim/checkers/keys_in_doubt.h"
+#include "sim/features/roles.h"
 
 namespace hearsay::sim {
 
@@ -104,8 +104,7 @@ class KvFeature final : public Feature {
   }
 
  private:
-  // The first two are only written together.
-  static constexpr std::array kKeys{"pair/a", "pair/b", "one", "two", "three"};
+  static constexpr const auto& kKeys = kOperatorKeys;
   static constexpr int kSecondsOutdated = 10;
   static constexpr int kSecondsApartMax = 120;
 
@@ -162,7 +161,8 @@ class KvFeature final : public Feature {
   }
 
   void write(Place place, base::Rng& rng) {
-    const std::size_t picked = rng.bounded(kKeys.size());
+    std::size_t picked = rng.bounded(kKeys.size());
+    while (!may_write(agents_.plan(), place, picked)) picked = (picked + 1) % kKeys.size();
     const std::vector<std::string> keys =
         picked < 2 ? std::vector<std::string>{kKeys[0], kKeys[1]} : std::vector<std::string>{kKeys[picked]};
     KvChange change;
