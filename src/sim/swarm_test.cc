@@ -165,6 +165,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
        "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
       {954230,
        "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
+      {1011876, "a late heartbeat of a member that had stopped brought its instance back"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -35,13 +35,14 @@ inline constexpr std::size_t kRefusedPortsMax = 128;  // of one member, so that 
 // run that has ended. A far member is not asked.
 void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation);
 
-// Whether an accepted claim shows that its member runs. With heartbeats, other tags do not: they have no
-// incarnation of their own, and may arrive after the member has stopped.
+// Whether an accepted claim shows that its member runs. With heartbeats, other tags and a higher counter do not:
+// they have no incarnation of their own, and may arrive after the member has stopped.
 inline bool is_sign_of_life(const component::Outcome& outcome) {
   const auto& body = outcome.claim->body;
-  const bool is_only_tags = outcome.what == MemberChange::What::updated && !outcome.raised;
+  const bool may_be_late = !outcome.raised && (outcome.what == MemberChange::What::updated ||
+                                               outcome.what == MemberChange::What::refuted);
   return std::holds_alternative<table::NewLifeClaim>(body) ||
-         (std::holds_alternative<table::AliveClaim>(body) && !is_only_tags);
+         (std::holds_alternative<table::AliveClaim>(body) && !may_be_late);
 }
 
 class Absences {
