@@ -40,7 +40,7 @@ class Rabbit(Program):
         return super().answers() and "Server startup complete" in self.log_text()
 
 
-@pytest.mark.long
+@pytest.mark.alone  # a server needs so much processor time to start that it starves beside other tests
 @pytest.mark.timeout(600)  # on a new machine, it first downloads RabbitMQ and Erlang
 def test_rabbitmq_3_forms_a_cluster_and_4_is_refused_its_session(network_cluster):
     a, b = discovering(network_cluster, 2)
