@@ -28,6 +28,27 @@ class IdentityCrypto {
   virtual std::optional<Agreed> agree(const IdentityKey& secret, const IdentityKey& key, ByteView info) const = 0;
   // SHA-256.
   virtual IdentityKey hash(ByteView bytes) const = 0;
+
+  // HPKE (RFC 9180) in its mode "auth", with X25519 and HKDF-SHA-256, for export only. The two keys are exported
+  // with an empty context, and with one zero byte. None: a key is of small order. A member whose driver lacks these
+  // functions has no forward secrecy, and passes for one of release 0.4.
+  struct KeyPair {
+    IdentityKey secret{};
+    IdentityKey key{};
+  };
+  struct SessionStart {
+    IdentityKey encapsulated{};
+    Agreed keys{};
+  };
+  virtual bool has_sessions() const { return false; }
+  virtual std::optional<SessionStart> start_session(const KeyPair& /*sender*/, const IdentityKey& /*new_secret*/,
+                                                    const IdentityKey& /*receiver*/, ByteView /*info*/) const {
+    return std::nullopt;
+  }
+  virtual std::optional<Agreed> accept_session(const KeyPair& /*receiver*/, const IdentityKey& /*encapsulated*/,
+                                               const IdentityKey& /*sender*/, ByteView /*info*/) const {
+    return std::nullopt;
+  }
 };
 
 // A notice: replace what is saved by the answer to ReadIdentityFile, sync it, and answer with IdentitySaved. The

@@ -8,40 +8,19 @@
 #include <bit>
 
 #include "base/sha256.h"
+#include "runtime/net/hpke.h"
 #include "runtime/net/own_openssl.h"
 #include "runtime/net/signature.h"
+#include "runtime/net/x25519.h"
 
 namespace hearsay::net {
 namespace {
 
-// Null if it fails. OpenSSL's functions that take such a key then fail, too.
-Owned<EVP_PKEY, EVP_PKEY_free> load_secret(const char* type, const IdentityKey& secret) {
-  return Owned<EVP_PKEY, EVP_PKEY_free>(
-      EVP_PKEY_new_raw_private_key_ex(own_openssl(), type, nullptr, secret.data(), secret.size()));
-}
-
-// All zeros if it fails, which no certificate accepts.
-IdentityKey public_key_of(const char* type, const IdentityKey& secret) {
-  IdentityKey key{};
-  std::size_t bytes = key.size();
-  const auto loaded = load_secret(type, secret);
-  return loaded != nullptr && EVP_PKEY_get_raw_public_key(loaded.get(), key.data(), &bytes) == 1 ? key
-                                                                                                 : IdentityKey{};
-}
-
-std::optional<IdentityKey> x25519(const IdentityKey& secret, const IdentityKey& key) {
-  const auto own = load_secret("X25519", secret);
-  const Owned<EVP_PKEY, EVP_PKEY_free> peer(
-      EVP_PKEY_new_raw_public_key_ex(own_openssl(), "X25519", nullptr, key.data(), key.size()));
-  if (own == nullptr || peer == nullptr) return std::nullopt;
-  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> exchange(
-      EVP_PKEY_CTX_new_from_pkey(own_openssl(), own.get(), nullptr));
-  IdentityKey shared{};
-  std::size_t bytes = shared.size();
-  const bool is_done = exchange != nullptr && EVP_PKEY_derive_init(exchange.get()) == 1 &&
-                       EVP_PKEY_derive_set_peer(exchange.get(), peer.get()) == 1 &&
-                       EVP_PKEY_derive(exchange.get(), shared.data(), &bytes) == 1;
-  return is_done ? std::optional(shared) : std::nullopt;
+// TLS on this thread would take an error that is left in OpenSSL's queue for its own.
+template <class T>
+std::optional<T> without_queued_errors(std::optional<T> result) {
+  if (!result) ERR_clear_error();
+  return result;
 }
 
 std::optional<IdentityCrypto::Agreed> hkdf(IdentityKey shared, ByteView info) {
@@ -73,8 +52,18 @@ bool has_small_order(IdentityKey y) {
 
 class OpenSslIdentity final : public IdentityCrypto {
  public:
-  IdentityKey signing_key(const IdentityKey& secret) const override { return public_key_of("ED25519", secret); }
-  IdentityKey exchange_key(const IdentityKey& secret) const override { return public_key_of("X25519", secret); }
+  // These two give all zeros if they fail, which no certificate accepts.
+  IdentityKey signing_key(const IdentityKey& secret) const override {
+    const Owned<EVP_PKEY, EVP_PKEY_free> loaded(
+        EVP_PKEY_new_raw_private_key_ex(own_openssl(), "ED25519", nullptr, secret.data(), secret.size()));
+    IdentityKey key{};
+    std::size_t bytes = key.size();
+    const bool is_done = loaded != nullptr && EVP_PKEY_get_raw_public_key(loaded.get(), key.data(), &bytes) == 1;
+    return is_done ? key : IdentityKey{};
+  }
+  IdentityKey exchange_key(const IdentityKey& secret) const override {
+    return X25519Key::of_secret(secret).public_key().value_or(IdentityKey{});
+  }
 
   // All zeros if it fails, which nobody accepts.
   Signature sign(const IdentityKey& secret, ByteView text) const override {
@@ -88,10 +77,18 @@ class OpenSslIdentity final : public IdentityCrypto {
   }
 
   std::optional<Agreed> agree(const IdentityKey& secret, const IdentityKey& key, ByteView info) const override {
-    const auto shared = x25519(secret, key);
-    const auto agreed = shared ? hkdf(*shared, info) : std::nullopt;
-    if (!agreed) ERR_clear_error();  // TLS on this thread would take the error for its own
-    return agreed;
+    const auto shared = X25519Key::of_secret(secret).shared_with(X25519Key::of_public(key));
+    return without_queued_errors(shared ? hkdf(*shared, info) : std::nullopt);
+  }
+
+  bool has_sessions() const override { return true; }
+  std::optional<SessionStart> start_session(const KeyPair& sender, const IdentityKey& new_secret,
+                                            const IdentityKey& receiver, ByteView info) const override {
+    return without_queued_errors(hpke_start(sender, new_secret, receiver, info));
+  }
+  std::optional<Agreed> accept_session(const KeyPair& receiver, const IdentityKey& encapsulated,
+                                       const IdentityKey& sender, ByteView info) const override {
+    return without_queued_errors(hpke_accept(receiver, encapsulated, sender, info));
   }
 
   IdentityKey hash(ByteView bytes) const override {

@@ -55,7 +55,8 @@ OpenSslAead::~OpenSslAead() = default;
 std::size_t OpenSslAead::contexts() const { return contexts_.size(); }
 
 EVP_CIPHER_CTX* OpenSslAead::context_for(ByteView key, Direction direction) {
-  ++uses_;
+  if (++uses_ % kIdleUses == 0)
+    std::erase_if(contexts_, [this](const Context& context) { return uses_ - context.last_use > kIdleUses; });
   for (auto& context : contexts_) {
     if (!context.is_for(key, direction)) continue;
     context.last_use = uses_;

@@ -19,6 +19,9 @@ class OpenSslAead final : public Aead {
  public:
   // At most this many contexts are kept; the least recently used one is dropped. Twice the longest keyring (16).
   static constexpr std::size_t kContextsMax = 32;
+  // So is one that has rested while others were used this often. A key that its owner has erased must not stay
+  // here.
+  static constexpr std::uint64_t kIdleUses = 1024;
 
   OpenSslAead();
   ~OpenSslAead() override;

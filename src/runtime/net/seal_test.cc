@@ -114,6 +114,8 @@ TEST(seal, contexts_are_kept_per_key_and_bounded) {
     EXPECT_EQ(plain, kAck300);
   }
   EXPECT_EQ(aead.contexts(), OpenSslAead::kContextsMax);
+  for (unsigned i = 0; i < 2 * OpenSslAead::kIdleUses; ++i) sealed(aead, counting(32), nonce, {}, kAck300);
+  EXPECT_EQ(aead.contexts(), 1u) << "keys that are no longer used do not stay in memory";
 }
 
 TEST(seal, nonces_do_not_repeat) {
