@@ -154,6 +154,7 @@ struct Identity {
   bool has_implied_permissions = false;
   // The revocation is by an admitter that was stolen, so other members refuse it.
   bool is_revoked_only_here = false;
+  bool is_stolen = false;  // it was revoked as stolen, so its signatures prove nothing
 };
 struct Identities {
   bool required = false;

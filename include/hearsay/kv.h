@@ -236,6 +236,10 @@ struct KvRepair {
   // The two still had different entries at the end: one of them refuses some, the other member has yet to drop
   // deleted ones, or somebody was writing.
   bool differs = false;
+  // With identities: entries of the other member that this node refuses, because nothing proves that they were
+  // permitted. Counts up to about 65,000. The sentence names the first, with its writer and the cause.
+  std::uint64_t unproven = 0;
+  std::string first_unproven{};
 };
 // Starts a comparison now. Nodes also do that themselves when they find that they differ. If a node's clock was
 // more than a day ahead, nobody else accepts its entries. Then it takes the others' values of these keys, and

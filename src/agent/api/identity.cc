@@ -17,7 +17,7 @@ namespace {
 
 api::Identity identity_view(const Identity& one) {
   return {one.name,    one.key,    one.role.name,  one.role.write, one.admitter,
-          one.revoked, one.issuer, one.invitation, one.is_retired};
+          one.revoked, one.issuer, one.invitation, one.is_retired, one.is_stolen};
 }
 
 api::Invitation invitation_view(const Invitation& one) {

@@ -184,8 +184,9 @@ Needs needs_of_kv_status(KvQuestions&, const api::KvStatusQuery& request) {
 
 void repair_kv(Cluster& cluster, const api::KvRepairRequest& request, const ReplyWith<api::KvRepaired>& reply) {
   const auto view = [](const KvRepair& done) {
-    return api::KvRepaired{done.peer,    done.received, done.sent,        done.dropped,       done.not_signed,
-                           done.differs, done.bytes,    done.round_trips, whole_ms(done.took)};
+    return api::KvRepaired{done.peer,           done.received, done.sent,          done.dropped,
+                           done.not_signed,     done.differs,  done.bytes,         done.round_trips,
+                           whole_ms(done.took), done.unproven, done.first_unproven};
   };
   cluster.ask(RepairKv{request.peer}, reply.with(view));
 }

@@ -14,7 +14,8 @@ HEARSAY_STRUCT(Identity, "The certificate of a member.",
   (bool, revoked, "Whether it is shut out."),
   (Text, issuer, "The admitter that has signed it. Empty: an owner."),
   (Text, invitation, "The ID of the invitation that it has used, if any."),
-  (bool, retired, "Whether it is shut out because it was gone for long.", kOmitEmpty));
+  (bool, retired, "Whether it is shut out because it was gone for long.", kOmitEmpty),
+  (bool, stolen, "Whether it was revoked as stolen, so that its signatures prove nothing.", kOmitEmpty));
 
 HEARSAY_STRUCT(Invitation, "An invitation that can still be used.",
   (Text, id, "Its ID, which is no secret."),

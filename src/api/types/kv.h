@@ -161,6 +161,8 @@ HEARSAY_STRUCT(KvRepaired, "The result of a comparison.",
   (bool, differs, "Whether the two still differed at the end, for example because somebody was writing."),
   (Count, bytes, "The traffic."),
   (Count, round_trips, "The number of round trips."),
-  (Int, took_ms, "How long it took."));
+  (Int, took_ms, "How long it took."),
+  (Count, unproven, "With identities: entries that were not taken, because nothing proves that they were permitted.", kOmitEmpty),
+  (Text, first_unproven, "A sentence about the first of these, with its writer and the cause.", kOmitEmpty));
 
 }  // namespace hearsay::api

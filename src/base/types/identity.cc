@@ -42,10 +42,11 @@ void IdentityChanged::fields(Fields& to) const {
 }
 
 std::string IdentityChanged::line() const {
-  const std::string what = identity.is_retired ? "is retired"
-                           : identity.revoked  ? "is revoked"
-                           : identity.admitter ? "is an admitter"
-                                               : "has the role " + identity.role.name;
+  const std::string what = identity.is_retired  ? "is retired"
+                           : identity.is_stolen ? "is revoked as stolen"
+                           : identity.revoked   ? "is revoked"
+                           : identity.admitter  ? "is an admitter"
+                                                : "has the role " + identity.role.name;
   return identity.name + " (key " + identity.key + ") " + what + ", signed by " + (by.empty() ? "an owner" : by);
 }
 

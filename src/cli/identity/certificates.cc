@@ -23,6 +23,7 @@ int run_identity_list(const ApiClient& client, const ClientOptions& options, Ter
     members.add({{printable(one.name)},
                  {printable(one.key)},
                  {one.retired    ? "retired"
+                  : one.stolen   ? "stolen"
                   : one.revoked  ? "revoked"
                   : one.admitter ? "admitter"
                                  : "valid"},
@@ -85,6 +86,10 @@ int run_revoke(const ApiClient& client, const CertificateOptions& options, Termi
   const auto all = client.call(api::kListIdentities);
   if (!all) return status;
   print_notes(terminal, all->warnings);
+  if (request.stolen)
+    print_notes(terminal,
+                {"its writes now reach further members only if a member that may write all keys has them; "
+                 "members log those that they refuse"});
   std::vector<std::string> admitted;
   std::vector<std::string> away;
   for (const api::Identity& one : all->members) {

@@ -461,19 +461,23 @@ int run_kv_repair(const ApiClient& client, const KvOptions& options, Terminal& t
   const std::string peer = printable(answer->peer);
   std::string text = "nothing differs from " + peer + "\n";
   const bool differs = answer->differs;
-  if (differs || received + sent + dropped + not_signed > 0) {
+  if (differs || received + sent + dropped + not_signed + answer->unproven > 0) {
     text = "compared with " + peer + ": " + counted(received, "entry", "entries") + " came, " +
-           counted(sent, "entry", "entries") + " went there, " + std::to_string(dropped) + " had been deleted\n";
+           counted(sent, "entry was", "entries were") + " offered there, " + std::to_string(dropped) +
+           " had been deleted\n";
   }
   if (not_signed > 0) {
     text += terminal.paint(Style::warn, counted(not_signed, "entry was", "entries were") +
                                             " not taken, because nobody in this agent's kv.signers has signed " +
                                             (not_signed == 1 ? "it" : "them")) +
             "; set the same kv.signers on all members, and sign values that were written before that\n";
+  } else if (answer->unproven > 0) {
+    text += terminal.paint(Style::warn, counted(answer->unproven, "entry was", "entries were") + " not taken") +
+            "; " + printable(answer->first_unproven) + "\n";
   } else if (differs) {
     text += terminal.paint(Style::warn, "the two still differ") +
-            "; repeat the command, and if that stays while nobody writes, compare kv.signers, kv.bytes_max and the "
-            "clocks of both\n";
+            "; repeat the command, and if that stays while nobody writes, run it on " + peer +
+            ", which may refuse entries; then compare kv.bytes_max and the clocks of both\n";
   }
   terminal.out(text + std::to_string(answer->bytes) + " bytes, " +
                counted(answer->round_trips, "round trip", "round trips") + ", " + std::to_string(answer->took_ms) +

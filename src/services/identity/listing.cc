@@ -34,6 +34,8 @@ Identity identity_of(const trust::Records& records, const trust::Holder& holder)
       !revocations.empty() && std::ranges::all_of(revocations, [](const trust::Entry* entry) {
         return entry->effect == trust::Effect::restricts_here;
       });
+  identity.is_stolen =
+      std::ranges::any_of(revocations, [](const trust::Entry* entry) { return entry->record.is_stolen; });
   return identity;
 }
 

@@ -6,6 +6,7 @@
 
 #include "services/kv/answering.h"
 #include "services/kv/proof.h"
+#include "services/kv/siblings.h"
 
 namespace hearsay::services::kv {
 
@@ -22,23 +23,31 @@ class ProofVerifier {
   ProofVerifier(const trust::Keys& keys, const wire::Record& sender, std::uint64_t now_ms)
       : keys_(keys), sender_(sender), now_ms_(now_ms) {}
 
-  bool is_proven(const wire::KvRecord& record) {
+  // None: it is proven.
+  std::optional<ProofRefusal> check(const wire::KvRecord& record) {
     const auto proof = wire::decode_kv_proof(record.proof);
-    const trust::Holder* signer = proof ? keys_.records.holder(proof->signer) : nullptr;
-    if (signer == nullptr || refusal_of(facts_about(record, *proof, signer->certificate))) return false;
-    auto text = signed_text_of(keys_.crypto, record, *proof);
+    if (!proof) return ProofRefusal::missing;
+    const trust::Holder* signer = keys_.records.holder(proof->signer);
+    if (signer == nullptr) return ProofRefusal::unknown_signer;
+    if (const auto refusal = refusal_of(facts_about(record, *proof, signer->certificate))) return refusal;
+    if (!has_fitting_signature(record, *proof, signer->certificate)) return ProofRefusal::wrong_signature;
+    return std::nullopt;
+  }
+
+ private:
+  bool has_fitting_signature(const wire::KvRecord& record, const wire::KvProof& proof, const wire::Record& signer) {
+    auto text = signed_text_of(keys_.crypto, record, proof);
     if (!text) return false;
-    Checked next{proof->signer, proof->signature, *std::move(text)};
+    Checked next{proof.signer, proof.signature, *std::move(text)};
     if (next == last_) return last_fits_;
     if (++signatures_ > kSignaturesMax) return false;
     last_ = std::move(next);
-    last_fits_ = keys_.crypto.verify(signer->certificate.subject.signing,
+    last_fits_ = keys_.crypto.verify(signer.subject.signing,
                                      text_for(trust::Purpose::kv_write, keys_.records.cluster(), last_.text),
                                      last_.signature);
     return last_fits_;
   }
 
- private:
   struct Checked {
     wire::KeyId signer = 0;
     Signature signature{};
@@ -71,21 +80,47 @@ bool is_own_permitted_write(const wire::Record& sender, Records write) {
          });
 }
 
-// False: the write is refused.
-bool sift_write(ProofVerifier& verifier, const wire::Record& sender, bool is_full,
-                std::span<wire::KvRecord> write) {
-  bool is_proven = true;
+const char* cause_of(ProofRefusal refusal) {
+  switch (refusal) {
+    case ProofRefusal::missing:
+      return "it has no signature, because it is from release 0.4 or from before identities";
+    case ProofRefusal::unknown_signer:
+      return "its signer is unknown here, or retired";
+    case ProofRefusal::not_permitted:
+      return "its signer had no permission for it, or was revoked as stolen";
+    case ProofRefusal::lacks_witness:
+      return "its writer has lost the permission, and could have backdated it";
+    case ProofRefusal::has_expired_early:
+      return "it has expired there, but not by the clock of this member";
+    case ProofRefusal::wrong_name:
+    case ProofRefusal::wrong_signature:
+      break;
+  }
+  return "its signature does not fit";
+}
+
+std::string refusal_text(const wire::KvRecord& record, ProofRefusal refusal) {
+  return std::string(record.deleted ? "has a deletion of " : "has a write of ") +
+         std::string(key_of_people(record.key)) + " by " + std::string(record.writer) +
+         " that this member refuses: " + cause_of(refusal);
+}
+
+// None: the write is accepted.
+std::optional<ProofRefusal> sift_write(ProofVerifier& verifier, const wire::Record& sender, bool is_full,
+                                       std::span<wire::KvRecord> write) {
+  std::optional<ProofRefusal> last_refusal;
   for (wire::KvRecord& record : write) {
-    if (verifier.is_proven(record)) continue;
+    const auto refusal = verifier.check(record);
+    if (!refusal) continue;
     record.proof = {};
-    is_proven = false;
+    last_refusal = refusal;
   }
   const bool is_vouched = is_full || is_own_permitted_write(sender, write);
   // The other entries of the write have probably been replaced. But the sender may also keep them back.
   const bool is_partial =
       !before_if_whole(write) && (!is_vouched || std::ranges::any_of(write, &wire::KvRecord::is_partial));
   for (wire::KvRecord& record : write) record.is_partial = is_partial;
-  return is_proven || is_vouched;
+  return is_vouched ? std::nullopt : last_refusal;
 }
 
 }  // namespace
@@ -184,7 +219,8 @@ Sifted sift(const Context& context, const component::Origin& origin, const Store
   for (std::span<wire::KvRecord> rest = records; !rest.empty();) {
     const auto write = rest.first(size_of_first_write(rest));
     rest = rest.subspan(write.size());
-    if (sift_write(verifier, *origin.sender, !sifted.limited_to, write)) {
+    const auto refusal = sift_write(verifier, *origin.sender, !sifted.limited_to, write);
+    if (!refusal) {
       kept.insert(kept.end(), write.begin(), write.end());
       continue;
     }
@@ -192,6 +228,7 @@ Sifted sift(const Context& context, const component::Origin& origin, const Store
     for (const wire::KvRecord& record : write)
       (is_needed ? sifted.removed.refused : sifted.removed.outranked).push_back(record.key);
     if (is_needed) ++context.keys->unproven;
+    if (is_needed && sifted.first_refusal.empty()) sifted.first_refusal = refusal_text(write.front(), *refusal);
   }
   records = std::move(kept);
   return sifted;

@@ -39,13 +39,22 @@ struct ProofFacts {
   bool signer_is_sender = false;
   bool has_expired_early = false;  // the value was dropped, although by our clock it has time left
 };
-enum class ProofRefusal : std::uint8_t { wrong_name, not_permitted, lacks_witness, has_expired_early };
+enum class ProofRefusal : std::uint8_t {
+  missing,
+  unknown_signer,
+  wrong_name,
+  not_permitted,
+  lacks_witness,
+  has_expired_early,
+  wrong_signature,
+};
 // None: the proof counts if its signature fits.
 std::optional<ProofRefusal> refusal_of(const ProofFacts& facts);
 
 struct Sifted {
   std::optional<MemberRole> limited_to;  // the sender's role, unless it is a full writer
   NotTaken removed;
+  std::string first_refusal{};  // of an entry that is needed here: a sentence, without the sender as its subject
 };
 // Whether this node knows that the sender is not revoked.
 bool is_confirmed_sender(const component::Context& context, const component::Origin& origin);

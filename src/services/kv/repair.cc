@@ -40,9 +40,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   complete_ = true;
   has_missed_ = false;
   peer_was_new_ = false;
-  peer_role_.reset();
-  peer_has_proofs_ = false;
-  peer_has_all_proofs_ = false;
+  trust_ = {};
   unproven_.clear();
   stage_ = Stage::values;
   deletions_beyond_.clear();
@@ -93,7 +91,7 @@ void Repair::ask(Context& context, const Store& store) {
   }
   question.symbols_from = static_cast<std::uint16_t>(symbols_to_ == 0 ? 0 : symbols_.size());
   question.symbols_to = symbols_to_;
-  const std::size_t wanted = std::min(wanted_.size(), peer_has_proofs_ ? kWantedWithProofsMax : wire::kKvIdsMax);
+  const std::size_t wanted = std::min(wanted_.size(), trust_.has_proofs ? kWantedWithProofsMax : wire::kKvIdsMax);
   question.wanted.assign(wanted_.begin(), wanted_.begin() + static_cast<std::ptrdiff_t>(wanted));
   question.with_proofs = context.keys != nullptr;
   question.deletions_beyond = deletions_beyond_;
@@ -324,20 +322,23 @@ bool Repair::on_answer(Context& context, Store& store, const wire::KvAnswer& ans
 
 void Repair::look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted) {
   // It was narrowed during this comparison, so what it has said before may no longer be believed.
-  if (theirs_stage_ != Theirs::assumed && sifted.limited_to != peer_role_) miss_answer();
-  peer_role_ = sifted.limited_to;
-  peer_has_proofs_ = answer.with_proofs;
-  peer_has_all_proofs_ = answer.has_all_proofs;
+  if (theirs_stage_ != Theirs::assumed && sifted.limited_to != trust_.role) miss_answer();
+  trust_ = {sifted.limited_to, answer.with_proofs, answer.has_all_proofs};
   for (const auto* keys : {&sifted.removed.refused, &sifted.removed.outranked}) {
     for (const std::string_view key : *keys) gone_.erase(std::string(key));  // it has an entry for this key
   }
-  if (unproven_.empty() && !sifted.removed.refused.empty()) unproven_ = sifted.removed.refused.front();
+  for (const std::string_view key : sifted.removed.refused) {
+    if (unproven_.size() < kNotSignedMax) unproven_.emplace(key);
+  }
+  found_.unproven = unproven_.size();
+  if (found_.first_unproven.empty() && !sifted.first_refusal.empty())
+    found_.first_unproven = peer_ + " " + sifted.first_refusal;
 }
 
 // A member that may write a key could delete it anyway. A limited one of release 0.4 is not believed, because there
 // a write could become known without having arrived.
 bool Repair::may_peer_delete(std::string_view key) const {
-  return !peer_role_ || (peer_has_proofs_ && trust::allows(*peer_role_, trust::kv_subject(key)));
+  return !trust_.role || (trust_.has_proofs && trust::allows(*trust_.role, trust::kv_subject(key)));
 }
 
 bool Repair::has_questions() const {
@@ -349,7 +350,7 @@ void Repair::begin_next_stage(const Context& context, const Store& store) {
   switch (stage_) {
     case Stage::values:
       stage_ = Stage::deletions;
-      if (!peer_has_proofs_ || theirs_stage_ != Theirs::told || theirs_.hash() == store.known.hash()) return;
+      if (!trust_.has_proofs || theirs_stage_ != Theirs::told || theirs_.hash() == store.known.hash()) return;
       for (const KnownKv& row : theirs_.all()) {
         if (!store.known.has_all_of(row))
           deletions_beyond_.push_back(store.known.row_to_save({row.writer, row.life}));
@@ -357,7 +358,7 @@ void Repair::begin_next_stage(const Context& context, const Store& store) {
       return;
     case Stage::deletions:
       stage_ = Stage::proofs;
-      if (peer_has_all_proofs_) std::ranges::copy(ids_without_proof(context, store), std::back_inserter(wanted_));
+      if (trust_.has_all_proofs) std::ranges::copy(ids_without_proof(context, store), std::back_inserter(wanted_));
       return;
     case Stage::proofs:
     case Stage::done:
@@ -387,13 +388,13 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
 void Repair::learn_known(Known& ours, std::uint64_t latest) {
   std::vector<KnownKv> rows = theirs_.all();
   // A write that is known and not held counts as deleted, so a limited member is believed only about its own.
-  const auto is_claim = [this](const KnownKv& row) { return peer_role_ && row.writer != peer_; };
+  const auto is_claim = [this](const KnownKv& row) { return trust_.role && row.writer != peer_; };
   std::ranges::copy_if(rows, std::back_inserter(claims_),
                        [&](const KnownKv& row) { return is_claim(row) && !ours.has_all_of(row); });
   std::erase_if(rows, is_claim);
   // Merges first, because the peer may have held a writer's value for longer than we have.
   ours.merge(rows, latest);
-  if (!peer_role_ && their_horizon_ <= latest) ours.raise_horizon(their_horizon_);
+  if (!trust_.role && their_horizon_ <= latest) ours.raise_horizon(their_horizon_);
 }
 
 void Repair::on_time(Context& context, const Store& store) {

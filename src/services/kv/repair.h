@@ -92,11 +92,9 @@ class Repair {
   // Whether that comparison has brought all that the peer has.
   bool took_all() const { return complete_; }
   const Address& address() const { return at_; }
-  bool is_peer_limited() const { return peer_role_.has_value(); }
+  bool is_peer_limited() const { return trust_.role.has_value(); }
   // Whether the peer's word or its proofs were enough for all its entries.
-  bool can_vouch_for_all() const { return !peer_role_ || (peer_has_proofs_ && unproven_.empty()); }
-  // The first key that was refused because the peer could not prove it; empty: none.
-  const std::string& unproven() const { return unproven_; }
+  bool can_vouch_for_all() const { return !trust_.role || (trust_.has_proofs && found_.unproven == 0); }
   bool has_got_proofs() const { return has_got_proofs_; }
   // Writes that a limited peer claims to know. This node has all that the peer has of them, but does not know them.
   const std::vector<KnownKv>& claims() const { return claims_; }
@@ -115,6 +113,12 @@ class Repair {
     std::uint64_t last = UINT64_MAX;
     std::uint8_t level = 0;
     bool list = false;
+  };
+  // What the peer's last answer has shown about how far it can be believed.
+  struct Trust {
+    std::optional<MemberRole> role;  // none: it is a full writer
+    bool has_proofs = false;         // it uses identities, and not with release 0.4
+    bool has_all_proofs = false;
   };
   // An entry, and the member that says that it is gone.
   struct Doubt {
@@ -171,11 +175,9 @@ class Repair {
   Stage stage_ = Stage::values;
   std::vector<KnownKv> deletions_beyond_;                 // as in KvAsk; empty: no deletions are wanted
   std::pair<std::uint64_t, std::string> deletions_from_;  // as in KvAsk
-  std::optional<MemberRole> peer_role_;                   // none: it is a full writer
-  bool peer_has_proofs_ = false;                          // it uses identities, and not with release 0.4
-  bool peer_has_all_proofs_ = false;
-  bool has_got_proofs_ = false;  // for entries that were here already
-  std::string unproven_;
+  Trust trust_;
+  bool has_got_proofs_ = false;                  // for entries that were here already
+  std::set<std::string, std::less<>> unproven_;  // keys, because one may come twice
   std::vector<KnownKv> claims_;
   bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;

@@ -30,6 +30,14 @@ Time Replica::next_end(const Context& context) const {
                      : context.after(std::chrono::milliseconds(std::min<std::uint64_t>(ends - now, 3'600'000)));
 }
 
+std::vector<std::string> Replica::expire(const Context& context) {
+  const wire::Record* own = context.keys == nullptr ? nullptr : context.keys->own_certificate();
+  store.keep_old_deletions(own != nullptr && !trust::allows_all_keys(own->role));
+  std::vector<std::string> ended;
+  store.expire(now_ms(context), ended);
+  return ended;
+}
+
 void Replica::forget_clock(std::string_view member) { clock.forget(hash_of(member)); }
 
 void Replica::on_clock(Context& context, const wire::KvView& theirs) {
@@ -50,8 +58,7 @@ void Replica::restore(const Context& context, const KvToKeep& kept) {
     store.restore(entry);
     clock.witness(entry.version.time);
   }
-  std::vector<std::string> ended;  // entries that expired while this node was down
-  store.expire(now_ms(context), ended);
+  expire(context);  // what has ended while this node was down
   store.known.merge(kept.known, UINT64_MAX);
   store.known.raise_horizon(kept.horizon.value_or(0));
   for (const KnownKv& known : kept.known)

@@ -25,6 +25,8 @@ class Replica {
   std::uint64_t now_ms(const component::Context& context) const { return clock.now_ms(context.now); }
   // When the next entry expires or is forgotten, or when to ask again.
   Time next_end(const component::Context& context) const;
+  // Deletes the entries that have expired, and returns their keys. Forgets old deletions.
+  std::vector<std::string> expire(const component::Context& context);
   // A member has sent its clock.
   void on_clock(component::Context& context, const wire::KvView& theirs);
   // The member is gone, so its clock no longer counts.

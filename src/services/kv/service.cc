@@ -314,8 +314,7 @@ void Kv::on_time(Context& context) {
   const Time now = context.now.steady;
   if (now >= notice_) tell_application(context);
   if (now >= ends_) {
-    std::vector<std::string> ended;
-    replica_.store.expire(replica_.now_ms(context), ended);
+    const std::vector<std::string> ended = replica_.expire(context);
     ends_ = replica_.next_end(context);
     if (!ended.empty()) on_changed(context, ended);
   }

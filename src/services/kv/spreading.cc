@@ -4,7 +4,6 @@
 
 #include "services/kv/authors.h"
 #include "services/kv/missing_proofs.h"
-#include "services/kv/siblings.h"
 #include "services/service.h"
 
 namespace hearsay::services::kv {
@@ -293,13 +292,17 @@ void Spreading::after_repair(Context& context) {
 }
 
 void Spreading::warn_of_unproven(Context& context) {
-  const std::string key(key_of_people(repair_.unproven()));
+  const KvRepair& found = repair_.found();
   // Once may be chance: the certificate of a new writer can come after its write.
-  if (key.empty() || std::exchange(unproven_, key) != key || context.now.steady < next_warning_) return;
+  if (found.unproven == 0) return;
+  const std::string refusal = found.first_unproven.substr(found.peer.size());
+  const bool is_first_time = std::exchange(unproven_, refusal) != refusal;
+  if (is_first_time || context.now.steady < next_warning_) return;
   next_warning_ = context.after(kUnprovenWarningPause);
-  context.out.notify({context.now, Warning{repair_.found().peer + " has a write of " + key +
-                                           " that this member refuses, because nothing proves that it was "
-                                           "permitted; if it is wanted, write it again on a member that may"}});
+  const std::string others =
+      found.unproven == 1 ? "" : "; it refuses " + std::to_string(found.unproven) + " entries in all";
+  context.out.notify(
+      {context.now, Warning{found.first_unproven + others + "; repeat what is wanted on a member that may"}});
 }
 
 }  // namespace hearsay::services::kv

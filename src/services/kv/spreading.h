@@ -93,7 +93,7 @@ class Spreading {
   Replica* replica_;
   Time next_full_writer_{};  // none is asked before then
   Time next_warning_{};
-  std::string unproven_;  // the last key that a peer could not prove
+  std::string unproven_;  // the last refusal of an entry that a peer could not prove
   Time tick_ = kNever;    // when to compare
   ComparePauses pauses_;
   unsigned hurries_ = 0;  // how many of the next comparisons are quick ones

@@ -139,6 +139,7 @@ void Store::settle(Entries::iterator place) {
   count_proof(entry);
   if (entry.ends_ms != 0) ends_.insert({entry.ends_ms, key});
   if (!entry.deleted) {
+    if (entry.ends_ms != 0) only_deletions_before_ms_ = std::min(only_deletions_before_ms_, entry.ends_ms);
     const std::uint64_t position = position_of(key);
     const std::uint64_t id = id_of(position, entry);
     tree_.insert({position, id, &key});
@@ -339,10 +340,11 @@ void Store::restore(const KeptKv& kept) {
 }
 
 void Store::expire(std::uint64_t now_ms, std::vector<std::string>& ended) {
-  while (!ends_.empty() && ends_.begin()->first <= now_ms) {
-    const auto place = entries_.find(ends_.begin()->second);
-    lift(place);
+  for (auto next = first_to_end(); next != ends_.end() && next->first <= now_ms;) {
+    const auto place = entries_.find((next++)->second);
     Entry& entry = place->second;
+    if (entry.deleted && keeps_old_deletions()) continue;
+    lift(place);
     if (entry.deleted) {
       make_known(entry);
       const std::string key = place->first;
@@ -360,6 +362,7 @@ void Store::expire(std::uint64_t now_ms, std::vector<std::string>& ended) {
     settle(place);
     note_unsaved(place->first);
   }
+  only_deletions_before_ms_ = now_ms + 1;
 }
 
 std::uint64_t Store::take_back(std::uint64_t latest, std::uint64_t now_ms, Known::Writer writer) {

@@ -25,6 +25,8 @@ namespace hearsay::services::kv {
 // An answer with many keys ends when it reaches this size.
 inline constexpr std::size_t kListBytesMax = std::size_t{4} << 20;
 
+inline constexpr std::uint64_t kOldDeletionsMax = 65536;
+
 // Entries that every other write replaces (Store::take_back) have earlier times than this.
 inline constexpr std::uint64_t kTakenBack = std::uint64_t{1} << 32;
 
@@ -89,7 +91,11 @@ class Store {
   void remember(std::string_view key, const Entry& entry);
   // Deletes expired entries, and forgets old deletions. Appends the keys that are no longer visible to `ended`.
   void expire(std::uint64_t now_ms, std::vector<std::string>& ended);
-  std::uint64_t next_end_ms() const { return ends_.empty() ? 0 : ends_.begin()->first; }
+  // 0: nothing will end.
+  std::uint64_t next_end_ms() const { return first_to_end() == ends_.end() ? 0 : first_to_end()->first; }
+  // Nobody believes a member with a limited role that a key was deleted, unless it shows the signed deletion. So it
+  // keeps those beyond their age: up to kOldDeletionsMax, while half of the store is free.
+  void keep_old_deletions(bool is_wanted) { wants_old_deletions_ = is_wanted; }
   // Other members refuse entries with a later time than this.
   void believe_until(std::uint64_t time) { believed_ = time; }
   // Changes all entries with later times than `latest`, so that every other write replaces them, and makes `writer`
@@ -190,6 +196,12 @@ class Store {
   std::uint64_t changed_ms(const Entry& entry) const {
     return entry.deleted && entry.ends_ms > tombstone_ms_ ? entry.ends_ms - tombstone_ms_ : entry.time >> 16;
   }
+  bool keeps_old_deletions() const {
+    return wants_old_deletions_ && deleted() <= kOldDeletionsMax && bytes_ <= bytes_max_ / 2;
+  }
+  Ends::const_iterator first_to_end() const {
+    return keeps_old_deletions() ? ends_.lower_bound({only_deletions_before_ms_, {}}) : ends_.begin();
+  }
   // The number of a change with this time (KvPage).
   std::uint64_t next_number(std::uint64_t time);
   std::uint64_t id_of(std::uint64_t position, const Entry& entry) const;
@@ -208,7 +220,9 @@ class Store {
   Entries entries_;
   HashTree tree_;
   Sketch sketch_;
-  Ends ends_;  // the keys are those of entries_
+  Ends ends_;                                   // the keys are those of entries_
+  std::uint64_t only_deletions_before_ms_ = 0;  // in ends_
+  bool wants_old_deletions_ = false;
   std::map<wire::KeyId, Proven> provers_;
   std::uint64_t added_without_proof_ = 0;
   // For writes with several entries.

@@ -351,5 +351,28 @@ TEST(KvStore, a_restored_key_is_as_old_as_its_history) {
   EXPECT_EQ(page.after, "a");
 }
 
+TEST(KvStore, old_deletions_are_kept_on_request_and_within_their_limit) {
+  const KvConfig config;
+  Store store(config);
+  store.keep_old_deletions(true);
+  std::vector<std::string> changed;
+  const auto write = [&](std::uint64_t number, bool deleted, std::uint64_t ends_ms) {
+    const std::string key = std::to_string(number);
+    const wire::KvRecord record{key, {}, deleted, false, ends_ms, "n1", 7, (kNowMs << 16) + number};
+    store.take({&record, 1}, record.time - 1, kNowMs, changed);
+  };
+  for (std::uint64_t number = 1; number <= kOldDeletionsMax + 10; ++number) write(number, true, 0);
+  const std::uint64_t much_later_ms = 2 * kNowMs;
+  store.expire(much_later_ms, changed);
+  EXPECT_EQ(store.deleted(), kOldDeletionsMax);
+  EXPECT_EQ(store.next_end_ms(), 0u);
+
+  write(kOldDeletionsMax + 11, false, kNowMs + 1000);
+  EXPECT_EQ(store.next_end_ms(), kNowMs + 1000) << "values still expire";
+  store.keep_old_deletions(false);
+  store.expire(much_later_ms, changed);
+  EXPECT_EQ(store.deleted(), 1u);
+}
+
 }  // namespace
 }  // namespace hearsay::services::kv

@@ -80,6 +80,23 @@ TEST_P(SignedWrites, a_member_that_never_had_the_value_passes_on_its_deletion_an
   EXPECT_EQ(entries_at(kLate) + entries_at(kRelay), 0u);
 }
 
+TEST_P(SignedWrites, a_limited_member_can_prove_a_deletion_after_its_age) {
+  ask(kWriter, WriteKv{{"app/a", "1"}});
+  cluster.run_for(10s);
+  cut_off(kFull);
+  ask(kWriter, WriteKv{{"app/a", std::nullopt}});
+  cluster.run_for(10s);
+  cluster.crash(kWriter);
+  for (const Place place : {kFull, kRelay, kLate}) cluster.pause(place);
+  cluster.run_for(settings.kv.tombstone_age + 1h);
+  for (const Place place : {kFull, kRelay, kLate}) cluster.resume(place);
+  cluster.run_for(10s);
+  ASSERT_EQ(value_at(kFull, "app/a"), "1");
+  cluster.network().heal();
+  cluster.run_for(300s);
+  EXPECT_EQ(value_at(kFull, "app/a"), "(none)");
+}
+
 TEST_P(SignedWrites, what_was_permitted_stays_valid_after_a_narrower_role) {
   ask(kWriter, WriteKv{{"app/a", large}});
   cluster.run_for(10s);
@@ -116,8 +133,10 @@ TEST_P(SignedWrites, a_narrowed_member_cannot_bring_a_write_that_nobody_has_seen
   cluster.network().heal();
   cluster.run_for(300s);
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "before");
-  EXPECT_NE((warnings[kFull] + warnings[kRelay] + warnings[kLate]).find("n1 has a write of app/a"),
+  EXPECT_NE((warnings[kFull] + warnings[kRelay] + warnings[kLate])
+                .find("n1 has a write of app/a by n1 that this member refuses: its writer has lost the permission"),
             std::string::npos);
+  EXPECT_EQ(ask(kFull, RepairKv{"n1"}).unproven, 1u);
 }
 
 TEST_P(SignedWrites, a_limited_member_hands_over_to_a_limited_one) {
