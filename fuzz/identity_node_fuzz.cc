@@ -1,8 +1,9 @@
 // A node with an identity survives any bytes, and none change who is admitted. The first byte chooses how they
-// come: as they are, in a clear frame such as a hello, or sealed by a member that may write nothing; by UDP or on a
-// stream.
+// come: as they are, in a clear frame such as a hello, or sealed in either way by a member that may write nothing;
+// by UDP or on a stream.
 #include "fuzz/fuzz.h"
 #include "hearsay/node.h"
+#include "membership/engine/secrets.h"
 #include "services/identity/file.h"
 #include "sim/toy_identity.h"
 #include "sim/toy_seal.h"
@@ -40,10 +41,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   keys.set_own({{3}, {3}});
   static wire::SealScratch scratch;
   wire::Envelope envelope;
-  envelope.aead = &aead;
-  envelope.nonces = &nonces;
+  envelope.pairs = &keys.transport;
   const bool is_stream = (data[0] & 1) != 0;
-  const wire::Seal seal = (data[0] & 2) != 0 ? keys.seal_for(keys.key_of("n1", {})) : wire::Seal{.clear = true};
+  using Kind = wire::Seal::Kind;
+  const wire::KeyId receiver = keys.key_of("n1", {});
+  keys.transport.sessions.start_over(receiver, node->read(engine::ReadLinkKey{}));
+  const wire::Seal sealed{(data[0] & 8) != 0 ? Kind::permanent_key : Kind::session, receiver, 0,
+                          is_stream ? wire::Binding::request : wire::Binding::datagram};
+  const wire::Seal seal = (data[0] & 2) != 0 ? sealed : wire::Seal{Kind::clear};
   const ByteView message(data + 1, size - 1);
   Bytes frame;
   if ((data[0] & 4) != 0) {

@@ -234,6 +234,8 @@ struct CryptoConfig {
   // The driver saves keys. A change of the keyring takes effect, and is answered, only when it has been saved.
   // Off: changes are lost with the node.
   bool save_keys = false;
+  // With identities: never use the permanent keys of pairs, which members of release 0.4 need.
+  bool require_forward_secrecy = false;
 };
 
 struct Config {

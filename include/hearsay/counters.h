@@ -100,7 +100,8 @@ namespace hearsay {
   X(push_pull_failures, "table exchanges that failed")                                        \
   X(zone_rumors, "rumors sent to other zones")                                                \
   X(zone_relays, "messages passed on between members of different zones")                     \
-  X(dropped_zone_relays, "messages for other zones not sent because no way is known")
+  X(dropped_zone_relays, "messages for other zones not sent because no way is known")         \
+  X(dropped_repeated_frames, "with identities: frames that were received before, or may be recordings")
 
 enum class Count : std::uint8_t {
 #define HEARSAY_COUNTER_NAME(name, help) name,

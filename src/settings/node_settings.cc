@@ -262,6 +262,10 @@ Settings node_settings(Config& c) {
        kReloads},
       {"crypto.verify_incoming", boolean(c.crypto.verify_incoming), "Refuse plaintext when there are keys."},
       {"crypto.verify_outgoing", boolean(c.crypto.verify_outgoing), "Encrypt when there are keys."},
+      {"crypto.require_forward_secrecy", boolean(c.crypto.require_forward_secrecy),
+       "With identities, refuse the encryption of release 0.4, so that no attacker can make this node use it. "
+       "Members "
+       "of that release can then not talk to it."},
   };
 }
 

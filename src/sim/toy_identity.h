@@ -30,6 +30,16 @@ class ToyIdentity : public IdentityCrypto {
     for (std::size_t i = 0; i < shared.size(); ++i) shared[i] ^= key[i];
     return Agreed{mix<IdentityKey>(shared, info), mix<IdentityKey>(info, shared)};
   }
+  bool has_sessions() const override { return true; }
+  std::optional<SessionStart> start_session(const KeyPair& sender, const IdentityKey& new_secret,
+                                            const IdentityKey& receiver, ByteView info) const override {
+    const IdentityKey encapsulated = exchange_key(new_secret);
+    return SessionStart{encapsulated, *agree(sender.secret, receiver, mix<IdentityKey>(encapsulated, info))};
+  }
+  std::optional<Agreed> accept_session(const KeyPair& receiver, const IdentityKey& encapsulated,
+                                       const IdentityKey& sender, ByteView info) const override {
+    return agree(receiver.secret, sender, mix<IdentityKey>(encapsulated, info));
+  }
   IdentityKey hash(ByteView bytes) const override { return mix<IdentityKey>({}, bytes); }
 
  private:

@@ -1,4 +1,4 @@
-// Encryption for the simulator: without the key, nothing can be read, and nothing forged by accident. It is not
+// Encryption for the simulator: without the key, no node can read anything, or forge it by accident. It is not
 // secure. It only decides who can read whom, in the same way on every machine.
 #pragma once
 
@@ -15,16 +15,22 @@ class ToyAead final : public Aead {
   bool seal(ByteView key, ByteView nonce, ByteView aad, ByteView plain, std::uint8_t* out) override {
     if (out != plain.data()) std::copy(plain.begin(), plain.end(), out);
     write_tag(key, nonce, aad, {out, plain.size()}, out + plain.size());
-    mask(key, nonce, {out, plain.size()});
+    mask(nonce, {out, plain.size()});
     return true;
   }
   bool open(ByteView key, ByteView nonce, ByteView aad, ByteView sealed, std::uint8_t* out) override {
     const ByteView text = sealed.first(sealed.size() - kTagBytes);
     std::copy(text.begin(), text.end(), out);
-    mask(key, nonce, {out, text.size()});
+    mask(nonce, {out, text.size()});
     std::uint8_t tag[kTagBytes];
     write_tag(key, nonce, aad, {out, text.size()}, tag);
     return std::equal(tag, tag + kTagBytes, sealed.end() - kTagBytes);
+  }
+  // What no real cipher allows, for attackers that shall know everything.
+  static Bytes read_without_key(ByteView nonce, ByteView sealed) {
+    Bytes plain = to_bytes(sealed.first(sealed.size() - kTagBytes));
+    mask(nonce, plain);
+    return plain;
   }
 
  private:
@@ -35,8 +41,8 @@ class ToyAead final : public Aead {
     hasher.add(number);
     return hasher.value();
   }
-  static void mask(ByteView key, ByteView nonce, std::span<std::uint8_t> text) {
-    base::Rng stream(hash(key, nonce, 0));
+  static void mask(ByteView nonce, std::span<std::uint8_t> text) {
+    base::Rng stream(hash({}, nonce, 0));
     for (std::size_t i = 0; i < text.size();) {
       std::uint64_t word = stream.next();
       for (int byte = 0; byte < 8 && i < text.size(); ++byte, ++i, word >>= 8) {

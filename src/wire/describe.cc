@@ -99,6 +99,12 @@ const char* word_of(Type type) {
       return "error";
     case Type::pair_sealed:
       return "pair-sealed";
+    case Type::session_start:
+      return "session-start";
+    case Type::session_frame:
+      return "session-frame";
+    case Type::session_refusal:
+      return "session-refusal";
     case Type::clear:
       return "clear";
     case Type::label:

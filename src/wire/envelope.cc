@@ -89,8 +89,8 @@ Decoded<void> open_packet(const Envelope& envelope, ByteView datagram, OpenedDat
   ByteView packet = datagram.subspan(label->bytes);
   if (packet.empty()) return Failure(Fault::truncated);
 
-  if (envelope.pairs != nullptr && packet[0] == static_cast<std::uint8_t>(Type::pair_sealed)) {
-    const auto sealer = open_for_pair(*envelope.aead, *envelope.pairs, packet, out.plain);
+  if (envelope.pairs != nullptr && is_pair_frame(packet)) {
+    const auto sealer = envelope.pairs->open(packet, Binding::datagram, out.plain);
     if (!sealer) return Failure(sealer.error());
     out.sealed = true;
     out.key = 0;
@@ -138,7 +138,7 @@ ByteView make_compound(std::span<const ByteView> messages, Bytes& out) {
 }  // namespace
 
 std::size_t Envelope::datagram_room(std::size_t packet_bytes) const {
-  const std::size_t taken = (label.empty() ? 0 : 2 + label.size()) + (pairs_only ? kPairSealBytes
+  const std::size_t taken = (label.empty() ? 0 : 2 + label.size()) + (pairs_only ? kPairSealBytesMax
                                                                       : seals()  ? kSealBytes
                                                                                  : 0);
   return packet_bytes - std::min(packet_bytes, taken);
@@ -157,7 +157,7 @@ Decoded<void> open_datagram(const Envelope& envelope, ByteView datagram, OpenedD
 
 bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages, bool compress, bool with_crc,
                    SealScratch& scratch, Bytes& out, const Seal& seal) {
-  if (envelope.pairs_only && seal.pair_key.empty()) return false;
+  if (envelope.pairs_only && !seal.is_for_pair()) return false;
   CHECK(!messages.empty() && messages.size() <= kCompoundPartsMax);
   ByteView payload = messages.size() == 1 ? messages[0] : make_compound(messages, scratch.compound);
   if (compress) {
@@ -167,7 +167,7 @@ bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages,
 
   const std::size_t before = out.size();
   write_label(envelope, out);
-  if (!seal.pair_key.empty()) return seal_for_pair(*envelope.aead, *envelope.nonces, seal, payload, out);
+  if (seal.is_for_pair()) return envelope.pairs->seal(seal, payload, out);
   const std::size_t begin = out.size();
   if (envelope.seals()) begin_seal(envelope, out);
   ByteWriter writer(out);

@@ -16,6 +16,7 @@
 #include "wire/fault.h"
 #include "wire/inflation_budget.h"
 #include "wire/memberlist.h"
+#include "wire/pair_frame.h"
 
 namespace hearsay::wire {
 
@@ -48,29 +49,41 @@ class Keyring {
   std::vector<Bytes> keys_;
 };
 
-// With identities, a frame also has a hint at its sender and the digest of that one's records.
-inline constexpr std::size_t kPairSealBytes = kSealBytes + 8;
+// How one frame is sealed. By default, with the keyring.
+struct Seal {
+  enum class Kind : std::uint8_t {
+    keyring,
+    clear,  // only on streams
+    session,
+    permanent_key,  // of the pair; for release 0.4
+  };
+  Kind kind = Kind::keyring;
+  KeyId peer = 0;
+  SessionId session = 0;  // the one to use if it is still there
+  Binding binding = Binding::datagram;
 
-// The keys that this node shares with single members.
+  bool is_for_pair() const { return peer != 0; }
+};
+
+// Who has sealed a pair frame.
+struct Sealer {
+  KeyId id = 0;  // 0: it is another kind of frame
+  std::uint32_t digest = 0;
+  Seal::Kind kind = Seal::Kind::keyring;
+  SessionId session = 0;
+  Binding binding_of_answer{};
+
+  Seal reply() const { return {kind, id, session}; }
+};
+
+// Seals and opens pair frames.
 class PairKeys {
  public:
   virtual ~PairKeys() = default;
-  // The first member after this one whose ID begins with the hint, and the key of its frames. ID 0: none.
-  virtual std::pair<std::uint64_t, ByteView> next_sender(std::uint32_t hint, std::uint64_t after) = 0;
-};
-
-// How one frame is sealed. By default, with the keyring.
-struct Seal {
-  ByteView pair_key{};
-  std::uint32_t hint = 0;
-  std::uint32_t digest = 0;
-  bool clear = false;  // only on streams
-};
-
-// Who has sealed a frame with a pair key.
-struct Sealer {
-  std::uint64_t id = 0;  // 0: it is another kind of frame
-  std::uint32_t digest = 0;
+  // Appends the frame. REQUIRES: seal.is_for_pair()
+  virtual bool seal(const Seal& seal, ByteView plain, Bytes& out) = 0;
+  // Errors: not_opened, replayed.
+  virtual Decoded<Sealer> open(ByteView frame, Binding binding, Bytes& plain) = 0;
 };
 
 // How this node encrypts and decrypts. It lives as long as the node.
@@ -135,6 +148,8 @@ bool seal_datagram(const Envelope& envelope, std::span<const ByteView> messages,
 class StreamOpener {
  public:
   explicit StreamOpener(bool from_dialer) : from_dialer_(from_dialer) {}
+  // For an answer in a session.
+  void expect(Binding binding) { binding_ = binding; }
 
   // Takes the next bytes. Returns the inner message once, when it is complete, type byte first (decode it with
   // decode_stream_message); otherwise an empty view. The view is valid until the next call.
@@ -157,6 +172,7 @@ class StreamOpener {
   bool sealed_ = false;
   bool done_ = false;
   bool clear_ = false;
+  Binding binding_ = Binding::request;
   Sealer sealer_;
   std::size_t key_ = 0;
   std::optional<Fault> fault_;

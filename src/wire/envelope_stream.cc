@@ -1,3 +1,5 @@
+#include <boost/endian/conversion.hpp>
+
 #include "wire/envelope.h"
 #include "wire/sealing.h"
 
@@ -79,10 +81,8 @@ Decoded<void> StreamOpener::open(const Envelope& envelope, ByteView head, ByteVi
     plain_ = to_bytes(frame.subspan(1));
     return {};
   }
-  if (type == Type::pair_sealed && envelope.pairs != nullptr)
-    return open_for_pair(*envelope.aead, *envelope.pairs, frame, plain_).map([this](Sealer sealer) {
-      sealer_ = sealer;
-    });
+  if (is_pair_frame(frame) && envelope.pairs != nullptr)
+    return envelope.pairs->open(frame, binding_, plain_).map([this](const Sealer& sealer) { sealer_ = sealer; });
   if (envelope.pairs_only) return Failure(Fault::not_opened);
   return open_sealed(envelope, frame, associated_data(envelope, head), plain_).map([this](std::size_t key) {
     key_ = key;
@@ -111,9 +111,10 @@ Decoded<ByteView> StreamOpener::whole_message(const Envelope& envelope, ByteView
 
 bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, SealScratch& scratch, Bytes& out,
                  const Seal& seal) {
-  if (envelope.pairs_only && seal.pair_key.empty() && !seal.clear) return false;
+  if (envelope.pairs_only && seal.kind == Seal::Kind::keyring) return false;
+  const bool is_clear = seal.kind == Seal::Kind::clear;
   ByteView payload = message;
-  if (envelope.compression && !seal.clear &&
+  if (envelope.compression && !is_clear &&
       (message.empty() || message[0] != static_cast<std::uint8_t>(Type::compressed))) {
     payload = compress_message(message, scratch);
     if (payload.size() >= message.size()) payload = message;  // LZW makes compressed data a third larger
@@ -121,10 +122,18 @@ bool seal_stream(const Envelope& envelope, ByteView message, bool to_acceptor, S
   const std::size_t before = out.size();
   if (to_acceptor) write_label(envelope, out);
   ByteWriter writer(out);
-  if (seal.clear || !seal.pair_key.empty()) {
+  if (seal.is_for_pair()) {
     writer.u8(static_cast<std::uint8_t>(Type::encrypted));
-    writer.u32(static_cast<std::uint32_t>((seal.clear ? 1 : kPairSealBytes) + payload.size()));
-    if (!seal.clear) return seal_for_pair(*envelope.aead, *envelope.nonces, seal, payload, out);
+    writer.u32(0);  // the length, which depends on the frame's head
+    const std::size_t frame_begin = out.size();
+    if (!envelope.pairs->seal(seal, payload, out)) return false;
+    boost::endian::store_big_u32(out.data() + frame_begin - 4,
+                                 static_cast<std::uint32_t>(out.size() - frame_begin));
+    return true;
+  }
+  if (is_clear) {
+    writer.u8(static_cast<std::uint8_t>(Type::encrypted));
+    writer.u32(static_cast<std::uint32_t>(1 + payload.size()));
     writer.u8(static_cast<std::uint8_t>(Type::clear));
     writer.raw(payload);
     return true;

@@ -22,6 +22,8 @@ const char* name_of(Fault fault) {
       return "not_opened";
     case Fault::bad_crc:
       return "bad_crc";
+    case Fault::replayed:
+      return "replayed";
   }
   return "?";
 }
@@ -44,6 +46,8 @@ Count counter_of(Fault fault) {
       return Count::dropped_sealed;
     case Fault::bad_crc:
       return Count::dropped_crc;
+    case Fault::replayed:
+      return Count::dropped_repeated_frames;
   }
   return Count::dropped_malformed;
 }

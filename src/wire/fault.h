@@ -18,6 +18,7 @@ enum class Fault : std::uint8_t {
   plaintext,    // not encrypted although it must be
   not_opened,   // no key opens it
   bad_crc,      // the checksum is wrong
+  replayed,     // it is authentic, but was received before
 };
 const char* name_of(Fault fault);
 Count counter_of(Fault fault);

@@ -20,13 +20,22 @@ ByteView signed_part_of_meta(ByteView meta) {
   return proof_in_meta(meta).empty() ? meta : meta.first(meta.size() - kFactsMark.size() - kProofBytes);
 }
 
-bool has_current_mark(ByteView meta) {
-  return !proof_in_meta(meta).empty() && as_text(signed_part_of_meta(meta)).ends_with(kCurrentMark);
+std::optional<IdentityKey> link_key_in_meta(ByteView meta) {
+  const ByteView part = signed_part_of_meta(meta);
+  if (part.size() == meta.size() || part.size() < kMarkedLinkKeyBytes || !as_text(part).ends_with(kLinkKeyMark))
+    return std::nullopt;
+  CheckedReader in(part.last(kMarkedLinkKeyBytes));
+  return read_identity_key(in);
 }
 
 ByteView tags_in_meta(ByteView meta) {
   const ByteView part = signed_part_of_meta(meta);
-  return has_current_mark(meta) ? part.first(part.size() - kCurrentMark.size()) : part;
+  return link_key_in_meta(meta) ? part.first(part.size() - kMarkedLinkKeyBytes) : part;
+}
+
+bool differ_only_in_link_key(ByteView meta, ByteView other) {
+  return link_key_in_meta(meta) && link_key_in_meta(other) && same_bytes(tags_in_meta(meta), tags_in_meta(other)) &&
+         same_bytes(proof_in_meta(meta).first(sizeof(KeyId)), proof_in_meta(other).first(sizeof(KeyId)));
 }
 
 void write_block(ByteWriter& out, ByteView bytes) {

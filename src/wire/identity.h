@@ -23,14 +23,17 @@ struct PublicKeys {
 
 // A proof is a KeyId and a signature.
 inline constexpr std::size_t kProofBytes = 72;
-// A member's meta has its tags, kCurrentMark, kFactsMark, and the proof of its address and of all before that mark.
-// Release 0.4 neither writes nor minds kCurrentMark.
-inline constexpr std::string_view kCurrentMark = "\xc1\x02";
+// A member's meta has its tags, its link key, kLinkKeyMark, kFactsMark, and the proof of its address and of all
+// before that mark. Release 0.4 neither writes nor minds the link key and its mark.
+inline constexpr std::string_view kLinkKeyMark = "\xc1\x02";
 inline constexpr std::string_view kFactsMark = "\xc1hs1";
+inline constexpr std::size_t kMarkedLinkKeyBytes = sizeof(IdentityKey) + kLinkKeyMark.size();
 ByteView proof_in_meta(ByteView meta);  // empty: it has none
 ByteView signed_part_of_meta(ByteView meta);
-bool has_current_mark(ByteView meta);
+std::optional<IdentityKey> link_key_in_meta(ByteView meta);
 ByteView tags_in_meta(ByteView meta);
+// Both are signed by one key, and have the same tags.
+bool differ_only_in_link_key(ByteView meta, ByteView other);
 
 void write_block(ByteWriter& out, ByteView bytes);
 inline ByteView read_block(CheckedReader& in) { return in.raw(in.u32()); }

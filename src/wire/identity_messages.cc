@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
+#include "wire/pair_frame.h"
 
 namespace hearsay::wire {
 namespace {
@@ -20,7 +21,7 @@ struct IdentityFields {
   ByteView only_record() const { return records.size() == 1 ? records.front() : ByteView(); }
 };
 
-// Release 0.4 closes a stream whose hello has more. So the others are in its data.
+// Release 0.4 closes a stream whose hello has more. So the others are in its data, after the link key.
 constexpr std::size_t kHelloRecordsListed = 2;
 constexpr std::size_t kAdmittersNamedMax = 16;
 
@@ -102,6 +103,8 @@ Bytes pack(const IdentityHello& hello) {
   const auto listed = all.last(std::min(all.size(), kHelloRecordsListed));
   Bytes earlier;
   ByteWriter out(earlier);
+  out.u8(hello.proven_link_key.empty() ? 0 : 1);
+  out.raw(hello.proven_link_key);
   for (const ByteView record : all.first(all.size() - listed.size())) write_block(out, record);
   return encode_fields({.numbers = {hello.sender},
                         .records = {listed.begin(), listed.end()},
@@ -111,6 +114,7 @@ Bytes pack(const IdentityHello& hello) {
 bool unpack(const IdentityFields& fields, IdentityHello& hello) {
   hello = {fields.number(0), {}, fields.cause};
   CheckedReader in(fields.data);
+  if (in.left() > 0 && in.u8() != 0) hello.proven_link_key = in.raw(kProvenLinkKeyBytes);
   while (in.good() && in.left() > 0 && hello.records.size() <= IdentityHello::kRecordsMax)
     hello.records.push_back(read_block(in));
   hello.records.insert(hello.records.end(), fields.records.begin(), fields.records.end());

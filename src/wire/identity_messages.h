@@ -44,6 +44,7 @@ struct IdentityHello {
   KeyId sender = 0;
   SignedRecords records{};  // the last one is the subject, and the others prove it
   std::string_view refusal{};
+  ByteView proven_link_key{};  // empty: the sender runs release 0.4
 };
 
 // From a newcomer, in the clear. It has one of the two fields.

@@ -37,8 +37,11 @@ enum class Type : std::uint8_t {
   // Our own, only in datagrams for nodes with the feature kReadsShortProbes.
   short_ping = 0xe1,
   short_ack = 0xe2,
-  pair_sealed = 0xe3,  // in place of an encryption version: sealed with the key of two members
-  clear = 0xe4,        // likewise, on streams: not sealed, because the two have no key yet
+  pair_sealed = 0xe3,      // in place of an encryption version: sealed with the permanent key of two members
+  clear = 0xe4,            // likewise, on streams: not sealed, because the two have no key yet
+  session_start = 0xe5,    // likewise: sealed in a session that the receiver may not know yet
+  session_frame = 0xe6,    // ... or in one that both know
+  session_refusal = 0xe7,  // not sealed: the answer to a datagram of a session that cannot be used
   label = 244,
 };
 

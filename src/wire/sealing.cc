@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::uint8_t kPaddedVersion = 0;  // plaintext padded to blocks, as PKCS#7
 constexpr std::uint8_t kVersion = 1;
-constexpr std::size_t kPairHeadBytes = kPairSealBytes - kNonceBytes - kTagBytes;
 constexpr std::size_t kBlockBytes = 16;
 constexpr std::uint8_t kLzwAlgorithm = 0;
 
@@ -63,30 +62,6 @@ bool finish_seal(const Envelope& envelope, std::size_t begin, ByteView associate
   const ByteView nonce(out.data() + begin + 1, kNonceBytes);
   const ByteView text(out.data() + text_begin, text_bytes);
   return envelope.aead->seal(envelope.keyring.primary(), nonce, associated, text, out.data() + text_begin);
-}
-
-Decoded<Sealer> open_for_pair(Aead& aead, PairKeys& pairs, ByteView frame, Bytes& plain) {
-  if (frame.size() <= kPairSealBytes) return Failure(Fault::not_opened);
-  const auto hint = base::load_big<std::uint32_t>(frame.data() + 1);
-  plain.resize(frame.size() - kPairSealBytes);
-  for (auto next = pairs.next_sender(hint, 0); next.first != 0; next = pairs.next_sender(hint, next.first)) {
-    if (aead.open(next.second, frame.subspan(kPairHeadBytes, kNonceBytes), frame.first(kPairHeadBytes),
-                  frame.subspan(kPairHeadBytes + kNonceBytes), plain.data()))
-      return Sealer{next.first, base::load_big<std::uint32_t>(frame.data() + 5)};
-  }
-  return Failure(Fault::not_opened);
-}
-
-bool seal_for_pair(Aead& aead, NonceSource& nonces, const Seal& seal, ByteView plain, Bytes& out) {
-  const std::size_t begin = out.size();
-  ByteWriter writer(out);
-  writer.u8(static_cast<std::uint8_t>(Type::pair_sealed));
-  writer.u32(seal.hint);
-  writer.u32(seal.digest);
-  out.resize(begin + kPairSealBytes + plain.size());
-  const std::span nonce(out.data() + begin + kPairHeadBytes, kNonceBytes);
-  nonces.fill(nonce);
-  return aead.seal(seal.pair_key, nonce, {out.data() + begin, kPairHeadBytes}, plain, nonce.data() + kNonceBytes);
 }
 
 void write_label(const Envelope& envelope, Bytes& out) {

@@ -19,11 +19,6 @@ Decoded<std::size_t> open_sealed(const Envelope& envelope, ByteView frame, ByteV
 void begin_seal(const Envelope& envelope, Bytes& out);
 bool finish_seal(const Envelope& envelope, std::size_t begin, ByteView associated, Bytes& out);
 
-// The same two for a pair key. The version is followed by hint u32 and digest u32, which are authenticated. Errors:
-// not_opened.
-Decoded<Sealer> open_for_pair(Aead& aead, PairKeys& pairs, ByteView frame, Bytes& plain);
-bool seal_for_pair(Aead& aead, NonceSource& nonces, const Seal& seal, ByteView plain, Bytes& out);
-
 // Appends the label header, if there is a label.
 void write_label(const Envelope& envelope, Bytes& out);
 

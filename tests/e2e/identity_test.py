@@ -232,8 +232,10 @@ def test_the_machines_openssl_configuration_does_not_matter(cluster, monkeypatch
     run(n2, f"file put {config} --wait all")
 
 
-def test_a_running_cluster_adopts_identities_without_a_failure(cluster):
-    n1, n2, n3 = (agent(cluster, f"n{i}", encrypt=KEY, profile="lan") for i in (1, 2, 3))
+@pytest.mark.parametrize("is_strict", ["false", "true"])
+def test_a_running_cluster_adopts_identities_without_a_failure(cluster, is_strict):
+    setting = ("--set", f"crypto.require_forward_secrecy={is_strict}")
+    n1, n2, n3 = (agent(cluster, f"n{i}", *setting, encrypt=KEY, profile="lan") for i in (1, 2, 3))
     diskless = cluster.hearsay("n4", encrypt=KEY).start()
     n1.join(n2, n3, diskless)
     cluster.agree({one.name: "alive" for one in cluster.agents})

@@ -59,6 +59,8 @@ def test_identities_roles_and_invitations_survive_an_upgrade_and_a_downgrade(clu
         restart(agent, HEARSAY)
     wait_until("none is outdated", lambda: "outdated" not in n1.json("identity", "list"))
     restart(n1, RELEASED)
+    wait_until("n2 has taken it back", lambda: n2.json("identity", "list").get("outdated") == ["n1"])
+    assert "failed n1" not in n2.log_text()
     join(start("n6", RELEASED), reusable["invitation"])
     cluster.agree({agent.name: "alive" for agent in cluster.agents})
     for agent in cluster.agents:
@@ -93,3 +95,27 @@ def test_keys_of_the_last_release_get_proofs_and_then_travel_through_limited_mem
     n3.start()
     wait_until("n3 has the key", lambda: n3.ask("kv", "get", "db/address", check=False).stdout == "10.0.0.7", 60)
     assert "(proven)" not in run(n3, "kv history db/address")
+
+
+def test_files_pass_between_the_releases_until_forward_secrecy_is_required(cluster):
+    def start(name, program, *flags):
+        return cluster.hearsay(name, "--data-dir", cluster.directory / f"data-{name}", *flags, program=program).start()
+
+    def invitation(name):
+        return new.json("invite", "--name", name, "--role", "full")["invitation"]
+
+    new, old = start("new", HEARSAY), start("old", RELEASED)
+    run(new, f"identity init --key {cluster.directory}/owner.pem")
+    run(new, "identity require")
+    run(old, "join --invitation " + invitation("old"))
+    cluster.agree({"new": "alive", "old": "alive"})
+    for agent in (new, old):
+        file = cluster.directory / f"from-{agent.name}"
+        file.write_bytes(agent.name.encode() * 100_000)
+        assert "2 of 2" in run(agent, f"file put {file} --wait all")
+
+    strict = start("strict", HEARSAY, "--set", "crypto.require_forward_secrecy=true")
+    run(strict, "join --invitation " + invitation("strict"))
+    wait_until("the old member knows the strict one", lambda: old.status_of("strict"))
+    wait_until("it is refused", lambda: "forward secrecy" in strict.ask("join", old.address, check=False).stderr)
+    wait_until("the log names the cause", lambda: "does not talk to old" in strict.log_text())

@@ -65,7 +65,8 @@ std::vector<std::string> identity_warnings(const Identities& all) {
 
 std::vector<std::string> waiting_protections(const Identities& all) {
   if (all.outdated.empty()) return {};
-  return {"what a revoked admitter has restricted stays restricted",
+  return {"a stolen key does not open the recorded traffic of these members, and replayed frames are dropped",
+          "what a revoked admitter has restricted stays restricted",
           "of two concurrent changes of a role, only what both allow counts",
           "a cancelled invitation admits nobody",
           "rollouts and force-leave need a permission",

@@ -114,6 +114,13 @@ struct Context {
     if (members.is_self(id) && members.address(id) == address) return true;
     return keys->proves_facts(alive.name, address, alive.meta);
   }
+  // That is no change for users.
+  bool changes_only_link_key(const table::AliveClaim& alive) const {
+    const MemberId id = members.find(alive.name);
+    return id.valid() && members.row(id).incarnation > 0 &&
+           members.address(id) == Address::from_ip(alive.addr, alive.port) &&
+           wire::differ_only_in_link_key(members.meta(id), alive.meta);
+  }
 
   // Applies the claim at once. All components hear of the outcome after the present one has returned. Views in the
   // claim must point into the present input or into the interner. Above the bound, the claim is refused and
@@ -141,7 +148,9 @@ struct Context {
         claim.trust = table::Trust::stranger;
       }
     }
+    const bool is_invisible = keys != nullptr && alive != nullptr && changes_only_link_key(*alive);
     Outcome outcome = members.zones().is_on() ? apply_in_zones(members, now, claim) : members.apply(now, claim);
+    if (is_invisible && outcome.what == MemberChange::What::updated) outcome.what.reset();
     if (keys != nullptr && alive != nullptr && outcome.accepted())
       members.heard_extension(outcome.member, true, true);
     if (outcome.absurd) counters.add(Count::dropped_incarnation);

@@ -61,7 +61,7 @@ std::size_t rumor_bytes_max(const wire::Envelope& envelope, const Config& config
 
 ByteView Packer::pack(const component::Outbox& out, const component::Outbox::Datagram& datagram, unsigned transmits,
                       Scratch& scratch, const wire::Seal& seal) {
-  if (envelope_->pairs_only && seal.pair_key.empty()) return {};
+  if (envelope_->pairs_only && !seal.is_for_pair()) return {};
   std::vector<ByteView>& parts = scratch.parts;
   parts.clear();
   const bool may_crc = datagram.peer.crc || datagram.peer.audience == broadcast::Audience::hearsay;

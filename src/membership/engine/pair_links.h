@@ -1,8 +1,9 @@
-// Chooses the pair key for what a node with an identity sends, and finds one on streams where there is none.
+// Chooses the seal for what a node with an identity sends, and finds one where there is none.
 //
-// Two members need no handshake once each has the other's certificate. So a request is sealed at once if the member
-// at its address is known. If it is not, or cannot open the request, both send a hello with their certificates, and
-// the request follows on the same stream.
+// Two members need no handshake once each has the other's certificate, and the sender has the receiver's link key.
+// So a request is sealed at once if the member at its address is known. If it is not, or cannot open the request,
+// both send a hello with their certificates and link keys, and the request follows on the same stream. A datagram
+// that cannot be opened is lost, but its refusal brings the link key for the next one.
 #pragma once
 
 #include "membership/component/context.h"
@@ -20,8 +21,16 @@ class PairLinks {
       : keys_(keys), members_(members), envelope_(envelope), streams_(streams), scratch_(scratch) {}
 
   // Who has sent the datagram of the present input. It gets its answer even if it is no member yet.
-  void set_sender(const Address& from, wire::KeyId key) { sender_ = {from, key}; }
-  wire::Seal seal_for(const Address& to) { return keys_.seal_for(key_at(to)); }
+  void set_sender(const Address& from, const wire::Sealer& sealer) { sender_ = {from, sealer}; }
+  wire::Seal seal_for(const Address& to);
+  // False: it has the permanent key, which its sender no longer uses.
+  bool accepts(const wire::Sealer& sealer, wire::Binding binding);
+  // The packet for the sender of a datagram that was not opened or accepted. Empty: it gets none.
+  ByteView refusal_for(Time now, const Address& source);
+  // For a datagram that was not opened. Otherwise an operator would look for a fault of the network.
+  std::optional<Warning> warning_of_old_member(Time now, const Address& from);
+  // False: the datagram is no refusal.
+  bool take_refusal(Time now, const Address& source, ByteView datagram);
   // False: it comes from the address of another member.
   bool fits_address(const Address& from, const wire::Record& sender) const;
 
@@ -36,22 +45,31 @@ class PairLinks {
   Step on_event(Time now, const Streams::Event& event);
 
  private:
-  wire::KeyId key_at(const Address& place) const;
-  Bytes hello() const;
+  MemberId member_at(const Address& place) const;
+  Bytes hello();
+  // Also binds the stream's answer to this request.
+  bool seal_request_for(wire::Seal seal, ByteView message, Streams::Link& link, Bytes& frame);
   wire::IdentityHello refusal_of(const wire::IdentityHello& theirs) const;
   // Returns the sender's key if it is valid.
   wire::KeyId take_hello(const wire::IdentityHello& hello);
   Step answer_hello(StreamId stream, const wire::IdentityHello& theirs);
   Step on_hello_answer(StreamId stream, const wire::IdentityHello& theirs);
-  Step write(StreamId stream, ByteView message, const wire::Seal& seal);
+  Step write_clear(StreamId stream, ByteView message);
+  Step write(StreamId stream, ByteView frame);
 
   trust::Keys& keys_;
   const table::MemberTable& members_;
   const wire::Envelope& envelope_;
   Streams& streams_;
   Scratch& scratch_;
-  std::pair<Address, wire::KeyId> sender_;
+  struct Sender {
+    Address address;
+    wire::Sealer sealer;
+  } sender_;
+  Time next_warning_{};
   component::SourceBudget hellos_{400, 100};
+  component::SourceBudget refusals_sent_{400, 100};
+  component::SourceBudget refusals_read_{400, 100};
 };
 
 }  // namespace hearsay::engine

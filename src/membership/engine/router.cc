@@ -111,6 +111,7 @@ void Router::input(Now now, Handle handle) {
                     counters_,   protocol_->extension(),
                     &admission_, services_.ack_payload(),
                     required_};
+    if (links_) renew_link_key(context);
     handle(context);
     drain(context);
     if (links_) apply_identities(context);
@@ -118,7 +119,7 @@ void Router::input(Now now, Handle handle) {
     if (zones_) zones_->on_input_end(context, sender_);
     pack();
     sender_ = {};
-    if (links_) links_->set_sender({}, 0);
+    if (links_) links_->set_sender({}, {});
     protocol_->on_input_end(context);
     // A component may give any past time for "at once", which must not look like a pause of the process.
     next_ = std::max(std::min(next_, now.steady),
@@ -205,11 +206,10 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
     counters_.add(Count::datagrams_in);
     counters_.add(Count::datagram_bytes_in, bytes.size());
     wire::OpenedDatagram& opened = scratch_->opened;
-    if (const auto done = wire::open_datagram(envelope_, bytes, opened); !done) {
-      counters_.add(wire::counter_of(done.error()));
-      if (!envelope_.pairs_only) unread_.on_unread(context, from, Unread::By::datagram, done.error());
-      return;
-    }
+    auto done = wire::open_datagram(envelope_, bytes, opened);
+    if (done && opened.sealer.id != 0 && !links_->accepts(opened.sealer, wire::Binding::datagram))
+      done = Failure(wire::Fault::replayed);
+    if (!done) return on_unopened_datagram(context, source, bytes, done.error());
     if (opened.sealed) unread_.on_read(context, from, Unread::By::datagram, opened.key);
     counters_.add(Count::dropped_malformed, opened.faulty_parts);
     std::span<const ByteView> messages = opened.messages;
@@ -225,7 +225,7 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
     if (opened.sealer.id != 0) {
       origin.sender = identity_->records.certificate(opened.sealer.id);
       if (!links_->fits_address(from, *origin.sender)) return counters_.add(Count::dropped_unexpected);
-      links_->set_sender(from, opened.sealer.id);
+      links_->set_sender(from, opened.sealer);
     }
     for (const ByteView message : messages) {
       if (zones_ && wire::is_of_zones(message)) {
@@ -239,6 +239,21 @@ void Router::on_datagram(Now now, const Address& source, ByteView bytes) {
     if (opened.sealer.id != 0) compare_digest(context, from, opened.sealer);
     protocol_->on_packet(context, from);
   });
+}
+
+void Router::on_unopened_datagram(Context& context, const Address& source, ByteView bytes, wire::Fault fault) {
+  if (links_ && links_->take_refusal(context.now.steady, source, bytes)) return;
+  counters_.add(wire::counter_of(fault));
+  const Address& from = zones_ ? sender_ : source;
+  if (!envelope_.pairs_only) unread_.on_unread(context, from, Unread::By::datagram, fault);
+  if (!links_) return;
+  if (auto warning = links_->warning_of_old_member(context.now.steady, from))
+    out_.notify({context.now, *std::move(warning)});
+  const ByteView refusal = links_->refusal_for(context.now.steady, source);
+  if (refusal.empty()) return;
+  counters_.add(Count::datagrams_out);
+  counters_.add(Count::datagram_bytes_out, refusal.size());
+  scratch_->actions.push_back(SendDatagram{source, refusal});
 }
 
 void Router::on_stream(Now now, const StreamInput& input_) {
@@ -512,6 +527,7 @@ std::any Router::read(const std::any& question) const {
   if (question.type() == typeid(ReadZones))
     return zones_ ? zones_->topology.read(config_, members_, latest_) : ReadZones::Answer();
   if (question.type() == typeid(ReadSecrets)) return secrets();
+  if (question.type() == typeid(ReadLinkKey)) return wire::link_key_in_meta(members_.meta(members_.self()));
   const auto* asked = std::any_cast<ReadMember>(&question);
   if (asked == nullptr) return services_.read(question, latest_);
   const auto known = member(asked->member);

@@ -65,6 +65,7 @@ class Router {
   void reconnect(Context& context);
   void turn_defunct(Now now, std::string why);
   void guard_pause(Context& context);
+  void on_unopened_datagram(Context& context, const Address& source, ByteView bytes, wire::Fault fault);
   void drain(Context& context);
   void offer(Context& context);
   void offer_to_components(Context& context, const component::Outcome& outcome);
@@ -109,6 +110,8 @@ class Router {
   void open_identity(const Resources& resources, Now now);
   // Stops using the shared key.
   void use_pair_keys_only();
+  // Erases old keys of the transport, and announces a new link key.
+  void renew_link_key(Context& context);
   // Applies new certificates and revocations to the members, the streams and the services.
   void apply_identities(Context& context);
   void remove_revoked(Context& context);

@@ -29,7 +29,8 @@ void Router::open_identity(const Resources& resources, Now now) {
   identity_ = services_.open_identity(config_, resources);
   if (identity_ == nullptr) return;
   links_ = std::make_unique<PairLinks>(*identity_, members_, envelope_, streams_, *scratch_);
-  envelope_.pairs = identity_;
+  envelope_.pairs = &identity_->transport;
+  identity_->transport.requires_sessions = config_.crypto.require_forward_secrecy;
   if (identity_->is_required() || !config_.invitation.empty()) use_pair_keys_only();
   if (!identity_->is_required()) return;
   required_ = identity_;
@@ -42,8 +43,16 @@ void Router::use_pair_keys_only() {
   envelope_.keyring = {};
   unread_ = Unread(envelope_.keyring);
   rumors_.shrink_messages(rumor_bytes_max(envelope_, config_));
-  members_.allow_longer_meta(wire::kFactsMark.size() + wire::kProofBytes);
+  members_.allow_longer_meta(wire::kMarkedLinkKeyBytes + wire::kFactsMark.size() + wire::kProofBytes);
   for (const MemberId id : members_.order()) members_.heard_extension(id, true, true);
+}
+
+void Router::renew_link_key(Context& context) {
+  const bool is_new = identity_->transport.on_time(context.now.steady);
+  const ByteView meta = is_new ? members_.meta(members_.self()) : ByteView();
+  if (!wire::link_key_in_meta(meta) || is_gone()) return;
+  protocol_->set_meta(context, to_bytes(meta));
+  drain(context);
 }
 
 void Router::apply_identities(Context& context) {
@@ -82,7 +91,7 @@ void Router::remove_revoked(Context& context) {
     drain(context);
   }
   const auto is_void = [this](const Streams::Link& link, bool kept) {
-    return link.peer == 0 ? kept : identity_->records.certificate(link.peer) == nullptr;
+    return link.seal.is_for_pair() ? identity_->records.certificate(link.seal.peer) == nullptr : kept;
   };
   for (const Streams::Event& end : streams_.close_if(is_void, scratch_->actions))
     end_stream(context, end, end.why, end.how);
@@ -157,7 +166,7 @@ Secrets Router::secrets() const {
   if (!envelope_.pairs_only)
     return {envelope_.keyring.keys(), envelope_.label, envelope_.verify_incoming, envelope_.verify_outgoing};
   PairSecrets pairs{&identity_->crypto, identity_->records.cluster(), identity_->own_id(),
-                    identity_->secrets().exchange};
+                    identity_->secrets().exchange, config_.crypto.require_forward_secrecy};
   for (const auto& [key, holder] : identity_->records.holders()) {
     if (holder.is_valid()) pairs.peers.emplace_hint(pairs.peers.end(), key, holder.certificate.subject.exchange);
   }

@@ -17,6 +17,7 @@ struct PairSecrets {
   IdentityKey cluster{};
   std::uint64_t own = 0;
   IdentityKey secret{};
+  bool requires_forward_secrecy = false;
   std::map<std::uint64_t, IdentityKey> peers{};  // the exchange keys of all valid identities
 };
 
@@ -30,6 +31,12 @@ struct Secrets {
 struct ReadSecrets {
   static constexpr bool kIsQuestion = true;
   using Answer = Secrets;
+};
+
+// The public key to which others start sessions with this node. None: it announces none.
+struct ReadLinkKey {
+  static constexpr bool kIsQuestion = true;
+  using Answer = std::optional<IdentityKey>;
 };
 
 }  // namespace hearsay::engine

@@ -73,6 +73,7 @@ void Streams::keep(StreamId stream) {
   found->second.opener = wire::StreamOpener(false);
   found->second.request = {};
   found->second.link.request = {};
+  found->second.link.seal.session = 0;
 }
 
 void Streams::read_again(StreamId stream) {
@@ -172,6 +173,7 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
   if (const Duration more = std::exchange(stream.more, {}); more > Duration{})
     deadlines_.set(data.stream, later(deadlines_.at(data.stream), more));
   counters_->add(Count::stream_bytes_in, data.bytes.size());
+  if (!stream.inbound) stream.opener.expect(stream.link.seal.binding);
   const auto inner = stream.opener.feed(*envelope_, data.bytes);
   if (!inner) {
     const auto fault = inner.error();
@@ -180,7 +182,8 @@ std::optional<Streams::Event> Streams::on_data(Now now, const StreamData& data, 
     counters_->add(fault == wire::Fault::too_large ? Count::dropped_stream_size : wire::counter_of(fault));
     const bool lacks_key =
         envelope_->pairs_only && (fault == wire::Fault::plaintext || fault == wire::Fault::not_opened);
-    if (inbound && lacks_key) {
+    // After a hello, the request comes in a new session. A recording cannot do that.
+    if (inbound && (lacks_key || fault == wire::Fault::replayed)) {
       Event event{data.stream, stream.peer, false, false, {}, {}};
       event.unopened = true;
       return event;

@@ -78,9 +78,9 @@ class Streams {
 
   // What a node with an identity keeps about a stream (pair_links.h).
   struct Link {
-    std::uint64_t peer = 0;  // the key at the other end
-    Bytes request;           // ours, to be sealed again after a hello
-    bool clear = false;      // the request is not sealed, and neither is its answer
+    wire::Seal seal;     // of the answer, whoever gives it
+    Bytes request;       // ours, to be sealed again after a hello
+    bool clear = false;  // the request is not sealed, and neither is its answer
     std::uint8_t hellos = 0;
   };
   // REQUIRES: knows(stream)

@@ -1,5 +1,6 @@
 #include "membership/engine/zone_layer.h"
-#include "wire/sealing.h"
+#include "membership/component/peer_facts.h"
+#include "wire/identity_messages.h"
 
 namespace hearsay::engine {
 
@@ -30,7 +31,20 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
   first.from = context.members.address(sender);
   if (context.keys == nullptr || static_cast<wire::Type>(relay->message[0]) != wire::Type::pair_sealed)
     return protocol_->on_message(context, first, relay->message);
-  const auto sealer = wire::open_for_pair(context.keys->aead, *context.keys, relay->message, opened_);
+  trust::Transport& transport = context.keys->transport;
+  // First, so that old facts do not pass for news later, and put an end to the session of this message.
+  if (const auto facts = component::facts_of(context.members, sender); facts.is_heard_of)
+    transport.sessions.on_announced(context.key_of(sender), wire::link_key_in_meta(facts.meta));
+  auto sealer = transport.open_from_relay(relay->message, opened_);
+  if (sealer && !transport.accepts(*sealer, component::facts_of(context.members, *context.keys, sealer->id),
+                                   wire::Binding::relay))
+    sealer = Failure(wire::Fault::replayed);
+  // A refusal cannot be relayed. But the sender takes up the session of any message that it gets.
+  if (!sealer && transport.take_refusal() && new_sessions_.spend(context.now.steady, first.from)) {
+    transport.sessions.start_over(context.key_of(sender), std::nullopt);
+    context.out.send_bare(component::peer_of(context.members, sender),
+                          wire::User{wire::identity_payload(wire::IdentityNews{})});
+  }
   if (component::readable(context, sealer) == nullptr) return;
   first.sender = context.keys->records.certificate(sealer->id);
   protocol_->on_message(context, first, opened_);

@@ -1,6 +1,7 @@
 // The components of membership/zones, and which of them gets an input. Only a node with a zone has them.
 #pragma once
 
+#include "membership/component/source_budget.h"
 #include "membership/engine/protocol.h"
 #include "membership/zones/forwarding.h"
 #include "membership/zones/nat.h"
@@ -46,7 +47,8 @@ class ZoneLayer final : zones::Repairer {
   }
 
   MembershipProtocol* protocol_;
-  Bytes opened_;  // the last relayed message that was sealed
+  component::SourceBudget new_sessions_{16, 4};  // for senders of relayed messages that cannot be opened
+  Bytes opened_;                                 // the last relayed message that was sealed
   services::Services* services_;
 };
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "wire/sealing.h"
-
 namespace hearsay::trust {
 namespace {
 
@@ -34,14 +32,14 @@ void Keys::make_own() {
 void Keys::set_own(const SecretKeys& secrets) {
   secrets_ = secrets;
   own_ = {crypto.signing_key(secrets.signing), crypto.exchange_key(secrets.exchange)};
-  pairs_.clear();
+  transport.reset();
   ++resets_;
 }
 
 void Keys::set_root(ByteView root) {
   if (same_bytes(root, records.root())) return;
   records = Records(crypto, root);
-  pairs_.clear();
+  transport.reset();
   ++resets_;
 }
 
@@ -60,48 +58,11 @@ Result<const Entry*, Refusal> Keys::issue(Record record) {
 
 void Keys::drop_obsolete() {
   records.drop_obsolete(own_id());
-  std::erase_if(pairs_, [this](const auto& pair) { return records.certificate(pair.first) == nullptr; });
+  transport.drop_obsolete();
 }
 
 Bytes Keys::application(const std::string& name) const {
   return with_signature(Purpose::application, {}, wire::unsigned_bytes(wire::Application{name, own_}));
-}
-
-const IdentityCrypto::Agreed* Keys::pair_with(KeyId peer) {
-  const Record* certificate = records.certificate(peer);
-  if (certificate == nullptr || peer == own_id() || own_certificate() == nullptr) return nullptr;
-  Pair& pair = pairs_[peer];
-  if (std::exchange(pair.exchange, certificate->subject.exchange) != certificate->subject.exchange) {
-    const bool is_first = own_id() < peer;
-    Bytes both = to_bytes(is_first ? own_.signing : certificate->subject.signing);
-    base::ByteWriter(both).raw(is_first ? certificate->subject.signing : own_.signing);
-    pair.keys = crypto.agree(secrets_.exchange, certificate->subject.exchange,
-                             text_for(Purpose::pair, records.cluster(), both));
-    if (pair.keys && !is_first) std::swap(pair.keys->front(), pair.keys->back());
-  }
-  return pair.keys ? &*pair.keys : nullptr;
-}
-
-std::pair<KeyId, ByteView> Keys::next_sender(std::uint32_t hint, KeyId after) {
-  const auto& all = records.holders();
-  for (auto at = after == 0 ? all.lower_bound(KeyId{hint} << 32) : all.upper_bound(after);
-       at != all.end() && at->first >> 32 == hint; ++at) {
-    if (const auto* pair = pair_with(at->first)) return {at->first, pair->back()};
-  }
-  return {};
-}
-
-wire::Seal Keys::seal_for(KeyId peer) {
-  const auto* pair = pair_with(peer);
-  if (pair == nullptr) return {};
-  return {pair->front(), static_cast<std::uint32_t>(own_id() >> 32), records.digest()};
-}
-
-Bytes Keys::seal_message(KeyId peer, ByteView message) {
-  Bytes sealed;
-  const wire::Seal seal = seal_for(peer);
-  if (seal.pair_key.empty() || !wire::seal_for_pair(aead, random, seal, message, sealed)) sealed.clear();
-  return sealed;
 }
 
 KeyId Keys::key_of(std::string_view name, ByteView meta) const {
@@ -154,11 +115,10 @@ bool Keys::permits(const Record& author, const Subject& subject) {
   return is_allowed;
 }
 
-Bytes Keys::signed_meta(const Address& address, ByteView tags) const {
+Bytes Keys::signed_meta(const Address& address, ByteView tags) {
   Bytes meta = to_bytes(tags);
+  transport.announce_link_key(meta);
   base::ByteWriter out(meta);
-  // Release 0.4 refuses a longer meta. So a member whose tags take all the room passes for one of that release.
-  if (meta.size() + wire::kCurrentMark.size() <= kMetaBytesMax) out.raw(wire::kCurrentMark);
   const Bytes proof = prove(Purpose::facts, facts_of(address, meta));
   out.raw(wire::kFactsMark);
   out.raw(proof);

@@ -1,13 +1,12 @@
-// This node's own keys: it signs with them, and derives a key for each peer. Also checks what others have signed.
+// This node's own keys: it signs with them, and checks what others have signed.
 #pragma once
 
-#include <map>
 #include <set>
 
 #include "hearsay/aead.h"
 #include "membership/trust/permissions.h"
 #include "membership/trust/records.h"
-#include "wire/envelope.h"
+#include "membership/trust/transport.h"
 
 namespace hearsay::trust {
 
@@ -28,10 +27,12 @@ struct SecretKeys {
 // None: it is not signed with its own key.
 std::optional<wire::Application> read_application(const IdentityCrypto& crypto, ByteView bytes);
 
-class Keys final : public wire::PairKeys {
+class Keys {
  public:
   Keys(const IdentityCrypto& its_crypto, Aead& its_aead, NonceSource& its_random)
       : crypto(its_crypto), aead(its_aead), random(its_random) {}
+  Keys(const Keys&) = delete;  // the transport points to it
+  Keys& operator=(const Keys&) = delete;
 
   // ---- our identity ----
   void make_own();
@@ -50,13 +51,6 @@ class Keys final : public wire::PairKeys {
   // As Records::drop_obsolete, and frees the pair keys of those members.
   void drop_obsolete();
   Bytes application(const std::string& name) const;
-
-  // ---- links ----
-  std::pair<KeyId, ByteView> next_sender(std::uint32_t hint, KeyId after) override;
-  // Has no key if either of the two has no valid identity.
-  wire::Seal seal_for(KeyId peer);
-  // One message that others carry for us. Empty: it has failed.
-  Bytes seal_message(KeyId peer, ByteView message);
   // The key that has signed these facts, or else any key with the name; 0: none.
   KeyId key_of(std::string_view name, ByteView meta) const;
 
@@ -71,7 +65,7 @@ class Keys final : public wire::PairKeys {
                      const Subject& subject) const;
   // Counts a refusal.
   bool permits(const Record& author, const Subject& subject);
-  Bytes signed_meta(const Address& address, ByteView tags) const;
+  Bytes signed_meta(const Address& address, ByteView tags);
   bool proves_facts(std::string_view name, const Address& address, ByteView meta);
   // Verifies them ahead of their use. False: that was done before.
   bool prepare_facts(std::string_view name, const Address& address, ByteView meta);
@@ -93,22 +87,16 @@ class Keys final : public wire::PairKeys {
   Aead& aead;
   NonceSource& random;
   Records records;
+  Transport transport{*this};
   std::uint64_t unproven = 0;
   std::uint64_t forbidden = 0;
 
  private:
-  // For sending and for receiving.
-  const IdentityCrypto::Agreed* pair_with(KeyId peer);
   Bytes with_signature(Purpose purpose, const IdentityKey& cluster, Bytes bytes) const;
 
   SecretKeys secrets_;
   wire::PublicKeys own_;
   std::uint64_t resets_ = 0;
-  struct Pair {
-    IdentityKey exchange{};  // the peer's, from which the keys come
-    std::optional<IdentityCrypto::Agreed> keys;
-  };
-  std::map<KeyId, Pair> pairs_;
   std::set<std::string, std::less<>> prepared_;
   Time doubt_until_{};
   Time fresh_from_{};

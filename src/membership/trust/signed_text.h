@@ -21,6 +21,8 @@ enum class Purpose : std::uint8_t {
   anchor,
   redemption,
   kv_write,
+  link_key,
+  session,
 };
 
 inline Bytes text_for(Purpose purpose, const IdentityKey& cluster, ByteView bytes) {

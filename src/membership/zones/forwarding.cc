@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/component/peer_facts.h"
 #include "wire/envelope.h"
 
 namespace hearsay::zones {
@@ -94,7 +95,9 @@ void Forwarding::relay_datagrams(Context& context) {
     for (const Bytes& message : context.out.take_back(i)) {
       // Gateways read only accusations, which they may answer themselves.
       const bool is_private = context.keys != nullptr && static_cast<wire::Type>(message[0]) == wire::Type::user;
-      const Bytes sealed = is_private ? context.keys->seal_message(context.key_of(to), message) : Bytes();
+      const Bytes sealed = is_private ? context.keys->transport.seal_for_relay(
+                                            context.key_of(to), component::facts_of(context.members, to), message)
+                                      : Bytes();
       if (is_private && sealed.empty()) continue;
       const wire::ZoneRelay relay{context.config.name, context.members.name(to), kRelaysMax,
                                   is_private ? sealed : message};

@@ -76,7 +76,7 @@ void Connection::begin(net::Fd fd) {
 }
 
 void Connection::send(const wire::FileMessage& message) {
-  framing_.write(message, out_);
+  if (!framing_.write(message, out_)) return end_soon("OpenSSL cannot encrypt");
   if (std::holds_alternative<wire::FileData>(message) || std::exchange(flush_posted_, true)) return;
   asio::post(loop_, [self = shared_from_this()] {
     self->flush_posted_ = false;
@@ -140,7 +140,8 @@ bool Connection::take_messages() {
     }
     if (taken->bytes == 0) break;
     begin += taken->bytes;
-    if (!was_ready && handlers->ready) handlers->ready();
+    if (framing_.write_new_key(out_)) flush();
+    if (!was_ready && framing_.is_ready() && handlers->ready) handlers->ready();
     if (taken->message) handlers->message(*taken->message);
   }
   in_used_ -= begin;

@@ -3,9 +3,11 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <boost/endian/conversion.hpp>
 
-#include "base/check.h"
+#include "base/wipe.h"
 #include "runtime/net/own_openssl.h"
+#include "runtime/net/seal.h"
 
 namespace hearsay::transfer {
 namespace {
@@ -13,18 +15,21 @@ namespace {
 constexpr std::uint8_t kLinkVersion = 1;
 constexpr std::size_t kPreambleBytes = 3 + sizeof(Framing::Salt);
 constexpr std::size_t kLengthBytes = 4;
-constexpr std::uint8_t kSealsForPair = 2;  // the ID of its key follows the salt
+constexpr std::uint8_t kSealsForPair = 2;         // the ID of its key follows the salt
+constexpr std::string_view kNewKeyMark = "hsfs";  // begins the salt
 
-wire::FileHash key_of_direction(ByteView cluster_key, const Framing::Salt& sender, const Framing::Salt& receiver) {
+std::optional<wire::FileHash> key_of_direction(ByteView cluster_key, const Framing::Salt& sender,
+                                               const Framing::Salt& receiver) {
   Bytes text;
   base::ByteWriter out(text);
   out.raw("hearsay files 1");
   out.raw(sender);
   out.raw(receiver);
   wire::FileHash key{};
-  CHECK(EVP_Q_mac(net::own_openssl(), "HMAC", nullptr, "SHA256", nullptr, cluster_key.data(), cluster_key.size(),
-                  text.data(), text.size(), key.data(), key.size(), nullptr) != nullptr);
-  return key;
+  const bool is_done =
+      EVP_Q_mac(net::own_openssl(), "HMAC", nullptr, "SHA256", nullptr, cluster_key.data(), cluster_key.size(),
+                text.data(), text.size(), key.data(), key.size(), nullptr) != nullptr;
+  return is_done ? std::optional(key) : std::nullopt;
 }
 
 std::array<std::uint8_t, kNonceBytes> nonce_of(std::uint64_t number) {
@@ -35,6 +40,17 @@ std::array<std::uint8_t, kNonceBytes> nonce_of(std::uint64_t number) {
 
 }  // namespace
 
+Framing::Framing(engine::Secrets secrets, const Salt& salt, Aead& aead)
+    : secrets_(std::move(secrets)), salt_(salt), aead_(aead) {
+  if (secrets_.pairs) std::ranges::copy(as_bytes(kNewKeyMark), salt_.begin());
+}
+
+Framing::~Framing() {
+  for (Bytes& key : secrets_.keys) base::wipe(key);
+  base::wipe(send_key_);
+  if (receive_key_) base::wipe(*receive_key_);
+}
+
 void Framing::write_preamble(Bytes& out) const {
   base::ByteWriter writer(out);
   writer.u8(wire::kFileLinkByte);
@@ -44,18 +60,35 @@ void Framing::write_preamble(Bytes& out) const {
   if (secrets_.pairs) writer.u64(secrets_.pairs->own);
 }
 
-void Framing::write(const wire::FileMessage& message, Bytes& out) {
+bool Framing::write_new_key(Bytes& out) {
+  if (!new_key_ || std::exchange(has_written_new_key_, true)) return false;
+  base::ByteWriter(out).raw(new_key_->key);
+  return true;
+}
+
+bool Framing::write(const wire::FileMessage& message, Bytes& out) {
   base::ByteWriter writer(out);
   writer.u32(0);
   const std::size_t begin = out.size();
+  const auto number = nonce_of(sent_++);
+  auto nonce = number;
+  if (new_key_) {  // a machine that is resumed from a snapshot repeats its numbers
+    net::fill_random(nonce);
+    writer.raw(nonce);
+  }
+  const std::size_t plain_begin = out.size();
   wire::encode(writer, message);
   if (seals()) {
-    const std::size_t plain = out.size() - begin;
+    const std::size_t plain_bytes = out.size() - plain_begin;
     out.resize(out.size() + kTagBytes);
-    CHECK(aead_.seal(send_key_, nonce_of(sent_++), {}, {out.data() + begin, plain}, out.data() + begin));
+    std::uint8_t* text = out.data() + plain_begin;
+    if (!aead_.seal(send_key_, nonce, new_key_ ? ByteView(number) : ByteView(), {text, plain_bytes}, text)) {
+      out.resize(begin - kLengthBytes);
+      return false;
+    }
   }
-  const std::size_t length = out.size() - begin;
-  for (std::size_t i = 0; i < kLengthBytes; ++i) out[begin - 1 - i] = static_cast<std::uint8_t>(length >> 8 * i);
+  boost::endian::store_big_u32(out.data() + begin - kLengthBytes, static_cast<std::uint32_t>(out.size() - begin));
+  return true;
 }
 
 wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
@@ -79,23 +112,61 @@ wire::Decoded<Framing::Taken> Framing::read_preamble(ByteView arrived) {
   peer_seals_ = arrived[2] != 0;
   if (!peer_seals_ && !secrets_.keys.empty() && secrets_.verify_incoming) return Failure(wire::Fault::plaintext);
   peer_salt_ = salt;
-  if (seals()) send_key_ = key_of_direction(secrets_.keys.front(), salt_, salt);
-  return Taken{bytes};
+  if (secrets_.pairs && as_text(salt).starts_with(kNewKeyMark)) {
+    net::fill_random(new_key_.emplace().secret);
+    new_key_->key = secrets_.pairs->crypto->exchange_key(new_key_->secret);
+    stage_ = Stage::new_key;
+    return Taken{bytes};
+  }
+  if (secrets_.pairs && secrets_.pairs->requires_forward_secrecy) return Failure(wire::Fault::not_opened);
+  return become_ready(bytes);
+}
+
+// The keys come from both agreements, that of the new keys and that of the identities, as in the "full unified
+// model" of NIST SP 800-56A.
+wire::Decoded<Framing::Taken> Framing::read_new_key(ByteView arrived) {
+  IdentityKey peers{};
+  if (arrived.size() < peers.size()) return Taken{};
+  std::ranges::copy(arrived.first(peers.size()), peers.begin());
+  Bytes both = to_bytes(std::min(new_key_->key, peers));
+  base::ByteWriter(both).raw(std::max(new_key_->key, peers));
+  const auto agreed = secrets_.pairs->crypto->agree(new_key_->secret, peers, both);
+  base::wipe(new_key_->secret);
+  if (!agreed) return Failure(wire::Fault::not_opened);
+  base::ByteWriter(secrets_.keys.front()).raw(agreed->front());
+  return become_ready(peers.size());
+}
+
+wire::Decoded<Framing::Taken> Framing::become_ready(std::size_t taken) {
+  if (seals()) {
+    const auto key = key_of_direction(secrets_.keys.front(), salt_, peer_salt_);
+    if (!key) return Failure(wire::Fault::not_opened);
+    send_key_ = *key;
+  }
+  stage_ = Stage::messages;
+  return Taken{taken};
 }
 
 bool Framing::open(ByteView sealed) {
-  if (sealed.size() <= kTagBytes) return false;
-  plain_.resize(sealed.size() - kTagBytes);
-  const auto nonce = nonce_of(received_++);
-  if (receive_key_) return aead_.open(*receive_key_, nonce, {}, sealed, plain_.data());
+  const std::size_t nonce_bytes = new_key_ ? kNonceBytes : 0;
+  if (sealed.size() <= nonce_bytes + kTagBytes) return false;
+  plain_.resize(sealed.size() - nonce_bytes - kTagBytes);
+  const auto number = nonce_of(received_++);
+  const auto opens = [&] {
+    return new_key_ ? aead_.open(*receive_key_, sealed.first(nonce_bytes), number, sealed.subspan(nonce_bytes),
+                                 plain_.data())
+                    : aead_.open(*receive_key_, number, {}, sealed, plain_.data());
+  };
+  if (receive_key_) return opens();
   return std::ranges::any_of(secrets_.keys, [&](const Bytes& key) {
-    receive_key_ = key_of_direction(key, *peer_salt_, salt_);
-    return aead_.open(*receive_key_, nonce, {}, sealed, plain_.data());
+    receive_key_ = key_of_direction(key, peer_salt_, salt_);
+    return receive_key_ && opens();
   });
 }
 
 wire::Decoded<Framing::Taken> Framing::read(ByteView arrived) {
-  if (!peer_salt_) return read_preamble(arrived);
+  if (stage_ == Stage::preamble) return read_preamble(arrived);
+  if (stage_ == Stage::new_key) return read_new_key(arrived);
   if (arrived.size() < kLengthBytes) return Taken{};
   const std::size_t length = base::load_big<std::uint32_t>(arrived.data());
   if (length > kFrameBytesMax - kLengthBytes) return Failure(wire::Fault::too_large);

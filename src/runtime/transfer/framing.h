@@ -3,6 +3,9 @@
 // Each side begins with a preamble that has a random salt. If the cluster has keys, each direction gets a key of
 // its own, made from the sender's primary key and both salts, and messages are numbered. So a recorded connection
 // cannot be played again, and large files do not use up the nonces of the cluster's key.
+//
+// With identities, both sides then send a key that they have made for this connection, so that it has forward
+// secrecy. A mark in the salt announces that, and cannot be removed without changing the connection's keys.
 #pragma once
 
 #include <array>
@@ -17,17 +20,21 @@ namespace hearsay::transfer {
 class Framing {
  public:
   using Salt = std::array<std::uint8_t, 16>;
-  // The longest message with its length and tag.
-  static constexpr std::size_t kFrameBytesMax = 4 + wire::kFileMessageBytesMax + kTagBytes;
+  // The longest message with its length, nonce and tag.
+  static constexpr std::size_t kFrameBytesMax = 4 + kNonceBytes + wire::kFileMessageBytesMax + kTagBytes;
 
-  Framing(engine::Secrets secrets, const Salt& salt, Aead& aead)
-      : secrets_(std::move(secrets)), salt_(salt), aead_(aead) {}
+  Framing(engine::Secrets secrets, const Salt& salt, Aead& aead);
+  Framing(const Framing&) = delete;
+  Framing& operator=(const Framing&) = delete;
+  ~Framing();
 
   void write_preamble(Bytes& out) const;
-  // True when the peer's preamble has come.
-  bool is_ready() const { return peer_salt_.has_value(); }
-  // REQUIRES: is_ready()
-  void write(const wire::FileMessage& message, Bytes& out);
+  // Appends our new key once, if the peer's preamble has asked for it. False: there was nothing to write.
+  bool write_new_key(Bytes& out);
+  // True when the keys of the connection are known.
+  bool is_ready() const { return stage_ == Stage::messages; }
+  // False: it cannot be encrypted. REQUIRES: is_ready()
+  bool write(const wire::FileMessage& message, Bytes& out);
 
   struct Taken {
     std::size_t bytes = 0;  // 0: more must come first
@@ -38,14 +45,21 @@ class Framing {
   wire::Decoded<Taken> read(ByteView arrived);
 
  private:
+  enum class Stage : std::uint8_t { preamble, new_key, messages };
+
   bool seals() const { return !secrets_.keys.empty() && secrets_.verify_outgoing; }
   wire::Decoded<Taken> read_preamble(ByteView arrived);
+  wire::Decoded<Taken> read_new_key(ByteView arrived);
+  wire::Decoded<Taken> become_ready(std::size_t taken);
   bool open(ByteView sealed);
 
   engine::Secrets secrets_;  // with identities, the preamble adds the key of this pair
-  const Salt salt_;
+  Salt salt_;
   Aead& aead_;
-  std::optional<Salt> peer_salt_;
+  Stage stage_ = Stage::preamble;
+  Salt peer_salt_{};
+  std::optional<IdentityCrypto::KeyPair> new_key_;  // none: the connection has no forward secrecy
+  bool has_written_new_key_ = false;
   bool peer_seals_ = false;
   wire::FileHash send_key_{};
   std::optional<wire::FileHash> receive_key_;  // none: no message has shown yet which key the peer uses

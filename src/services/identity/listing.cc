@@ -43,7 +43,7 @@ std::vector<std::string> outdated_members(const table::MemberTable& members) {
   std::vector<std::string> names;
   for (const MemberId id : members.order()) {
     if (!members.is_self(id) && table::status_of(members.row(id)) != Status::left &&
-        !wire::has_current_mark(members.meta(id)))
+        !wire::link_key_in_meta(members.meta(id)))
       names.emplace_back(members.name(id));
   }
   std::ranges::sort(names);

@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "hearsay/identity.h"
+#include "membership/engine/secrets.h"
 #include "sim/agents.h"
 #include "sim/forgery/thief.h"
 
@@ -41,7 +42,7 @@ class Restrictions final : public Feature {
 
   // The backup is from before all changes. What only this node knew is lost with its disk.
   void on_directory_replaced(Place place, bool) override {
-    if (!has_begun_) return;
+    if (!has_begun_ || agents_.is_visitor(place)) return;
     agents_.disk(place).directory.identity = backups_[place];
     std::erase_if(restrictions_, [&](const Restriction& restriction) { return restriction.place == place; });
   }
@@ -80,7 +81,8 @@ class Restrictions final : public Feature {
     Thief admitter(crypto_, aead_, nonces_, backups_[0]);
     for (std::uint8_t number = 0; number < kAbsentMembers; ++number) {
       const Bytes news = admitter.certificate({{number, 0, 0, 2}, {number}}, absent_member(number));
-      agents_.cluster().intrude(1, address_of(0), admitter.seal(name_of(1), news));
+      agents_.cluster().intrude(1, address_of(0),
+                                admitter.seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), news));
     }
     // A retirement needs an admitter that has given a number.
     agents_.ask(0, Invite{"nobody"});

@@ -11,6 +11,7 @@
 #include "hearsay/identity.h"
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
+#include "membership/engine/secrets.h"
 #include "sim/agents.h"
 #include "sim/forgery/thief.h"
 
@@ -20,6 +21,27 @@ namespace {
 constexpr const char* kStolen = "stolen";
 constexpr trust::SecretKeys kStolenKeys{{7}, {8}};
 constexpr std::size_t kSeenMax = 256;
+
+// The messages of any datagram between two members. A real thief could read only those of its own.
+Thief::Messages overhear(ByteView datagram) {
+  struct Eavesdropper final : wire::PairKeys {
+    bool seal(const wire::Seal&, ByteView, Bytes&) override { return false; }
+    wire::Decoded<wire::Sealer> open(ByteView bytes, wire::Binding, Bytes& plain) override {
+      return wire::decode_pair_frame(bytes).map([&](const wire::PairFrame& frame) {
+        plain = ToyAead::read_without_key(frame.nonce, frame.sealed);
+        return wire::Sealer{};
+      });
+    }
+  } eavesdropper;
+  wire::Envelope envelope;
+  envelope.pairs = &eavesdropper;
+  envelope.pairs_only = true;
+  wire::OpenedDatagram opened;
+  Thief::Messages messages;
+  if (!wire::open_datagram(envelope, datagram, opened)) return messages;
+  for (const ByteView message : opened.messages) messages.push_back(to_bytes(message));
+  return messages;
+}
 
 class Theft final : public Feature {
  public:
@@ -42,7 +64,7 @@ class Theft final : public Feature {
 
   void on_datagram(Place from, Place to, ByteView bytes) override {
     if (!thief_ || is_over_) return;
-    for (Bytes& message : members_[to].open(bytes)) {
+    for (Bytes& message : overhear(bytes)) {
       send(from, mask_of(to), Thief::twisted(mask_of(to), message));
       if (seen_.size() < kSeenMax)
         seen_.emplace_back(from, std::move(message));
@@ -70,7 +92,7 @@ class Theft final : public Feature {
 
   // The backup is from before the theft.
   void on_directory_replaced(Place place, bool) override {
-    if (!thief_) return;
+    if (!thief_ || agents_.is_visitor(place)) return;
     agents_.disk(place).directory.identity = backups_[place];
     saved_.erase(place);
   }
@@ -92,21 +114,22 @@ class Theft final : public Feature {
       if (!agents_.runs(place) || !agents_.node(place).read(ReadIdentities{}).required) return false;
       backups_.push_back(agents_.node(place).read(ReadIdentityFile{}));
     }
-    for (const Bytes& file : backups_) members_.emplace_back(crypto_, aead_, nonces_, file);
     thief_.emplace(crypto_, aead_, nonces_, backups_[0]);
     const Bytes admission =
         thief_->certificate(kStolenKeys, kStolen, {"own", {"event:own", "query:own", "kv:own", "leader:own"}});
-    agents_.cluster().intrude(1, address_of(0), thief_->seal(name_of(1), admission));
+    agents_.cluster().intrude(1, address_of(0),
+                              thief_->seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), admission));
     thief_->keys.set_own(kStolenKeys);
     return true;
   }
 
   // From its own address or the mask's, directly or as if through a gateway.
   void send(Place to, const Thief::Mask& as, const Thief::Messages& messages) {
+    if (!agents_.runs(to)) return;
     for (const Bytes& one : messages) {
       const Bytes message = rng_.chance(0.3) ? Thief::relayed(as, name_of(to), one) : one;
       agents_.cluster().intrude(to, rng_.chance(0.5) ? as.address : self_.address,
-                                thief_->seal(name_of(to), message));
+                                thief_->seal(name_of(to), agents_.node(to).read(engine::ReadLinkKey{}), message));
     }
   }
 
@@ -138,12 +161,21 @@ class Theft final : public Feature {
   }
 
   bool is_revoked_at(Place place) const {
-    return std::ranges::any_of(agents_.node(place).read(ReadIdentities{}).members, &Identity::revoked);
+    return std::ranges::any_of(agents_.node(place).read(ReadIdentities{}).members,
+                               [](const Identity& one) { return one.revoked && one.name == kStolen; });
+  }
+
+  // The thief tries to revoke only those. A visitor's key is revoked when it comes again with another one.
+  bool is_founder(const std::string& name) const {
+    for (Place place = 0; place < agents_.plan().nodes; ++place) {
+      if (name_of(place) == name) return true;
+    }
+    return false;
   }
 
   void check(Place place) {
     for (const Identity& one : agents_.node(place).read(ReadIdentities{}).members) {
-      if (one.name == "invented" || (one.revoked && one.name != kStolen))
+      if (one.name == "invented" || (one.revoked && is_founder(one.name)))
         agents_.found(place, "only admitters and owners admit and revoke", one.name);
     }
     if (saved_.contains(place) && !is_revoked_at(place)) agents_.found(place, "a revocation stays", kStolen);
@@ -155,7 +187,6 @@ class Theft final : public Feature {
   SeededNonces nonces_{rng_.fork("nonces")};
   const Thief::Mask self_{kStolen, address_of(kClusterNodesMax)};
   std::optional<Thief> thief_;
-  std::deque<Thief> members_;  // only to read their datagrams
   std::vector<Bytes> backups_;
   std::vector<std::pair<Place, Bytes>> seen_;  // messages, with their senders
   std::set<Place> saved_;                      // they have the revocation on their disks

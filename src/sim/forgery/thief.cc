@@ -27,15 +27,6 @@ Bytes encoded(const Message& message) {
   return bytes;
 }
 
-wire::Envelope envelope_of(trust::Keys& keys) {
-  wire::Envelope envelope;
-  envelope.aead = &keys.aead;
-  envelope.nonces = &keys.random;
-  envelope.pairs = &keys;
-  envelope.pairs_only = true;
-  return envelope;
-}
-
 }  // namespace
 
 Thief::Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, ByteView file)
@@ -43,18 +34,15 @@ Thief::Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, Byte
   services::identity::read_file(file, keys).value();
 }
 
-Bytes Thief::seal(const std::string& to, ByteView message) {
+Bytes Thief::seal(const std::string& to, const std::optional<IdentityKey>& link_key, ByteView message) {
+  const wire::KeyId peer = keys.key_of(to, {});
+  keys.transport.sessions.start_over(peer, link_key);
+  wire::Envelope envelope;
+  envelope.pairs = &keys.transport;
+  envelope.pairs_only = true;
   Bytes packet;
-  wire::seal_datagram(envelope_of(keys), {&message, 1}, false, false, scratch_, packet,
-                      keys.seal_for(keys.key_of(to, {})));
+  wire::seal_datagram(envelope, {&message, 1}, false, false, scratch_, packet, keys.transport.seal_for(peer, {}));
   return packet;
-}
-
-Thief::Messages Thief::open(ByteView datagram) {
-  Messages messages;
-  if (!wire::open_datagram(envelope_of(keys), datagram, opened_)) return messages;
-  for (const ByteView message : opened_.messages) messages.push_back(to_bytes(message));
-  return messages;
 }
 
 Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime now) {

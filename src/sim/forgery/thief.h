@@ -19,10 +19,8 @@ class Thief {
 
   Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, ByteView file);
 
-  // Empty: it has no key for this member.
-  Bytes seal(const std::string& to, ByteView message);
-  // The messages of a datagram for its member.
-  Messages open(ByteView datagram);
+  // A datagram that starts a new session with this member. Empty: it has no key for it.
+  Bytes seal(const std::string& to, const std::optional<IdentityKey>& link_key, ByteView message);
 
   // An event, a query, a kv write and a leader with this name.
   Messages writes(const Mask& as, const std::string& name, WallTime now);
@@ -42,7 +40,6 @@ class Thief {
  private:
   Bytes news_of(wire::Record record);
   wire::SealScratch scratch_;
-  wire::OpenedDatagram opened_;
   std::uint32_t number_ = 1;
 };
 

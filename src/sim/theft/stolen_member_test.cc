@@ -5,6 +5,7 @@
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
+#include "membership/engine/secrets.h"
 #include "services/identity/file.h"
 #include "sim/forgery/thief.h"
 #include "sim/theft/identity_cluster.h"
@@ -31,7 +32,8 @@ class StolenMember : public sim::IdentityCluster {
 
   void send(Place to, const sim::Thief::Messages& messages) {
     for (const Bytes& one : messages)
-      cluster.intrude(to, sim::address_of(kThief), thief->seal(sim::name_of(to), one));
+      cluster.intrude(to, sim::address_of(kThief),
+                      thief->seal(sim::name_of(to), cluster.node(to).read(engine::ReadLinkKey{}), one));
   }
   void write_everything(Place to, Place author, const std::string& name) {
     send(to, thief->writes({sim::name_of(author), sim::address_of(author)}, name, cluster.now().wall));
