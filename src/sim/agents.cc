@@ -14,9 +14,10 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
     : plan_(plan), cluster_(cluster), runs_(std::move(runs)), rng_(base::Rng(plan.seed).fork("agents")) {
   for (Place place = 0; place < nodes_in_all(plan); ++place)
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
-  for (const auto make : {removal_feature, reload_feature, query_feature, health_feature, election_feature,
-                          file_feature, key_feature, event_feature, kv_feature, identity_feature, theft_feature,
-                          restriction_feature, rollout_feature, visit_feature, old_age_feature}) {
+  for (const auto make :
+       {removal_feature, reload_feature, query_feature, health_feature, election_feature, file_feature, key_feature,
+        event_feature, kv_feature, identity_feature, theft_feature, restriction_feature, role_change_feature,
+        rollout_feature, visit_feature, old_age_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);

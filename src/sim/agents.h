@@ -12,6 +12,7 @@
 
 #include "saving/keeper.h"
 #include "sim/features/feature.h"
+#include "sim/features/roles.h"
 #include "sim/plan.h"
 #include "sim/simulated_cluster.h"
 #include "sim/simulated_disk.h"
@@ -30,6 +31,8 @@ class Agents final : public SimulatedCluster::Driver {
   std::function<void(Place, const std::string&)> say;
 
   // ---- for features ----
+
+  WithdrawnKeys withdrawn_keys;
 
   const ClusterPlan& plan() const { return plan_; }
   SimulatedCluster& cluster() { return cluster_; }

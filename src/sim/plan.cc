@@ -27,8 +27,11 @@ std::string zone_of(const ClusterPlan& plan, Place place) {
 }
 
 bool can_have_identities(const ClusterPlan& plan) {
+  const auto adds_only_visitors = [](const Fault& fault) {
+    return fault.what == Fault::What::churn || kind_of(fault.what).subject != FaultKind::Subject::count;
+  };
   return plan.config.family == Family::swim && !plan.joined && !has_fault(plan, Fault::What::keys) &&
-         nodes_in_all(plan) == plan.nodes;
+         std::ranges::all_of(plan.faults, adds_only_visitors);
 }
 
 bool has_fault(const ClusterPlan& plan, Fault::What what) {
@@ -72,7 +75,7 @@ std::vector<ConfigFault> faults_of(const ClusterPlan& plan) {
     complain("cluster.limited_roles", "only identities have roles", "switch identities on");
   if (plan.identities && !can_have_identities(plan))
     complain("cluster.identities", "identities need the swim family, and nodes that all join at the start",
-             "leave out joined, join storms, churn and changes of keys");
+             "leave out joined, join storms and changes of keys");
   if (plan.voters == 2 || plan.voters > std::min(kVotersMax, plan.nodes)) {
     complain(
         "cluster.voters",

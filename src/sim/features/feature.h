@@ -77,6 +77,8 @@ std::unique_ptr<Feature> identity_feature(Agents& agents);
 std::unique_ptr<Feature> theft_feature(Agents& agents);
 // Owners revoke members and change roles (ClusterPlan::identities, without a thief).
 std::unique_ptr<Feature> restriction_feature(Agents& agents);
+// The admitter narrows the roles of members that have written (ClusterPlan::limited_roles).
+std::unique_ptr<Feature> role_change_feature(Agents& agents);
 // Versions that are applied in stages.
 std::unique_ptr<Feature> rollout_feature(Agents& agents);
 // Events and their handlers.

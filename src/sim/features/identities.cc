@@ -1,4 +1,5 @@
 // Once all nodes have joined, the first one moves the cluster to identities. All other features then run on them.
+// Visitors come by an invitation.
 #include <algorithm>
 
 #include "base/base64.h"
@@ -14,8 +15,10 @@ class Adopted final : public Feature {
  public:
   using Feature::Feature;
 
-  void configure(Place, Config& config) override {
-    if (agents_.plan().identities) config.crypto.keys = {Bytes(16, 1)};
+  void configure(Place place, Config& config) override {
+    if (!agents_.plan().identities) return;
+    config.crypto.keys = {Bytes(16, 1)};
+    if (agents_.is_visitor(place)) config.invitation = invitation_;
   }
 
   void on_notice(Place place, const Notice& notice) override {
@@ -34,7 +37,9 @@ class Adopted final : public Feature {
 
   // An operator would invite it again. Here it keeps its key, so that the other features can be judged as usual.
   void on_ended(Place place, bool) override { files_[place] = agents_.disk(place).directory.identity; }
-  void on_directory_replaced(Place place, bool) override { agents_.disk(place).directory.identity = files_[place]; }
+  void on_directory_replaced(Place place, bool) override {
+    if (!agents_.is_visitor(place)) agents_.disk(place).directory.identity = files_[place];
+  }
 
   std::string disagreement(const std::vector<Place>& together) override {
     const auto is_closed = [this](Place place) { return agents_.node(place).read(ReadIdentities{}).required; };
@@ -59,20 +64,32 @@ class Adopted final : public Feature {
       agents_.ask(0, RequireIdentities{}, [this](const CommandDone& done) {
         if (done.error) return agents_.later(0, std::chrono::milliseconds(100), [this] { adopt(); });
         if (agents_.plan().limited_roles) limit_roles();
+        if (has_fault(agents_.plan(), Fault::What::churn)) invite_visitors();
       });
     });
   }
 
   void limit_roles() {
     for (Place place = 1; place < agents_.plan().nodes; ++place) {
-      agents_.ask(0, Certify{name_of(place), limited_role_of(agents_.plan(), place)},
+      agents_.ask(0, Certify{name_of(place), limited_role_of(agents_.plan(), {}, place)},
                   [this](const CommandDone& done) {
                     if (done.error) agents_.on_refused(0, *done.error);
                   });
     }
   }
 
+  // A visitor that returns with an empty disk takes its name back.
+  void invite_visitors() {
+    Invite invite{.name = "n*", .uses = 1000, .lasts = std::chrono::days(30), .replace = true};
+    if (agents_.plan().limited_roles) invite.role = {"visitor", {"kv:visits/*"}};
+    agents_.ask(0, invite, [this](const CommandDone& done) {
+      if (done.error) return agents_.on_refused(0, *done.error);
+      invitation_ = answer_in<Invite>(done.answer).text;
+    });
+  }
+
   bool has_begun_ = false;
+  std::string invitation_;
   std::map<Place, std::optional<Bytes>> files_;
 };
 

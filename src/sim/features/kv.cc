@@ -162,7 +162,7 @@ class KvFeature final : public Feature {
 
   void write(Place place, base::Rng& rng) {
     std::size_t picked = rng.bounded(kKeys.size());
-    while (!may_write(agents_.plan(), place, picked)) picked = (picked + 1) % kKeys.size();
+    while (!may_write(agents_.plan(), agents_.withdrawn_keys, place, picked)) picked = (picked + 1) % kKeys.size();
     const std::vector<std::string> keys =
         picked < 2 ? std::vector<std::string>{kKeys[0], kKeys[1]} : std::vector<std::string>{kKeys[picked]};
     KvChange change;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <map>
 #include <string>
 
 #include "hearsay/identity.h"
@@ -14,18 +15,24 @@ namespace hearsay::sim {
 // The first two are only written together.
 inline constexpr std::array kOperatorKeys{"pair/a", "pair/b", "one", "two", "three"};
 
-// Each key is left to two thirds of the nodes. `key`: an index of kOperatorKeys.
-inline bool may_write(const ClusterPlan& plan, Place place, std::size_t key) {
-  return !plan.limited_roles || place == 0 || (place + std::max<std::size_t>(key, 1)) % 3 != 0;
+// By place, the key that a narrower role takes away, or soon will. Keys are indexes of kOperatorKeys.
+using WithdrawnKeys = std::map<Place, std::size_t>;
+
+// At first, each key is left to two thirds of the nodes.
+inline bool may_write(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, Place place, std::size_t key) {
+  if (!plan.limited_roles || place == 0) return true;
+  const auto write_of = [](std::size_t one) { return std::max<std::size_t>(one, 1); };
+  const auto lost = withdrawn.find(place);
+  return (place + write_of(key)) % 3 != 0 && (lost == withdrawn.end() || write_of(lost->second) != write_of(key));
 }
 
 // It allows all that the other features do.
-inline MemberRole limited_role_of(const ClusterPlan& plan, Place place) {
+inline MemberRole limited_role_of(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, Place place) {
   MemberRole role{
       "limited",
       {"agent", "event:*", "file:*", "kv:large", "kv:web/*", "leader:*", "query:*", "rollout:*", "service:*"}};
   for (std::size_t key = 0; key < kOperatorKeys.size(); ++key) {
-    if (may_write(plan, place, key)) role.write.push_back(std::string("kv:") + kOperatorKeys[key]);
+    if (may_write(plan, withdrawn, place, key)) role.write.push_back(std::string("kv:") + kOperatorKeys[key]);
   }
   return role;
 }
