@@ -371,6 +371,7 @@ export interface Identity {
   issuer: string;
   invitation: string;
   retired?: boolean;
+  stolen?: boolean;
 }
 export interface IdentityChange {
   to_sign?: string;
@@ -608,6 +609,8 @@ export interface KvRepaired {
   bytes: number;
   round_trips: number;
   took_ms: number;
+  unproven?: number;
+  first_unproven?: string;
 }
 export interface KvSiblings {
   key: string;
