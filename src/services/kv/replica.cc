@@ -31,8 +31,11 @@ Time Replica::next_end(const Context& context) const {
 }
 
 std::vector<std::string> Replica::expire(const Context& context) {
-  const wire::Record* own = context.keys == nullptr ? nullptr : context.keys->own_certificate();
-  store.keep_old_deletions(own != nullptr && !trust::allows_all_keys(own->role));
+  if (context.keys != nullptr && std::exchange(records_seen_, context.keys->version()) != context.keys->version()) {
+    store.keep_old_deletions(std::ranges::any_of(context.keys->records.holders(), [](const auto& holder) {
+      return !trust::allows_all_keys(holder.second.certificate.role);
+    }));
+  }
   std::vector<std::string> ended;
   store.expire(now_ms(context), ended);
   return ended;

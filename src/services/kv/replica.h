@@ -48,6 +48,9 @@ class Replica {
   Store store;
   SharedSettings shared_settings;
   Newcomer newcomer;
+
+ private:
+  std::uint64_t records_seen_ = 0;  // trust::Keys::version() at the last look at the roles
 };
 
 }  // namespace hearsay::services::kv

@@ -133,9 +133,7 @@ std::optional<KvEntry> Kv::read(const ReadKv& question, Time /*now*/) const {
 }
 
 std::set<wire::KeyId> Kv::read(const ListProvers& /*question*/, Time /*now*/) const {
-  std::set<wire::KeyId> keys;
-  for (const auto& [key, proven] : replica_.store.provers()) keys.insert(key);
-  return keys;
+  return replica_.store.present_provers();
 }
 
 // ---- messages of other nodes ----

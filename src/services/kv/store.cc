@@ -161,6 +161,16 @@ void Store::uncount_proof(const Entry& entry) {
   if (--prover->second.entries == 0) provers_.erase(prover);
 }
 
+std::set<wire::KeyId> Store::present_provers() const {
+  std::set<wire::KeyId> keys;
+  for (const auto& [key, proven] : provers_) {
+    if (proven.values > 0) keys.insert(key);
+  }
+  for (auto next = first_to_end(); next != ends_.end(); ++next)
+    keys.insert(wire::signer_of_kv_proof(find(next->second)->proof));
+  return keys;
+}
+
 void Store::set_proof(std::string_view key, std::string proof) {
   auto& [name, entry] = *entries_.find(key);
   uncount_proof(entry);

@@ -93,8 +93,8 @@ class Store {
   void expire(std::uint64_t now_ms, std::vector<std::string>& ended);
   // 0: nothing will end.
   std::uint64_t next_end_ms() const { return first_to_end() == ends_.end() ? 0 : first_to_end()->first; }
-  // Nobody believes a member with a limited role that a key was deleted, unless it shows the signed deletion. So it
-  // keeps those beyond their age: up to kOldDeletionsMax, while half of the store is free.
+  // For clusters with limited roles. Nobody believes such a member about the writes that it knows, so known writes
+  // cannot stand in for forgotten deletions. Up to kOldDeletionsMax are kept, while half of the store is free.
   void keep_old_deletions(bool is_wanted) { wants_old_deletions_ = is_wanted; }
   // Other members refuse entries with a later time than this.
   void believe_until(std::uint64_t time) { believed_ = time; }
@@ -161,6 +161,8 @@ class Store {
     std::uint32_t values = 0;
   };
   const std::map<wire::KeyId, Proven>& provers() const { return provers_; }
+  // Without those that have signed only deletions beyond their age.
+  std::set<wire::KeyId> present_provers() const;
   std::uint64_t added_without_proof() const { return added_without_proof_; }
 
   const Ends& ends() const { return ends_; }
