@@ -15,6 +15,7 @@
 #include "hearsay/zones.h"
 #include "runtime/host/core.h"
 #include "runtime/host/on_loop.h"
+#include "runtime/net/seal.h"
 #include "runtime/net/thread.h"
 
 namespace hearsay {
@@ -96,6 +97,7 @@ struct Host::Impl {
 
   static Result<std::unique_ptr<Host>> start(HostOptions options, asio::io_context* loop,
                                              std::shared_ptr<host::Persistence> persistence) {
+    if (auto error = net::check_random_numbers()) return Failure(*std::move(error));
     if (persistence == nullptr && !options.data_dir.empty()) {
       auto opened = host::Persistence::open(options, "data_dir");
       if (!opened) return Failure(opened.error());

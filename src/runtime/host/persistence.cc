@@ -9,6 +9,7 @@
 namespace hearsay::host {
 
 Result<std::shared_ptr<Persistence>> Persistence::open(HostOptions& options, std::string setting) {
+  if (auto error = net::check_random_numbers()) return Failure(*std::move(error));
   auto dir = disk::DataDir::open(options.data_dir, std::move(setting));
   if (!dir) return Failure(dir.error());
   std::shared_ptr<Persistence> persistence(new Persistence(std::move(*dir)));

@@ -3,12 +3,15 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <system_error>
 #include <utility>
 
 #include "base/check.h"
@@ -141,6 +144,14 @@ bool OpenSslAead::open(ByteView key, ByteView nonce, ByteView aad, ByteView seal
 }
 
 void SystemNonces::fill(std::span<std::uint8_t> out) { fill_random(out); }
+
+std::optional<Error> check_random_numbers() {
+  std::uint8_t byte = 0;
+  // The system call itself, because the C library may answer from numbers that it has got earlier.
+  if (::syscall(SYS_getrandom, &byte, 1, 0) == 1 || errno == EINTR) return std::nullopt;
+  return Error{Errc::io, "the system gives no random numbers: " + std::generic_category().message(errno),
+               "allow the system call getrandom, for example in the seccomp profile"};
+}
 
 void fill_random(std::span<std::uint8_t> out) {
   while (!out.empty()) {

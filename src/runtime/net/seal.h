@@ -8,9 +8,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "hearsay/aead.h"
+#include "hearsay/result.h"
 
 namespace hearsay::net {
 
@@ -51,7 +53,9 @@ class SystemNonces final : public NonceSource {
   void fill(std::span<std::uint8_t> out) override;
 };
 
-// Fills `out` with the system's random numbers.
+// The error if the system gives no random numbers, as under a strict seccomp filter.
+std::optional<Error> check_random_numbers();
+// Fills `out` with the system's random numbers. REQUIRES: it gives some.
 void fill_random(std::span<std::uint8_t> out);
 // A random seed, never 0.
 std::uint64_t random_seed();

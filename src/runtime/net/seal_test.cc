@@ -1,12 +1,17 @@
 #include "runtime/net/seal.h"
 
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <numeric>
 #include <set>
 #include <string>
+#include <thread>
 
 namespace hearsay::net {
 namespace {
@@ -143,6 +148,22 @@ TEST(seal, a_copy_of_the_process_draws_other_nonces) {
   EXPECT_NE(ours, theirs);
   ::waitpid(copy, nullptr, 0);
   for (const int end : ends) ::close(end);
+}
+
+TEST(seal, a_system_without_random_numbers_is_an_error) {
+  EXPECT_FALSE(check_random_numbers());
+  // The filter holds only for this thread.
+  std::thread([] {
+    sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+                           {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_getrandom},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
+                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+    const sock_fprog filter{std::size(rules), rules};
+    ASSERT_EQ(::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), 0);
+    ASSERT_EQ(::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter), 0);
+    EXPECT_EQ(check_random_numbers().value_or(Error{}).cause,
+              "the system gives no random numbers: Operation not permitted");
+  }).join();
 }
 
 TEST(seal, a_seed_is_never_zero) { EXPECT_NE(random_seed(), 0u); }

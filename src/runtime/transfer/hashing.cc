@@ -7,6 +7,7 @@
 
 namespace hearsay::transfer {
 
+// Our own context always has SHA-256, so these checks fail only without memory, as any allocation would.
 Sha256::Sha256() : context_(EVP_MD_CTX_new(), &EVP_MD_CTX_free) {
   CHECK(context_ != nullptr && EVP_DigestInit_ex(context_.get(), net::own_sha256(), nullptr) == 1);
 }
