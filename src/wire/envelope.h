@@ -70,10 +70,11 @@ struct Sealer {
   KeyId id = 0;  // 0: it is another kind of frame
   std::uint32_t digest = 0;
   Seal::Kind kind = Seal::Kind::keyring;
-  SessionId session = 0;
+  SessionId session = 0;  // as in SessionRefusal
   Binding binding_of_answer{};
 
   Seal reply() const { return {kind, id, session}; }
+  bool is_answer_to(const Seal& request) const { return kind == request.kind && id == request.peer; }
 };
 
 // Seals and opens pair frames.

@@ -37,6 +37,8 @@ struct PairHead {
 
 // What the longest head, the nonce and the tag add to a message.
 inline constexpr std::size_t kPairSealBytesMax = 49 + kNonceBytes + kTagBytes;
+// By this much, the longest head is longer than that of release 0.4.
+inline constexpr std::size_t kSessionHeadExtraBytes = 40;
 
 struct PairFrame {
   PairHead head;
@@ -57,7 +59,7 @@ inline constexpr std::size_t kProvenLinkKeyBytes = sizeof(IdentityKey) + kProofB
 
 // Tells the sender of a datagram why it was dropped.
 struct SessionRefusal {
-  SessionId session = 0;          // 0: it was sealed with the permanent key
+  SessionId session = 0;          // for a frame with the permanent key: the first bytes of its nonce
   std::uint32_t next_number = 0;  // the lowest one that is sure to be new; 0: the session is unknown
   ByteView proven_link_key{};
 };

@@ -43,6 +43,8 @@ struct Origin {
   Address at{};                // our address that the peer connected to, if the driver knows it; its streams only
 
   const wire::Record* sender = nullptr;  // the certificate of the member that has sealed it with a pair key
+  // The sender is a gateway, and has not read the message. This member is said to have sent it.
+  std::string_view relayed_for{};
 
   // False if another member is proven to be the sender.
   bool may_be_from(std::string_view name) const { return sender == nullptr || sender->name == name; }

@@ -51,6 +51,7 @@ wire::Seal PairLinks::seal_for(const Address& to) {
 }
 
 bool PairLinks::accepts(const wire::Sealer& sealer, wire::Binding binding) {
+  // Nearly all frames are of sessions, and need no look at the member table.
   return sealer.kind == wire::Seal::Kind::session ||
          keys_.transport.accepts(sealer, component::facts_of(members_, keys_, sealer.id), binding);
 }
@@ -126,7 +127,7 @@ wire::Seal PairLinks::seal_for_answer(StreamId stream) {
   if (link.clear) return kClear;
   // A stream that stays open outlives its session, and the next one needs the peer's present link key.
   if (link.seal.kind == wire::Seal::Kind::session && link.seal.session == 0)
-    keys_.transport.seal_for(link.seal.peer, component::facts_of(members_, keys_, link.seal.peer));
+    keys_.transport.take_announced_key(link.seal.peer, component::facts_of(members_, keys_, link.seal.peer));
   return link.seal;
 }
 
@@ -148,10 +149,8 @@ PairLinks::Step PairLinks::on_event(Time now, const Streams::Event& event) {
   if (event.unopened || (!ours && event.sealer.id != 0 && !accepts(event.sealer, wire::Binding::request)))
     return link.hellos++ == 0 ? write_clear(event.stream, hello_message({.refusal = kNoIdentity}))
                               : Step{Step::close};
-  if (!event.clear && ours) {
-    const bool is_sealed_alike = event.sealer.id == link.seal.peer && event.sealer.kind == link.seal.kind;
-    return is_sealed_alike ? Step{} : Step{Step::close, kOtherIdentity};
-  }
+  if (!event.clear && ours)
+    return event.sealer.is_answer_to(link.seal) ? Step{} : Step{Step::close, kOtherIdentity};
   if (!event.clear) {
     link.seal = event.sealer.reply();
     link.seal.binding = event.sealer.binding_of_answer;

@@ -78,7 +78,7 @@ class Streams {
 
   // What a node with an identity keeps about a stream (pair_links.h).
   struct Link {
-    wire::Seal seal;     // of the answer, whoever gives it
+    wire::Seal seal;     // of the answer, in either direction
     Bytes request;       // ours, to be sealed again after a hello
     bool clear = false;  // the request is not sealed, and neither is its answer
     std::uint8_t hellos = 0;

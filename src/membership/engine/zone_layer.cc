@@ -29,12 +29,13 @@ void ZoneLayer::on_message(Context& context, const component::Origin& origin, co
   if (!sender.valid()) return;
   component::Origin first = origin;
   first.from = context.members.address(sender);
-  if (context.keys == nullptr || static_cast<wire::Type>(relay->message[0]) != wire::Type::pair_sealed)
+  if (context.keys == nullptr || static_cast<wire::Type>(relay->message[0]) != wire::Type::pair_sealed) {
+    first.relayed_for = relay->from;
     return protocol_->on_message(context, first, relay->message);
+  }
   trust::Transport& transport = context.keys->transport;
   // First, so that old facts do not pass for news later, and put an end to the session of this message.
-  if (const auto facts = component::facts_of(context.members, sender); facts.is_heard_of)
-    transport.sessions.on_announced(context.key_of(sender), wire::link_key_in_meta(facts.meta));
+  transport.take_announced_key(context.key_of(sender), component::facts_of(context.members, sender));
   auto sealer = transport.open_from_relay(relay->message, opened_);
   if (sealer && !transport.accepts(*sealer, component::facts_of(context.members, *context.keys, sealer->id),
                                    wire::Binding::relay))

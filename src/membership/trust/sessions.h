@@ -1,7 +1,7 @@
 // The sessions of this node with other members (docs/decisions/0077).
 //
-// Whoever sends first starts a session to the other's link key, and needs no answer for that. Both then use it.
-// Frames are numbered, and each number opens once.
+// The member that sends first starts a session to the other's link key, and needs no answer for that. Both then use
+// it. Frames are numbered, and each number opens once.
 #pragma once
 
 #include <map>

@@ -10,6 +10,11 @@ using SealKind = wire::Seal::Kind;
 // Gateways of release 0.4 carry only frames that begin as theirs do.
 constexpr std::string_view kRelayedSessionMark{"\xe3\0\0\0\0", 5};
 
+// A refusal names a frame with the permanent key by this.
+wire::SessionId name_of_frame(const wire::PairFrame& frame) {
+  return base::load_big<wire::SessionId>(frame.nonce.data());
+}
+
 }  // namespace
 
 bool Transport::may_talk_to(KeyId peer) const {
@@ -18,10 +23,16 @@ bool Transport::may_talk_to(KeyId peer) const {
 
 // ---- session or permanent key ----
 
+std::optional<IdentityKey> Transport::take_announced_key(KeyId peer, const Facts& facts) {
+  if (!facts.is_heard_of) return std::nullopt;
+  const auto link_key = wire::link_key_in_meta(facts.meta);
+  sessions.on_announced(peer, link_key);
+  return link_key;
+}
+
 wire::Seal Transport::seal_for(KeyId peer, const Facts& facts) {
   if (!may_talk_to(peer)) return {};
-  const auto link_key = wire::link_key_in_meta(facts.meta);
-  if (facts.is_heard_of) sessions.on_announced(peer, link_key);
+  const auto link_key = take_announced_key(peer, facts);
   if (sessions.can_seal(peer)) return {SealKind::session, peer};
   const bool needs_permanent_key = !keys_.crypto.has_sessions() || (facts.is_heard_of && !link_key);
   return needs_permanent_key && !requires_sessions ? wire::Seal{SealKind::permanent_key, peer} : wire::Seal{};
@@ -29,9 +40,8 @@ wire::Seal Transport::seal_for(KeyId peer, const Facts& facts) {
 
 wire::Seal Transport::seal_after_hello(KeyId peer, const Facts& facts, ByteView proven_link_key) {
   if (!may_talk_to(peer)) return {};
-  const auto announced = facts.is_heard_of ? wire::link_key_in_meta(facts.meta) : std::nullopt;
+  const auto announced = take_announced_key(peer, facts);  // first, so that it does not pass for news afterwards
   if (const auto told = keys_.crypto.has_sessions() ? verified_link_key(peer, proven_link_key) : std::nullopt) {
-    sessions.on_announced(peer, announced);  // so that these facts do not pass for news afterwards
     sessions.start_over(peer, told);
     return {SealKind::session, peer};
   }
@@ -46,7 +56,7 @@ bool Transport::accepts(const wire::Sealer& sealer, const Facts& senders, wire::
       has_announced_link_key_ && senders.is_heard_of && wire::link_key_in_meta(senders.meta);
   const bool may_have_gone_back = binding == wire::Binding::request && !senders.is_running;  // to release 0.4
   if (both_have_sessions && !may_have_gone_back) {
-    refusal_.emplace();
+    refusal_ = {sealer.session};
     return false;
   }
   sessions.start_over(sealer.id, std::nullopt);
@@ -76,8 +86,14 @@ bool Transport::seal(const wire::Seal& seal, ByteView plain, Bytes& out) {
                             keys_.records.digest()};
   if (seal.kind == SealKind::session) return sessions.seal(seal, receiver, head, plain, out);
   const auto* pair = permanent_keys_with(receiver);
-  return pair != nullptr &&
-         wire::seal_pair_frame(keys_.aead, keys_.random, pair->front(), head, seal.binding, plain, out);
+  const std::size_t begin = out.size();
+  if (pair == nullptr ||
+      !wire::seal_pair_frame(keys_.aead, keys_.random, pair->front(), head, seal.binding, plain, out))
+    return false;
+  if (const auto frame = wire::decode_pair_frame(ByteView(out).subspan(begin));
+      frame && seal.binding == wire::Binding::datagram)
+    permanent_[seal.peer].last_datagram = name_of_frame(*frame);
+  return true;
 }
 
 wire::Decoded<wire::Sealer> Transport::open(ByteView bytes, wire::Binding binding, Bytes& plain) {
@@ -97,10 +113,10 @@ wire::Decoded<wire::Sealer> Transport::open(ByteView bytes, wire::Binding bindin
       refusal_ = opened.error();
       if (refusal_->next_number != 0) return Failure(wire::Fault::replayed);
     } else if (requires_sessions) {
-      refusal_.emplace();
+      refusal_ = {name_of_frame(*frame)};
     } else if (const auto* pair = permanent_keys_with(sender);
                pair != nullptr && wire::open_pair_frame(keys_.aead, pair->back(), *frame, binding, plain)) {
-      return wire::Sealer{at->first, head.digest, SealKind::permanent_key};
+      return wire::Sealer{at->first, head.digest, SealKind::permanent_key, name_of_frame(*frame)};
     }
   }
   return Failure(wire::Fault::not_opened);
@@ -155,13 +171,18 @@ std::optional<wire::SessionRefusal> Transport::take_refusal() {
   return refusal;
 }
 
-// Only those who have seen a session's frames can name it, and they could just as well drop them.
+// A refusal is not sealed, so it counts only if it names the session in use, or the last datagram without one. A
+// recording names neither. An attacker who sees these frames could just as well drop them.
 void Transport::on_refusal(const wire::SessionRefusal& refusal) {
   const auto peer = base::load_big<KeyId>(refusal.proven_link_key.last(wire::kProofBytes).data());
   if (refusal.next_number != 0) return sessions.skip_numbers(peer, refusal.session, refusal.next_number);
-  const bool is_news = refusal.session == 0 ? !sessions.can_seal(peer) : sessions.is_current(peer, refusal.session);
-  if (const auto key = is_news ? verified_link_key(peer, refusal.proven_link_key) : std::nullopt)
-    sessions.start_over(peer, key);
+  const auto pair = permanent_.find(peer);
+  const bool names_last_datagram = pair != permanent_.end() && pair->second.last_datagram == refusal.session;
+  const bool is_news = sessions.can_seal(peer) ? sessions.is_current(peer, refusal.session) : names_last_datagram;
+  const auto key = is_news ? verified_link_key(peer, refusal.proven_link_key) : std::nullopt;
+  if (!key) return;
+  if (names_last_datagram) pair->second.last_datagram.reset();
+  sessions.start_over(peer, key);
 }
 
 void Transport::reset() {

@@ -25,6 +25,8 @@ class Transport final : public wire::PairKeys {
 
   // Both have valid identities.
   bool may_talk_to(wire::KeyId peer) const;
+  // Lets new sessions use the link key in these facts, and returns it.
+  std::optional<IdentityKey> take_announced_key(wire::KeyId peer, const Facts& facts);
   // Not for a pair: there is no key, or only a hello can tell which to use.
   wire::Seal seal_for(wire::KeyId peer, const Facts& facts);
   // The same after the peer's hello.
@@ -62,6 +64,7 @@ class Transport final : public wire::PairKeys {
   struct PermanentKeys {
     IdentityKey exchange{};  // the peer's, from which the keys come
     std::optional<IdentityCrypto::Agreed> keys;
+    std::optional<wire::SessionId> last_datagram;  // as a refusal would name it
   };
   std::map<wire::KeyId, PermanentKeys> permanent_;
   bool has_announced_link_key_ = false;

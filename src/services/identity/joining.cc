@@ -158,7 +158,7 @@ void Joining::redeem(Context& context) {
                               context.config.ephemeral};
   const trust::Holder* own = keys_.records.holder(keys_.own_id());
   redemption.is_shut_out = own != nullptr && !own->is_valid();
-  // With a signature, neither the admitter nor whoever steals its key later learns the secret.
+  // With a signature, neither the admitter nor a later thief of its key learns the secret.
   Signature signature{};
   if (admitter.cluster) {
     signature = keys_.crypto.sign(invitation_signing_secret(keys_.crypto, secret),

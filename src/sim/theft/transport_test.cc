@@ -145,6 +145,21 @@ TEST_F(PairTransport, a_refusal_cannot_bring_a_forged_link_key) {
   EXPECT_EQ(opened(b, sealed(a, b)), "text");
 }
 
+TEST_F(PairTransport, a_recorded_refusal_does_not_cut_off_a_member_that_has_gone_back) {
+  const WithoutSessions old_crypto;
+  const Process old = start(3, old_crypto);
+  Bytes plain;
+  const wire::Sealer sealer = b->open(sealed(a, old), Binding::datagram, plain).value();
+  ASSERT_FALSE(b->accepts(sealer, a.facts(), Binding::datagram));
+  const wire::SessionRefusal recorded = b->take_refusal().value();
+  a->on_refusal(recorded);
+  ASSERT_EQ(a->seal_for(old.id(), old.facts()).kind, Kind::session);
+
+  a->sessions.start_over(old.id(), std::nullopt);
+  a->on_refusal(recorded);
+  EXPECT_EQ(opened(old, sealed(a, old)), "text");
+}
+
 TEST_F(PairTransport, a_resumed_snapshot_repeats_no_nonce_and_finds_its_way_back) {
   nonces = sim::SeededNonces(base::Rng(7));
   const Process original = start(2);
@@ -190,7 +205,7 @@ TEST_F(PairTransport, the_permanent_key_is_only_for_members_without_a_link_key) 
   EXPECT_FALSE(a->accepts(sealer, {b.meta, true, false}, Binding::datagram));
   EXPECT_TRUE(a->accepts(sealer, {b.meta, true, false}, Binding::request));
 
-  EXPECT_FALSE(start(2)->seal_for(b.id(), {}).is_for_pair()) << "only a hello can tell what a stranger runs";
+  EXPECT_FALSE(start(2)->seal_for(b.id(), {}).is_for_pair()) << "only a hello can tell what an unknown peer runs";
   a->requires_sessions = true;
   EXPECT_EQ(opened(a, recorded), "not_opened");
   EXPECT_FALSE(a->seal_for(old.id(), old.facts()).is_for_pair());
