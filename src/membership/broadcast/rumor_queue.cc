@@ -53,7 +53,7 @@ RumorQueue::Slot RumorQueue::find(RumorClass rumor_class, Handle subject) const 
 
 RumorId RumorQueue::push(RumorClass rumor_class, Audience audience, std::string_view subject, ByteView message) {
   forget_spent();
-  if (message.size() > limits_.message_bytes_max) {
+  if (message.size() > limits_.message_bytes_max + excess_max_) {
     counters_->add(Count::dropped_rumor_size);
     return {};
   }
@@ -136,11 +136,12 @@ void RumorQueue::forget_spent() {
   spent_.clear();
 }
 
-void RumorQueue::shrink_messages(std::size_t bytes_max) {
+void RumorQueue::shrink_messages(std::size_t bytes_max, std::size_t excess_max) {
+  excess_max_ = excess_max;
   limits_.message_bytes_max = bytes_max;
   for (const Tiers& tiers : queues_) {
     for (const Tier& tier : tiers) {
-      while (!tier.empty() && tier.row().front().length > bytes_max) drop(tier.row().front().slot);
+      while (!tier.empty() && tier.row().front().length > bytes_max + excess_max) drop(tier.row().front().slot);
     }
   }
 }

@@ -63,7 +63,7 @@ class RumorQueue {
   }
   void clear();
   // Packets have less room from now on. Drops the rumors that no longer fit.
-  void shrink_messages(std::size_t bytes_max);
+  void shrink_messages(std::size_t bytes_max, std::size_t excess_max);
   // From now on, each new rumor is also appended there; null: no more.
   void copy_to(std::vector<Bytes>* copies) { copies_ = copies; }
 
@@ -73,6 +73,8 @@ class RumorQueue {
             std::vector<ByteView>& out);
 
   std::size_t message_bytes_max() const { return limits_.message_bytes_max; }
+  // A message that cannot be split may be larger by this much. Its packet then exceeds Config::packet_bytes.
+  std::size_t excess_max() const { return excess_max_; }
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   std::size_t bytes() const { return bytes_; }
@@ -151,6 +153,7 @@ class RumorQueue {
 
   base::Interner* interner_;
   Limits limits_;
+  std::size_t excess_max_ = 0;
   Counters* counters_;
   std::vector<Bytes>* copies_ = nullptr;
   std::uint64_t ids_ = 0;

@@ -76,11 +76,16 @@ ByteView Packer::pack(const component::Outbox& out, const component::Outbox::Dat
     used += parts.back().size() + kPartBytes;
   }
   const std::size_t room = envelope_->datagram_room(config_->packet_bytes);
+  const auto add_rumors = [&](std::size_t bytes, std::size_t parts_max) {
+    rumors_->fill(datagram.peer.audience, datagram.again ? broadcast::kUncounted : transmits, bytes, kPartBytes,
+                  parts_max, parts);
+  };
+  const auto is_empty = [&] { return parts.size() == (says_cluster ? 1u : 0u); };
   if (datagram.rumors && used < room) {
-    rumors_->fill(datagram.peer.audience, datagram.again ? broadcast::kUncounted : transmits, room - used,
-                  kPartBytes, wire::kCompoundPartsMax - parts.size(), parts);
+    add_rumors(room - used, wire::kCompoundPartsMax - parts.size());
+    if (is_empty() && rumors_->excess_max() > 0) add_rumors(room - used + rumors_->excess_max(), 1);
   }
-  if (parts.size() == (says_cluster ? 1u : 0u)) return {};
+  if (is_empty()) return {};
   std::size_t payload = 0;
   for (const ByteView part : parts) payload += part.size();
   Bytes& packet = scratch.buffers.next();

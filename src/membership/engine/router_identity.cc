@@ -42,7 +42,8 @@ void Router::use_pair_keys_only() {
   envelope_.pairs_only = true;
   envelope_.keyring = {};
   unread_ = Unread(envelope_.keyring);
-  rumors_.shrink_messages(rumor_bytes_max(envelope_, config_));
+  // Queries may be as large as in release 0.4, and its rumors are passed on.
+  rumors_.shrink_messages(rumor_bytes_max(envelope_, config_), wire::kSessionHeadExtraBytes);
   members_.allow_longer_meta(wire::kMarkedLinkKeyBytes + wire::kFactsMark.size() + wire::kProofBytes);
   for (const MemberId id : members_.order()) members_.heard_extension(id, true, true);
 }

@@ -134,7 +134,8 @@ std::optional<Error> Rounds::gossip(Context& context, Round& round) {
   const std::vector<Bytes> filters = filters_of(round.query);
   wire::Query message = message_of(round.query, filters, round.id, round.query.timeout);
   const Bytes bytes = queries_->begin(context, message);
-  const std::size_t max = std::min(kQueryPacketBytesMax, context.rumors.message_bytes_max() - 1);
+  const std::size_t max =
+      std::min(kQueryPacketBytesMax, context.rumors.message_bytes_max() + context.rumors.excess_max() - 1);
   if (bytes.size() > max) {
     return Error{Errc::too_large, fits(round.query.payload.size(), bytes.size() - max) + " a packet to everybody",
                  "send less, or name at most 16 members, all of them hearsay nodes"};
