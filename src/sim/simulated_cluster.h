@@ -130,6 +130,8 @@ class SimulatedCluster {
   std::function<void(Place from, Place to, ByteView bytes, bool lost)> on_sent;
   std::function<void(Place)> on_input;
   std::function<void(const Address& to)> on_connect;
+  // May change what a node writes on a stream.
+  std::function<void(Place from, Place to, Bytes& bytes)> on_stream_write;
   // What a node's disk keeps of the shared configuration; null: all of it is lost.
   std::function<void(Place, const KvToKeep* kept)> on_disk;
 

@@ -137,7 +137,9 @@ void SimulatedCluster::perform(Place place, const WriteStream& write) {
     return close_end(link, !from_dialler, "reset by the peer");
   }
   if (unknown) return;
-  ByteView bytes = write.bytes;
+  Bytes written = to_bytes(write.bytes);
+  if (on_stream_write) on_stream_write(place, to, written);
+  ByteView bytes = written;
   if (link->fate != Network::StreamFate::well) bytes = bytes.first(bytes.size() / 2);
   if (!bytes.empty()) {
     send_on(

@@ -178,6 +178,7 @@ struct LeaveIntent {
   LamportTime time;
   std::string_view node;
   bool prune = false;
+  ByteView proof{};  // as in UserEvent
 };
 
 // 1: `node` has joined. LTime, Node.

@@ -4,8 +4,9 @@
 
 namespace hearsay::wire {
 
-void append_prunes(base::ByteWriter& out, std::span<const Prune> prunes) {
-  if (prunes.empty()) return;
+void append_prunes(base::ByteWriter& out, std::span<const Prune> prunes,
+                   std::span<const LeaveIntent> signed_leaves) {
+  if (prunes.empty() && signed_leaves.empty()) return;
   MsgpackWriter list(out);
   list.array(prunes.size());
   for (const Prune& prune : prunes) {
@@ -13,6 +14,15 @@ void append_prunes(base::ByteWriter& out, std::span<const Prune> prunes) {
     list.text(prune.name);
     list.whole(prune.time.value);
     list.whole(prune.keep_seconds);
+  }
+  if (signed_leaves.empty()) return;
+  list.array(signed_leaves.size());
+  for (const LeaveIntent& leave : signed_leaves) {
+    list.array(4);
+    list.text(leave.node);
+    list.whole(leave.time.value);
+    list.boolean(leave.prune);
+    list.bytes(leave.proof);
   }
 }
 
@@ -27,6 +37,21 @@ std::vector<Prune> prunes_in(ByteView state, std::size_t max) {
   }
   if (!in.ok()) prunes.clear();
   return prunes;
+}
+
+std::vector<LeaveIntent> signed_leaves_in(ByteView state, std::size_t max) {
+  std::vector<LeaveIntent> leaves;
+  if (state.empty()) return leaves;
+  MsgpackReader in(state.subspan(1));
+  in.skip();  // the Serf message
+  in.skip();  // the prunes
+  for (std::uint64_t left = in.array(); left > 0 && in.ok() && leaves.size() < max; --left) {
+    LeaveIntent& leave = leaves.emplace_back();
+    in.record(field("Node", leave.node), field("LTime", leave.time), field("Prune", leave.prune),
+              field("Proof", leave.proof));
+  }
+  if (!in.ok()) leaves.clear();
+  return leaves;
 }
 
 }  // namespace hearsay::wire

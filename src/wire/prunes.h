@@ -1,5 +1,6 @@
-// The prunes that a hearsay node appends to Serf's part of a push/pull: a msgpack array of [name, Lamport time,
-// seconds for which to keep it]. Serf and earlier releases stop reading before it.
+// What a hearsay node appends to Serf's part of a push/pull. Serf and earlier releases stop reading before it.
+// - Its prunes: a msgpack array of [name, Lamport time, seconds for which to keep it].
+// - With limited roles, its signed leaves: a second array, of [name, Lamport time, prune, proof].
 #pragma once
 
 #include <span>
@@ -8,6 +9,7 @@
 
 #include "base/byte_io.h"
 #include "hearsay/ids.h"
+#include "wire/messages.h"
 
 namespace hearsay::wire {
 
@@ -17,9 +19,11 @@ struct Prune {
   std::uint32_t keep_seconds = 0;
 };
 
-// Writes nothing if there are none.
-void append_prunes(base::ByteWriter& out, std::span<const Prune> prunes);
-// The first `max` prunes that follow the Serf message in `state`; none if they cannot be read.
+// Writes nothing if both are empty.
+void append_prunes(base::ByteWriter& out, std::span<const Prune> prunes,
+                   std::span<const LeaveIntent> signed_leaves = {});
+// The first `max` of those that follow the Serf message in `state`; none if they cannot be read.
 std::vector<Prune> prunes_in(ByteView state, std::size_t max);
+std::vector<LeaveIntent> signed_leaves_in(ByteView state, std::size_t max);
 
 }  // namespace hearsay::wire

@@ -36,7 +36,7 @@ class Entries {
 };
 
 void read_fields(MsgpackReader& in, LeaveIntent& m) {
-  in.record(field("LTime", m.time), field("Node", m.node), field("Prune", m.prune));
+  in.record(field("LTime", m.time), field("Node", m.node), field("Prune", m.prune), field("Proof", m.proof));
 }
 
 void read_fields(MsgpackReader& in, JoinIntent& m) { in.record(field("LTime", m.time), field("Node", m.node)); }
@@ -131,10 +131,11 @@ Decoded<SerfMessage> whole_message(ByteView body) {
 
 void encode(ByteWriter& out, const LeaveIntent& message) {
   auto map = begin_message(out, SerfType::leave_intent);
-  map.map(3);
+  map.map(message.proof.empty() ? 3 : 4);
   write_time(map, "LTime", message.time);
   map.text("Node");
   map.text(message.node);
+  write_proof(map, message.proof);
   map.text("Prune");
   map.boolean(message.prune);
 }

@@ -61,10 +61,24 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
       if (!protocol.push_pull_.leaves_to_seed(context, alive.node))
         protocol.gossip_round_.on_message(context, origin, alive);
     }
-    void operator()(const wire::Dead& dead) const { protocol.gossip_round_.on_message(context, origin, dead); }
+    void operator()(const wire::Dead& dead) const { protocol.on_dead(context, origin, dead); }
     void operator()(const wire::User& user) const { protocol.route_user(context, origin, user.payload); }
   };
   std::visit(Switch{*this, context, origin}, *decoded);
+}
+
+void SwimProtocol::on_dead(Context& context, Origin origin, const wire::Dead& dead) {
+  const auto accusation = intents_.signed_leaves().as_accusation(context, origin, dead);
+  if (accusation) origin.verbatim = {};  // others would believe the leave if this node passed it on
+  gossip_round_.on_message(context, origin, accusation.value_or(dead));
+}
+
+void SwimProtocol::merge_table(Context& context, const Origin& origin, const wire::PushPull& table,
+                               swim::PushPull::Role role) {
+  intents_.take_signed_leaves(context, origin, table.user_state);
+  const auto changed = intents_.signed_leaves().with_accusations(context, origin, table);
+  push_pull_.on_message(context, origin, changed ? *changed : table, role);
+  former_.drop_pruned(context);
 }
 
 bool SwimProtocol::route_hearsay(Context& context, const Origin& origin, ByteView payload) {
@@ -124,8 +138,7 @@ bool SwimProtocol::on_request(Context& context, const Origin& origin, const wire
     if (!join_.on_greeting(context, origin, table->cluster)) return true;
     const auto newcomer = swim::newcomer_in(context, *table, origin.from);
     if (newcomer && moves_.on_join(context, origin, *newcomer)) return true;
-    push_pull_.on_message(context, origin, *table, swim::PushPull::Role::request);
-    former_.drop_pruned(context);
+    merge_table(context, origin, *table, swim::PushPull::Role::request);
     return true;
   }
   if (const auto* user = std::get_if<wire::User>(&message)) return route_user(context, origin, user->payload);
@@ -169,9 +182,7 @@ std::optional<std::string> SwimProtocol::on_answer(Context& context, const Origi
     if (auto why = join::other_cluster(context.config, table->cluster); !why.empty()) return why;
     const bool joined = join_.on_answer(context, origin.stream);
     if (!former_.missed().empty()) compare_memories(context, *table);
-    push_pull_.on_message(context, origin, *table,
-                          joined ? swim::PushPull::Role::join_answer : swim::PushPull::Role::answer);
-    former_.drop_pruned(context);
+    merge_table(context, origin, *table, joined ? swim::PushPull::Role::join_answer : swim::PushPull::Role::answer);
     own_queries_.on_present();
     return std::nullopt;
   } else if (const auto* user = std::get_if<wire::User>(&message)) {

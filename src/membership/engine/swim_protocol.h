@@ -67,7 +67,7 @@ class SwimProtocol final : public MembershipProtocol {
   void exchange_tables(Context& context, MemberId peer) override { push_pull_.exchange_with(context, peer); }
   void on_zone_changed(Context& context) override {
     reap_.on_zone_changed(context);
-    serf::repeat_forced_leaves(context);
+    intents_.repeat_forced_leaves(context);
   }
   void leave(Context& context, CommandId id) override {
     leave_.on_command(context, id);
@@ -94,6 +94,8 @@ class SwimProtocol final : public MembershipProtocol {
   void compare_memories(Context& context, const wire::PushPull& table);
   // Returns true if it came on a stream and was answered there.
   bool route_user(Context& context, const Origin& origin, ByteView payload);
+  void on_dead(Context& context, Origin origin, const wire::Dead& dead);
+  void merge_table(Context& context, const Origin& origin, const wire::PushPull& table, swim::PushPull::Role role);
   bool route_hearsay(Context& context, const Origin& origin, ByteView payload);
 
   // Calls f with every component that has deadlines, in the order in which they are polled.

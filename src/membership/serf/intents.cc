@@ -95,7 +95,7 @@ void tell_on(Context& context, const Origin& origin, std::string_view subject) {
 
 }  // namespace
 
-void repeat_forced_leaves(Context& context) {
+void Intents::repeat_forced_leaves(Context& context) {
   const table::MemberTable& members = context.members;
   std::vector<MemberId> forced;
   std::map<std::string_view, MemberId> one_of_zone;
@@ -108,7 +108,8 @@ void repeat_forced_leaves(Context& context) {
   // Not by gossip, because our own gateway passes on only what is new to it.
   for (const auto& [zone, receiver] : one_of_zone) {
     for (const MemberId id : forced)
-      send_intent(context, receiver, {members.row(id).intent_time, members.name(id), false});
+      send_intent(context, receiver,
+                  signed_leaves_.to_tell(context, {members.row(id).intent_time, members.name(id)}));
   }
 }
 
@@ -117,13 +118,27 @@ void Intents::on_message(Context& context, const Origin& origin, const wire::Joi
 }
 
 void Intents::on_message(Context& context, const Origin& origin, const wire::LeaveIntent& intent) {
+  if (!intent.proof.empty() && !has_joined_since(context, intent.node, intent.time))
+    signed_leaves_.take(context, origin, {&intent, 1});
+  if (!signed_leaves_.believes(context, origin, intent.node, removal_of(intent))) return;
   const IntentClaim claim{intent.node, counted(context, intent.node, intent.time), Intent::leaving, intent.prune};
   if (take(context, origin, claim)) tell_on(context, origin, intent.node);
   if (intent.prune)
     remember(context, intent.node, intent.time, context.config.serf.forget_after, evidence_from(origin));
 }
 
+void Intents::take_signed_leaves(Context& context, const Origin& origin, ByteView state) {
+  if (!signed_leaves_.are_needed(context)) return;
+  auto leaves = wire::signed_leaves_in(state, context.config.limits.members_max + table::kPrunesMax);
+  std::erase_if(leaves, [&](const wire::LeaveIntent& leave) {
+    const bool is_of_use = leave.prune || context.members.find(leave.node).valid();
+    return !is_of_use || has_joined_since(context, leave.node, leave.time);
+  });
+  signed_leaves_.take(context, origin, leaves);
+}
+
 void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prune& prune) {
+  if (!signed_leaves_.believes(context, origin, prune.name, trust::Removal::prune)) return;
   if (prune.name == context.config.name)
     return on_message(context, origin, wire::LeaveIntent{prune.time, prune.name});
   const MemberId id = context.members.find(prune.name);
@@ -147,15 +162,19 @@ void Intents::remember(Context& context, std::string_view name, LamportTime time
     return;
   auto& members = context.members;
   const MemberId id = members.find(name);
-  const auto kept = kept_.find(name);
-  const bool has_joined =
-      id.valid() ? members.row(id).intent != Intent::leaving && members.row(id).intent_time > time
-                 : kept != kept_.end() && kept->second.intent == Intent::joining && kept->second.time > time;
-  if (has_joined || !members.prunes().add(std::string(name), time, context.after(keep))) return;
+  if (has_joined_since(context, name, time) || !members.prunes().add(std::string(name), time, context.after(keep)))
+    return;
   prune_expires_ = members.prunes().next_deadline();
   if (!id.valid()) return;
   prune_if_down(context, id, evidence);
   if (members.is_far(id) && table::is_up(members.row(id).verdict)) component::declare_left(context, name, evidence);
+}
+
+bool Intents::has_joined_since(const Context& context, std::string_view name, LamportTime time) const {
+  if (const MemberId id = context.members.find(name); id.valid())
+    return context.members.row(id).intent != Intent::leaving && context.members.row(id).intent_time > time;
+  const auto kept = kept_.find(name);
+  return kept != kept_.end() && kept->second.intent == Intent::joining && kept->second.time > time;
 }
 
 LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, bool up) {
@@ -164,6 +183,7 @@ LamportTime time_of_leave(LamportTime told, LamportTime held, Intent intent, boo
 }
 
 void Intents::on_left(Context& context, const Origin& origin, std::string_view name, LamportTime told) {
+  if (!signed_leaves_.believes(context, origin, name, trust::Removal::leave)) return;
   LamportTime time = counted(context, name, told);
   // A table dates a leave in progress one too early (see Sync). If that leave has the same time as our join, the
   // peer has ignored the join. So we date the leave later than our join, and then announce a new one.
@@ -186,6 +206,7 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     context.counters.add(Count::dropped_malformed);
     return false;
   }
+  if (intent.intent == Intent::joining) signed_leaves_.on_join(intent.name, intent.time);
   if (intent.intent == Intent::joining && !must_answer_first(context, origin, intent.name))
     end_prune(context, intent.name, intent.time);
   const Outcome outcome = context.submit({intent, evidence_from(origin)});
@@ -232,7 +253,7 @@ void Intents::announce_leave(Context& context) {
   claim.kind = table::Claim::Kind::own;
   claim.evidence.source = Evidence::Source::command;
   context.submit(std::move(claim));
-  tell(context, wire::LeaveIntent{time, context.config.name, false});
+  tell(context, signed_leaves_.sign(context, {time, context.config.name}));
 }
 
 std::optional<Error> Intents::force_leave(Context& context, std::string_view name, bool prune) {
@@ -254,10 +275,11 @@ std::optional<Error> Intents::force_leave(Context& context, std::string_view nam
   table::Claim claim{IntentClaim{context.members.name(id), time, Intent::leaving, prune}, {}};
   claim.evidence.source = Evidence::Source::command;
   context.submit(claim);
-  tell(context, wire::LeaveIntent{time, name, prune});
+  const wire::LeaveIntent leave = signed_leaves_.sign(context, {time, name, prune});
+  tell(context, leave);
   if (!prune) return std::nullopt;
   remember(context, name, time, context.config.serf.forget_after, claim.evidence);
-  tell_everybody(context, {time, name, prune});
+  tell_everybody(context, leave);
   return std::nullopt;
 }
 
@@ -267,6 +289,11 @@ void Intents::on_outcome(Context& context, const Outcome& outcome) {
     const LamportTime now{clock_->reading().value - 1};
     return remember(context, forget->name, now, kEarlyPruneKept, outcome.claim->evidence);
   }
+  // Somebody may have signed that leave. Only a later join ends the signature.
+  const auto* dead = std::get_if<table::DeadClaim>(&outcome.claim->body);
+  if (dead != nullptr && dead->from == dead->name && outcome.kind == Outcome::Kind::about_self &&
+      outcome.after == Status::alive && signed_leaves_.are_needed(context))
+    announce_join(context);
   if (component::is_overtaken(context, outcome)) return;
   if (!outcome.accepted()) return;
   if (const auto* intent = std::get_if<IntentClaim>(&outcome.claim->body)) {

@@ -15,6 +15,7 @@
 #include "base/timers.h"
 #include "membership/component/context.h"
 #include "membership/component/lamport_clock.h"
+#include "membership/serf/signed_leaves.h"
 #include "wire/prunes.h"
 #include "wire/serf.h"
 
@@ -45,6 +46,8 @@ class Intents {
   // Call if a push/pull lists the member as left. `told` is its status time there.
   void on_left(component::Context& context, const component::Origin& origin, std::string_view name,
                LamportTime told);
+  // Call with Serf's part of a push/pull, before the table is merged.
+  void take_signed_leaves(component::Context& context, const component::Origin& origin, ByteView state);
   // Call for each prune in a push/pull.
   void on_pruned(component::Context& context, const component::Origin& origin, const wire::Prune& prune);
   // Gossips that we have joined, at the clock's present time or later.
@@ -53,10 +56,14 @@ class Intents {
   void announce_leave(component::Context& context);
   // Gossips a leave in a member's name. Returns the reason if that is not allowed.
   std::optional<Error> force_leave(component::Context& context, std::string_view name, bool prune);
+  // Call when a zone is cut off or back. Gateways compare only the members that are up, and a new gateway knows no
+  // others. So a zone would never learn of the leaves that were forced while it was away.
+  void repeat_forced_leaves(component::Context& context);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
   void on_time(component::Context& context);
   Time next_deadline() const { return first_of(expire_.next_deadline(), prune_expires_); }
   std::size_t kept() const { return kept_.size(); }
+  SignedLeaves& signed_leaves() { return signed_leaves_; }
 
   template <class Archive>
   void fields(Archive& archive) {
@@ -74,6 +81,7 @@ class Intents {
   };
   // time_of_leave() with what we know of the member.
   static LamportTime counted(const component::Context& context, std::string_view name, LamportTime told);
+  bool has_joined_since(const component::Context& context, std::string_view name, LamportTime time) const;
   // True if it was new; then pass it on.
   bool take(component::Context& context, const component::Origin& origin, const table::IntentClaim& intent);
   // Records the prune and applies it, unless the member has joined since.
@@ -83,14 +91,11 @@ class Intents {
   bool keep(component::Context& context, const table::IntentClaim& intent);
 
   component::LamportClock* clock_;
+  SignedLeaves signed_leaves_;
   std::map<std::string, Kept, std::less<>> kept_;
   base::Timers<std::string> expire_;  // of the kept intents
   Time prune_expires_ = kNever;
   bool has_joined_ = false;  // and announced it, since the start
 };
-
-// Call when a zone is cut off or back. Gateways compare only the members that are up, and a new gateway knows no
-// others. So a zone would never learn of the leaves that were forced while it was away.
-void repeat_forced_leaves(component::Context& context);
 
 }  // namespace hearsay::serf

@@ -49,7 +49,8 @@ void Sync::write(Context& context, Bytes& out) {
   state.events = services_->events().recent();
   base::ByteWriter writer(out);
   wire::encode(writer, state);
-  wire::append_prunes(writer, prunes_to_tell(context));
+  const std::vector<wire::Prune> prunes = prunes_to_tell(context);
+  wire::append_prunes(writer, prunes, intents_->signed_leaves().for_table(context, prunes));
 }
 
 std::uint64_t Sync::hash(const Context& context) const {

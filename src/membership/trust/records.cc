@@ -154,6 +154,7 @@ void Records::drop_obsolete(KeyId own) {
   std::erase_if(retirements_, is_obsolete_item);
   // The best certificate of a holder has an effect if any has.
   std::erase_if(holders_, [&](const auto& item) { return is_obsolete(item.second.best); });
+  std::erase_if(limited_, [this](KeyId key) { return !holders_.contains(key); });
   for (auto& [key, holder] : holders_) std::erase_if(holder.certificates, is_obsolete);
   std::erase_if(changes_, [this](const Change& change) { return !holders_.contains(change.key); });
   for (const auto& [sequence, entry] : log_) bytes_ -= is_obsolete(&entry) ? entry.bytes.size() : 0;

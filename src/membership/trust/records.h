@@ -64,6 +64,8 @@ class Records {
   bool was_owner(const IdentityKey& key) const { return owners_.contains(key); }
   const std::map<KeyId, Holder>& holders() const { return holders_; }
   const Holder* holder(KeyId key) const;
+  // The holders whose role is not "*", also those that are not valid.
+  const std::set<KeyId>& limited() const { return limited_; }
   // Null: the key is unknown, or not valid.
   const Record* certificate(KeyId key) const;
   // The valid keys. Two admitters may have given away the same name.
@@ -153,6 +155,7 @@ class Records {
 
   std::map<IdentityKey, Effect> owners_;  // also former ones, each with the effect of its appointment
   std::map<KeyId, Holder> holders_;
+  std::set<KeyId> limited_;
   std::set<std::pair<std::string_view, KeyId>> by_name_;
   std::vector<Change> changes_;
   Digests digests_;

@@ -160,6 +160,8 @@ void Records::update_holder(KeyId key, const Entry* cause) {
                     : was_retired  ? Holder::Standing::retired
                                    : Holder::Standing::revoked;
   if (holder.is_valid()) by_name_.emplace(holder.certificate.name, key);
+  limited_.erase(key);
+  if (std::ranges::count(holder.certificate.role.write, "*") == 0) limited_.insert(key);
 
   const bool is_subject = cause != nullptr && cause->record.kind != Record::Kind::retirement &&
                           cause->record.subject.signing == holder.certificate.subject.signing;

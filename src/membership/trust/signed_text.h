@@ -23,6 +23,7 @@ enum class Purpose : std::uint8_t {
   kv_write,
   link_key,
   session,
+  leave,
 };
 
 inline Bytes text_for(Purpose purpose, const IdentityKey& cluster, ByteView bytes) {

@@ -1,6 +1,9 @@
 #include "sim/forgery/thief.h"
 
+#include <deque>
+
 #include "hearsay/leader.h"
+#include "membership/serf/signed_leaves.h"
 #include "membership/trust/changes.h"
 #include "services/identity/file.h"
 #include "services/kv/proof.h"
@@ -10,6 +13,7 @@
 #include "wire/kv.h"
 #include "wire/leader.h"
 #include "wire/memberlist.h"
+#include "wire/prunes.h"
 #include "wire/serf.h"
 #include "wire/voting.h"
 #include "wire/zones.h"
@@ -87,6 +91,81 @@ Thief::Messages Thief::facts(const Mask& as) {
   return {encoded(wire::Alive{Incarnation{50}, as.name, as.address.ip_view(), as.address.port, meta,
                               Versions{1, 5, 2, 2, 5, 5}}),
           encoded(deltas)};
+}
+
+Bytes Thief::proof_of(const wire::LeaveIntent& leave) const {
+  return keys.prove(Purpose::leave, serf::signed_part(leave));
+}
+
+Thief::Messages Thief::removal(const Member& member, LamportTime time) const {
+  Messages messages{encoded(wire::Dead{member.incarnation, member.name, member.name})};
+  for (const bool prune : {false, true}) {
+    wire::LeaveIntent leave{time, member.name, prune};
+    messages.push_back(encoded(wire::User{encoded(leave)}));
+    const Bytes proof = proof_of(leave);
+    leave.proof = proof;
+    messages.push_back(encoded(wire::User{encoded(leave)}));
+  }
+  return messages;
+}
+
+std::optional<Bytes> Thief::table_with_removals(const wire::StreamMessage& message,
+                                                const std::set<std::string>& members) const {
+  const auto* honest = std::get_if<wire::PushPull>(&message);
+  if (honest == nullptr || members.empty()) return std::nullopt;
+  auto decoded = wire::decode_serf(honest->user_state);
+  auto* serf = decoded ? std::get_if<wire::SerfPushPull>(&*decoded) : nullptr;
+  if (serf == nullptr) return std::nullopt;
+  wire::PushPull table = *honest;
+  for (wire::PushNode& node : table.nodes) {
+    if (members.contains(std::string(node.name))) node.state = wire::NodeState::left;
+  }
+  const LamportTime time{serf->time.value - 1};
+  auto prunes = wire::prunes_in(honest->user_state, SIZE_MAX);
+  auto leaves = wire::signed_leaves_in(honest->user_state, SIZE_MAX);
+  std::deque<Bytes> proofs;
+  for (const std::string& name : members) {
+    serf->left_members.emplace_back(name);
+    prunes.push_back({name, time, UINT32_MAX});
+    leaves.push_back({time, name, true, proofs.emplace_back(proof_of({time, name, true}))});
+  }
+  Bytes state = encoded(*serf);
+  base::ByteWriter out(state);
+  wire::append_prunes(out, prunes, leaves);
+  table.user_state = state;
+  return encoded(table);
+}
+
+std::optional<Bytes> Thief::comparison_with_lies(const wire::StreamMessage& message, const std::string& self,
+                                                 const MemberRole& role, std::string_view forged_key,
+                                                 WallTime now) const {
+  const auto* user = std::get_if<wire::User>(&message);
+  if (user == nullptr || user->payload.size() < 2 || user->payload[0] != wire::kHearsayUserType)
+    return std::nullopt;
+  const auto with_lies = [&](auto decoded) -> std::optional<Bytes> {
+    if (!decoded) return std::nullopt;
+    std::vector<wire::KvRecord>& records = decoded->records;
+    const std::size_t kept_back = std::erase_if(records, [&](const wire::KvRecord& record) {
+      return record.writer == self && !trust::allows(role, trust::kv_subject(record.key));
+    });
+    if (forged_key.empty() && kept_back == 0) return std::nullopt;
+    const auto ms = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::milliseconds(1));
+    std::deque<std::string> proofs;
+    for (const std::string_view writer : {std::string_view(self), std::string_view("n0")}) {
+      if (forged_key.empty()) break;
+      wire::KvRecord record{forged_key, "1", false, false, 0, writer, 1, ms << 16};
+      const bool is_countersigned = writer != self;
+      record.proof = proofs.emplace_back(
+          services::kv::WriteToSign(keys.crypto, {&record, 1}, 0, is_countersigned).sign(keys)[0]);
+      records.push_back(record);
+    }
+    const Bytes whole = encoded(*decoded);
+    return encoded(wire::OnStream{ByteView(whole).subspan(1)});
+  };
+  const auto type = static_cast<wire::HearsayType>(user->payload[1]);
+  if (type == wire::HearsayType::kv_ask) return with_lies(wire::decode_kv_ask(user->payload.subspan(2)));
+  if (type == wire::HearsayType::kv_answer) return with_lies(wire::decode_kv_answer(user->payload.subspan(2)));
+  return std::nullopt;
 }
 
 Thief::Messages Thief::twisted(const Mask& as, ByteView seen) {

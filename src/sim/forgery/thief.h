@@ -1,10 +1,12 @@
 // Somebody who has the identity file of a member, and makes messages with its keys. For simulations and tests.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
 #include "membership/trust/keys.h"
+#include "wire/memberlist.h"
 
 namespace hearsay::sim {
 
@@ -26,6 +28,20 @@ class Thief {
   Messages writes(const Mask& as, const std::string& name, WallTime now);
   // The tag "forged", and the services "own" and "db".
   Messages facts(const Mask& as);
+  // This member has left, and is pruned. A leave at `time` would count.
+  Messages removal(const Member& member, LamportTime time) const;
+
+  // ---- in place of what its member sends on a stream; none: it is another kind of message ----
+
+  // A table in which these members have left, and are pruned.
+  std::optional<Bytes> table_with_removals(const wire::StreamMessage& message,
+                                           const std::set<std::string>& members) const;
+  // A question or an answer of a comparison, without the writes of `self` that its role no longer allows. Unless
+  // `forged_key` is empty, it has writes of that key, by `self` and in the name of n0.
+  std::optional<Bytes> comparison_with_lies(const wire::StreamMessage& message, const std::string& self,
+                                            const MemberRole& role, std::string_view forged_key,
+                                            WallTime now) const;
+
   // No honest election reaches it.
   static constexpr std::uint64_t kEpoch = 1'000'000;
   // What it can make of a message that it has seen: the answer "forged" to a query, and votes in kEpoch.
@@ -38,6 +54,7 @@ class Thief {
   trust::Keys keys;
 
  private:
+  Bytes proof_of(const wire::LeaveIntent& leave) const;
   Bytes news_of(wire::Record record);
   wire::SealScratch scratch_;
   std::uint32_t number_ = 1;

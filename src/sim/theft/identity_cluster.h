@@ -72,6 +72,7 @@ class IdentityCluster : public testing::TestWithParam<std::uint64_t>, SimulatedC
     }
   }
   virtual void on_notice(Place /*place*/, const Notice& /*notice*/) {}
+  virtual void provide(Place /*place*/, Resources& /*resources*/) {}
 
   // For the members that are added next.
   Config settings = [] {
@@ -100,6 +101,7 @@ class IdentityCluster : public testing::TestWithParam<std::uint64_t>, SimulatedC
   void before_start(Place place, Config&, Resources& resources) override {
     resources.identity = &crypto;
     resources.saved_identity = files[place];
+    provide(place, resources);
   }
   void after_start(Place) override {}
   void save(Place, const SaveKeys&) override {}
