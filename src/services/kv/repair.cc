@@ -42,6 +42,7 @@ void Repair::begin(Context& context, const Store& store, MemberId peer, CommandI
   peer_was_new_ = false;
   trust_ = {};
   unproven_.clear();
+  first_refusal_.clear();
   stage_ = Stage::values;
   deletions_beyond_.clear();
   deletions_from_ = {};
@@ -331,8 +332,10 @@ void Repair::look_at_sender(const wire::KvAnswer& answer, const Sifted& sifted) 
     if (unproven_.size() < kNotSignedMax) unproven_.emplace(key);
   }
   found_.unproven = unproven_.size();
-  if (found_.first_unproven.empty() && !sifted.first_refusal.empty())
-    found_.first_unproven = peer_ + " " + sifted.first_refusal;
+  if (first_refusal_.empty() && !sifted.first_refusal.empty()) {
+    first_refusal_ = sifted.first_refusal;
+    found_.first_unproven = peer_ + " " + first_refusal_;
+  }
 }
 
 // A member that may write a key could delete it anyway. A limited one of release 0.4 is not believed, because there
@@ -375,7 +378,8 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
     drop(store, key, changed);
   }
   found_.differs = store.tree().all().hash != their_hash;
-  if (complete_ && theirs_stage_ == Theirs::told) learn_known(store.known, latest);
+  if (complete_ && !peer_was_new_) store.second_opinion.on_all_entries_of(peer_, store.known);
+  if (complete_ && theirs_stage_ == Theirs::told) learn_known(store, latest);
   std::erase_if(doubts_, [&](const auto& doubt) {
     const Entry* entry = store.find(doubt.first);
     return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
@@ -385,10 +389,13 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
   end();
 }
 
-void Repair::learn_known(Known& ours, std::uint64_t latest) {
+void Repair::learn_known(Store& store, std::uint64_t latest) {
+  Known& ours = store.known;
   std::vector<KnownKv> rows = theirs_.all();
   // A write that is known and not held counts as deleted, so a limited member is believed only about its own.
-  const auto is_claim = [this](const KnownKv& row) { return trust_.role && row.writer != peer_; };
+  const auto is_claim = [&](const KnownKv& row) {
+    return trust_.role && (row.writer != peer_ || store.second_opinion.is_awaited_for(peer_));
+  };
   std::ranges::copy_if(rows, std::back_inserter(claims_),
                        [&](const KnownKv& row) { return is_claim(row) && !ours.has_all_of(row); });
   std::erase_if(rows, is_claim);

@@ -95,6 +95,8 @@ class Repair {
   bool is_peer_limited() const { return trust_.role.has_value(); }
   // Whether the peer's word or its proofs were enough for all its entries.
   bool can_vouch_for_all() const { return !trust_.role || (trust_.has_proofs && found_.unproven == 0); }
+  // As in Sifted.
+  const std::string& first_refusal() const { return first_refusal_; }
   bool has_got_proofs() const { return has_got_proofs_; }
   // Writes that a limited peer claims to know. This node has all that the peer has of them, but does not know them.
   const std::vector<KnownKv>& claims() const { return claims_; }
@@ -150,7 +152,7 @@ class Repair {
   void finish(const component::Context& context, Store& store, std::uint64_t their_hash, std::uint64_t latest,
               std::vector<std::string>& changed);
   // Call only if all that the peer has was taken.
-  void learn_known(Known& ours, std::uint64_t latest);
+  void learn_known(Store& store, std::uint64_t latest);
 
   std::string peer_;
   Address at_;
@@ -178,6 +180,7 @@ class Repair {
   Trust trust_;
   bool has_got_proofs_ = false;                  // for entries that were here already
   std::set<std::string, std::less<>> unproven_;  // keys, because one may come twice
+  std::string first_refusal_;
   std::vector<KnownKv> claims_;
   bool is_only_witness_ = false;  // no other member could confirm a deletion
   bool complete_ = true;

@@ -30,12 +30,23 @@ Time Replica::next_end(const Context& context) const {
                      : context.after(std::chrono::milliseconds(std::min<std::uint64_t>(ends - now, 3'600'000)));
 }
 
+void Replica::on_identities_changed(const Context& context) {
+  if (context.keys == nullptr) return;
+  const trust::Records& records = context.keys->records;
+  const auto is_limited = [&](wire::KeyId key) {
+    return records.limited().contains(key) && !trust::allows_all_keys(records.holder(key)->certificate.role);
+  };
+  const bool has_limited = std::ranges::any_of(records.limited(), is_limited);
+  store.keep_old_deletions(has_limited);
+  // Of two members, each has nobody else to ask.
+  const bool had_limited_writers = std::exchange(has_limited_writers_, has_limited && records.holders().size() > 2);
+  const bool may_be_narrowed = std::ranges::any_of(records.changes(), [&](const trust::Records::Change& change) {
+    return !change.is_new && is_limited(change.key);
+  });
+  if (has_limited_writers_ && (!had_limited_writers || may_be_narrowed)) store.second_opinion.require();
+}
+
 std::vector<std::string> Replica::expire(const Context& context) {
-  if (context.keys != nullptr && std::exchange(records_seen_, context.keys->version()) != context.keys->version()) {
-    store.keep_old_deletions(std::ranges::any_of(context.keys->records.holders(), [](const auto& holder) {
-      return !trust::allows_all_keys(holder.second.certificate.role);
-    }));
-  }
   std::vector<std::string> ended;
   store.expire(now_ms(context), ended);
   return ended;

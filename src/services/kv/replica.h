@@ -27,6 +27,7 @@ class Replica {
   Time next_end(const component::Context& context) const;
   // Deletes the entries that have expired, and returns their keys. Forgets old deletions.
   std::vector<std::string> expire(const component::Context& context);
+  void on_identities_changed(const component::Context& context);
   // A member has sent its clock.
   void on_clock(component::Context& context, const wire::KvView& theirs);
   // The member is gone, so its clock no longer counts.
@@ -50,7 +51,7 @@ class Replica {
   Newcomer newcomer;
 
  private:
-  std::uint64_t records_seen_ = 0;  // trust::Keys::version() at the last look at the roles
+  bool has_limited_writers_ = false;  // and more than two members, at the last change of the identities
 };
 
 }  // namespace hearsay::services::kv

@@ -296,6 +296,12 @@ void Kv::on_outcome(Context& context, const component::Outcome& outcome) {
     spreading_.greet(context, outcome.member);
 }
 
+void Kv::on_identities_changed(Context& context) {
+  replica_.on_identities_changed(context);
+  ends_ = replica_.next_end(context);
+  late_signing_.plan(context, replica_.store);
+}
+
 void Kv::compare_with(Context& context, MemberId peer) {
   if (!replica_.is_empty()) replica_.tell_view(context, peer, false, replica_.newcomer.is_behind());
 }

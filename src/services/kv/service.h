@@ -96,7 +96,7 @@ class Kv final : public Service {
   void compare_with(Context& context, MemberId peer) override;
   Copy copy_from(Context& context, MemberId peer) override;
   void on_outcome(Context& context, const component::Outcome& outcome) override;
-  void on_identities_changed(Context& context) override { late_signing_.plan(context, replica_.store); }
+  void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override;
   void on_reconfigured(const Config& config) override {

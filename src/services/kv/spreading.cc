@@ -172,6 +172,8 @@ MemberId Spreading::pick_to_ask(const Context& context) const {
 void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& theirs) {
   if (theirs.asks) replica_->tell_view(context, sender, false);
   const std::uint64_t ours = replica_->store.tree().all().hash;
+  if (theirs.hash == ours && !theirs.behind)
+    replica_->store.second_opinion.on_all_entries_of(theirs.sender, replica_->store.known);
   unsigned& passed_over = context.members.is_far(sender) ? passed_over_far_ : passed_over_near_;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
     passed_over = 0;
@@ -295,8 +297,7 @@ void Spreading::warn_of_unproven(Context& context) {
   const KvRepair& found = repair_.found();
   // Once may be chance: the certificate of a new writer can come after its write.
   if (found.unproven == 0) return;
-  const std::string refusal = found.first_unproven.substr(found.peer.size());
-  const bool is_first_time = std::exchange(unproven_, refusal) != refusal;
+  const bool is_first_time = std::exchange(unproven_, repair_.first_refusal()) != repair_.first_refusal();
   if (is_first_time || context.now.steady < next_warning_) return;
   next_warning_ = context.after(kUnprovenWarningPause);
   const std::string others =

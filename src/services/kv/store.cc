@@ -296,7 +296,10 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     if (is_ancient && !next.deleted && before_it == nullptr) ancient_.emplace_back(key_of_people(record->key));
     put(record->key, std::move(next), from);
   }
-  if (before) {
+  if (before && from == From::others && second_opinion.is_awaited_for(first.writer)) {
+    known.add(writer, first.time);
+    second_opinion.wait({{std::string(first.writer), first.life}, first.time, *before});
+  } else if (before) {
     known.add(writer, first.time, *before);
   } else if (is_older && !first.is_partial) {
     known.add(writer, first.time);
@@ -405,6 +408,7 @@ std::uint64_t Store::take_back(std::uint64_t latest, std::uint64_t now_ms, Known
     if (!noted) note_unsaved(key);
   }
   known.forget();
+  second_opinion.drop_waiting();
   return left;
 }
 

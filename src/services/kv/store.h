@@ -16,6 +16,7 @@
 #include "services/kv/history.h"
 #include "services/kv/known.h"
 #include "services/kv/overflow.h"
+#include "services/kv/second_opinion.h"
 #include "services/kv/sketch.h"
 #include "wire/identity.h"
 #include "wire/kv.h"
@@ -190,6 +191,7 @@ class Store {
   const std::vector<std::string>& unsaved_keys() const { return unsaved_; }
 
   Known known;
+  SecondOpinion second_opinion;
   History history;
   Overflow overflow;
 

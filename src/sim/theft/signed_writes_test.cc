@@ -3,6 +3,8 @@
 
 #include "hearsay/hand_over.h"
 #include "hearsay/kv.h"
+#include "sim/forgery/stream_forger.h"
+#include "sim/forgery/thief.h"
 #include "sim/theft/identity_cluster.h"
 
 namespace hearsay::signed_writes_test {
@@ -23,6 +25,10 @@ class SignedWrites : public sim::IdentityCluster {
     ASSERT_EQ(cluster.node(kLate).members().size(), 4u);
   }
 
+  void provide(Place place, Resources& resources) override {
+    if (place == kWriter) resources.aead = &forger;
+  }
+
   // n3 returns without any entries, and finds only n2.
   void leave_only_the_relay() {
     cluster.run_for(30s);
@@ -39,6 +45,8 @@ class SignedWrites : public sim::IdentityCluster {
   }
   std::uint64_t entries_at(Place place) { return cluster.node(place).info().of<KvFigures>().entries; }
 
+  sim::ToyAead aead;
+  sim::StreamForger forger{aead};
   const MemberRole reader{"reader", {"kv:nothing"}};
   const std::string large = std::string(5000, 'x');  // no rumor carries it
 };
@@ -137,6 +145,32 @@ TEST_P(SignedWrites, a_narrowed_member_cannot_bring_a_write_that_nobody_has_seen
                 .find("n1 has a write of app/a by n1 that this member refuses: its writer has lost the permission"),
             std::string::npos);
   EXPECT_EQ(ask(kFull, RepairKv{"n1"}).unproven, 1u);
+}
+
+TEST_P(SignedWrites, a_narrowed_member_cannot_delete_its_earlier_write_by_keeping_it_back) {
+  ask(kWriter, WriteKv{{"app/a", "1"}});
+  cluster.run_for(10s);
+  const MemberRole narrower{"narrower", {"kv:app/b"}};
+  ask(kFull, Certify{"n1", narrower});
+  cluster.run_for(10s);
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  sim::SeededNonces nonces{base::Rng(1)};
+  const sim::Thief thief(crypto, aead, nonces, *files[kWriter]);
+  cluster.on_stream_write = [&](Place from, Place, Bytes& bytes) {
+    if (from != kWriter) return;
+    forger.rewrite(bytes, [&](const wire::StreamMessage& message) {
+      return thief.comparison_with_lies(message, "n1", narrower, {}, {});
+    });
+  };
+  // The admitter returns without any entries, and finds only the thief. All would believe it about a deletion.
+  cluster.crash(kFull);
+  for (const Place place : {kRelay, kLate}) cut_off(place);
+  cluster.restart(kFull, Incarnation{100});
+  cluster.run_for(60s);
+  ASSERT_EQ(value_at(kFull, "app/a") + value_at(kFull, "app/b"), "(none)1");
+  cluster.network().heal();
+  cluster.run_for(300s);
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
 }
 
 TEST_P(SignedWrites, a_limited_member_hands_over_to_a_limited_one) {
