@@ -16,8 +16,8 @@ Agents::Agents(const ClusterPlan& plan, SimulatedCluster& cluster, std::function
     agents_.push_back({SimulatedDisk(cluster, place, plan.disk_delay, base::Rng(rng_.next()))});
   for (const auto make :
        {removal_feature, reload_feature, query_feature, health_feature, election_feature, file_feature, key_feature,
-        event_feature, kv_feature, identity_feature, theft_feature, restriction_feature, role_change_feature,
-        rollout_feature, visit_feature, old_age_feature}) {
+        event_feature, kv_feature, identity_feature, theft_feature, lying_member_feature, restriction_feature,
+        role_change_feature, rollout_feature, visit_feature, old_age_feature}) {
     features_.push_back(make(*this));
   }
   cluster.drive_by(this);
@@ -40,6 +40,7 @@ void Agents::before_start(Place place, Config& config, Resources& resources) {
   resources.former = agent.keeper->former();
   if (plan_.identities) resources.identity = &crypto_;
   resources.saved_identity = directory.identity;
+  for (const auto& feature : features_) feature->provide(place, resources);
 }
 
 void Agents::after_start(Place place) {

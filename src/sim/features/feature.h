@@ -25,6 +25,7 @@ class Feature {
 
   // The agent reads its configuration, before its data directory.
   virtual void configure(Place, Config&) {}
+  virtual void provide(Place, Resources&) {}
   // Its node runs, and has not joined yet.
   virtual void on_started(Place) {}
   // `hearsay wait` would return now.
@@ -75,6 +76,8 @@ std::unique_ptr<Feature> key_feature(Agents& agents);
 std::unique_ptr<Feature> identity_feature(Agents& agents);
 // Somebody lies with a stolen key (ClusterPlan::thief).
 std::unique_ptr<Feature> theft_feature(Agents& agents);
+// A running member lies on its streams (ClusterPlan::thief, with limited roles).
+std::unique_ptr<Feature> lying_member_feature(Agents& agents);
 // Owners revoke members and change roles (ClusterPlan::identities, without a thief).
 std::unique_ptr<Feature> restriction_feature(Agents& agents);
 // The admitter narrows the roles of members that have written (ClusterPlan::limited_roles).

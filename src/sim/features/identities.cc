@@ -18,6 +18,7 @@ class Adopted final : public Feature {
   void configure(Place place, Config& config) override {
     if (!agents_.plan().identities) return;
     config.crypto.keys = {Bytes(16, 1)};
+    config.crypto.require_forward_secrecy = base::Rng(agents_.plan().seed).fork("strict").chance(0.5);
     if (agents_.is_visitor(place)) config.invitation = invitation_;
   }
 

@@ -26,11 +26,14 @@ inline bool may_write(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, P
   return (place + write_of(key)) % 3 != 0 && (lost == withdrawn.end() || write_of(lost->second) != write_of(key));
 }
 
-// It allows all that the other features do.
+// With a thief, this member lies (lying_member.cc).
+inline Place liar_of(const ClusterPlan& plan) { return plan.nodes - 1; }
+
+// It allows all that the other features do. But only every second member may remove others.
 inline MemberRole limited_role_of(const ClusterPlan& plan, const WithdrawnKeys& withdrawn, Place place) {
-  MemberRole role{
-      "limited",
-      {"agent", "event:*", "file:*", "kv:large", "kv:web/*", "leader:*", "query:*", "rollout:*", "service:*"}};
+  MemberRole role{"limited",
+                  {"event:*", "file:*", "kv:large", "kv:web/*", "leader:*", "query:*", "rollout:*", "service:*"}};
+  if (place % 2 == 1 && place != liar_of(plan)) role.write.emplace_back("agent");
   for (std::size_t key = 0; key < kOperatorKeys.size(); ++key) {
     if (may_write(plan, withdrawn, place, key)) role.write.push_back(std::string("kv:") + kOperatorKeys[key]);
   }

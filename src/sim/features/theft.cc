@@ -92,6 +92,7 @@ class Theft final : public Feature {
 
   // The backup is from before the theft.
   void on_directory_replaced(Place place, bool) override {
+    if (agents_.is_visitor(place)) wiped_visitors_.insert(place);
     if (!thief_ || agents_.is_visitor(place)) return;
     agents_.disk(place).directory.identity = backups_[place];
     saved_.erase(place);
@@ -115,8 +116,9 @@ class Theft final : public Feature {
       backups_.push_back(agents_.node(place).read(ReadIdentityFile{}));
     }
     thief_.emplace(crypto_, aead_, nonces_, backups_[0]);
-    const Bytes admission =
-        thief_->certificate(kStolenKeys, kStolen, {"own", {"event:own", "query:own", "kv:own", "leader:own"}});
+    // Without a permission that release 0.4 lacks, the role would count as one of that release, and have `agent`.
+    const Bytes admission = thief_->certificate(
+        kStolenKeys, kStolen, {"own", {"event:own", "query:own", "kv:own", "leader:own", "rollout:own"}});
     agents_.cluster().intrude(1, address_of(0),
                               thief_->seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), admission));
     thief_->keys.set_own(kStolenKeys);
@@ -140,6 +142,10 @@ class Theft final : public Feature {
     send(to, other, thief_->writes(other, "forbidden", now));
     send(to, other, thief_->facts(other));
     send(to, self_, {thief_->certificate({{9}, {9}}, "invented"), thief_->revocation(other.name)});
+    if (const Place victim = anyone(); !agents_.cluster().is_up(victim)) {
+      if (const auto member = agents_.node(to).member(name_of(victim)))
+        send(to, other, thief_->removal(*member, agents_.node(to).info().lamport));
+    }
     for (int left = 0; left < 4 && !seen_.empty(); ++left) {
       const auto& [from, message] = seen_[rng_.bounded(seen_.size())];
       send(to, mask_of(from), {message});
@@ -165,17 +171,14 @@ class Theft final : public Feature {
                                [](const Identity& one) { return one.revoked && one.name == kStolen; });
   }
 
-  // The thief tries to revoke only those. A visitor's key is revoked when it comes again with another one.
-  bool is_founder(const std::string& name) const {
-    for (Place place = 0; place < agents_.plan().nodes; ++place) {
-      if (name_of(place) == name) return true;
-    }
-    return false;
+  // A visitor that returns with an empty disk has a new key, and its admitter revokes the old one.
+  bool has_been_replaced(const std::string& name) const {
+    return std::ranges::any_of(wiped_visitors_, [&](Place place) { return name_of(place) == name; });
   }
 
   void check(Place place) {
     for (const Identity& one : agents_.node(place).read(ReadIdentities{}).members) {
-      if (one.name == "invented" || (one.revoked && is_founder(one.name)))
+      if (one.name == "invented" || (one.revoked && one.name != kStolen && !has_been_replaced(one.name)))
         agents_.found(place, "only admitters and owners admit and revoke", one.name);
     }
     if (saved_.contains(place) && !is_revoked_at(place)) agents_.found(place, "a revocation stays", kStolen);
@@ -190,6 +193,7 @@ class Theft final : public Feature {
   std::vector<Bytes> backups_;
   std::vector<std::pair<Place, Bytes>> seen_;  // messages, with their senders
   std::set<Place> saved_;                      // they have the revocation on their disks
+  std::set<Place> wiped_visitors_;
   bool is_over_ = false;
 };
 

@@ -1,0 +1,90 @@
+// A thief controls a running member with a limited role, and lies on its streams. In comparisons it offers
+// forbidden writes (theft.cc notices them), and keeps back what it wrote with a wider role (kv.cc notices the
+// loss). In tables it removes members that are down.
+#include <algorithm>
+#include <set>
+
+#include "hearsay/identity.h"
+#include "sim/agents.h"
+#include "sim/forgery/stream_forger.h"
+#include "sim/forgery/thief.h"
+
+namespace hearsay::sim {
+namespace {
+
+class LyingMember final : public Feature {
+ public:
+  explicit LyingMember(Agents& agents) : Feature(agents), rng_(base::Rng(agents.plan().seed).fork("liar")) {}
+
+  void provide(Place place, Resources& resources) override {
+    if (!agents_.plan().thief || !agents_.plan().limited_roles || place != liar_) return;
+    resources.aead = &forger_;
+    agents_.cluster().on_stream_write = [this](Place from, Place to, Bytes& bytes) {
+      if (from == liar_ && is_lying_ && agents_.cluster().is_up(to))
+        forger_.rewrite(bytes, [&](const wire::StreamMessage& message) { return lie_to(to, message); });
+    };
+  }
+
+  void each_second() override {
+    if (!agents_.plan().thief || !agents_.plan().limited_roles) return;
+    if (!thief_ && agents_.runs(liar_) && agents_.node(liar_).read(ReadIdentities{}).required)
+      thief_.emplace(crypto_, cipher_, nonces_, agents_.node(liar_).read(ReadIdentityFile{}));
+    // The cluster needs some quiet to agree.
+    is_lying_ = thief_ && agents_.clock() + std::chrono::seconds(30) <= agents_.plan().duration;
+  }
+
+  // Also judges the removals that theft.cc forges.
+  void on_notice(Place place, const Notice& notice) override {
+    using What = MemberChange::What;
+    using Source = Evidence::Source;
+    const auto* change = notice.as<MemberChange>();
+    if (change == nullptr || !agents_.plan().thief) return;
+    if (change->what != What::leaving && change->what != What::left && change->what != What::forgotten) return;
+    const Source source = change->evidence.source;
+    if (source == Source::command || source == Source::own_timer || source == Source::moved)
+      removed_.insert(change->member.name);
+    if (!removed_.contains(change->member.name))
+      agents_.found(place, "only a member itself, a timer or a permitted operator removes it", describe(notice));
+  }
+  void on_handing_over(Place place) override { removed_.insert(name_of(place)); }
+
+ private:
+  std::optional<Bytes> lie_to(Place to, const wire::StreamMessage& message) {
+    if (!std::holds_alternative<wire::PushPull>(message) && !std::holds_alternative<wire::User>(message))
+      return std::nullopt;
+    // It breaks the role that the receiver knows of. What that role allows is no lie.
+    const std::vector<Identity> known = agents_.node(to).read(ReadIdentities{}).members;
+    const auto own = std::ranges::find(known, name_of(liar_), &Identity::name);
+    if (own == known.end() || own->role == MemberRole{}) return std::nullopt;
+    // Its member cannot read the answer to a request that was changed, so most messages stay as they are.
+    const bool adds_lies = rng_.chance(0.3);
+    if (std::holds_alternative<wire::PushPull>(message))
+      return adds_lies ? thief_->table_with_removals(message, names_of_those_down()) : std::nullopt;
+    return thief_->comparison_with_lies(message, own->name, own->role, adds_lies ? "forbidden" : "",
+                                        agents_.cluster().now().wall);
+  }
+
+  std::set<std::string> names_of_those_down() const {
+    std::set<std::string> names;
+    for (Place place = 0; place < agents_.plan().nodes; ++place) {
+      if (!agents_.cluster().is_up(place)) names.insert(name_of(place));
+    }
+    return names;
+  }
+
+  const Place liar_ = liar_of(agents_.plan());
+  base::Rng rng_;
+  ToyIdentity crypto_;
+  ToyAead cipher_;
+  SeededNonces nonces_{rng_.fork("nonces")};
+  StreamForger forger_{cipher_};
+  std::optional<Thief> thief_;
+  bool is_lying_ = false;
+  std::set<std::string> removed_;  // for a good reason, at some time
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> lying_member_feature(Agents& agents) { return std::make_unique<LyingMember>(agents); }
+
+}  // namespace hearsay::sim
