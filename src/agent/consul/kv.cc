@@ -114,12 +114,20 @@ void delete_range(Cluster& cluster, const ReadKvPage& range, unsigned attempts, 
   });
 }
 
+// That succeeds in Consul. But a member's role refuses it, as a token's role does.
+void delete_missing_key(Cluster& cluster, const std::string& key, const Reply& reply) {
+  cluster.ask(WriteKv{{KvChange{key}}}, [reply](const Result<KvVersion>& written) {
+    reply->respond(!written && written.error().is_forbidden ? error_answer(written.error()) : true_answer());
+  });
+}
+
 void delete_key(const Context& context, const Call& call, const Reply& reply) {
   if (auto refusal = refuse_conditions(call.request)) return reply->respond(*std::move(refusal));
   ReadKvPage range{call.name, "", std::nullopt, kKvChangesMax / 2, false};
   if (!has(call.request, "recurse")) {
     if (auto refusal = refuse_key(call.name)) return reply->respond(*std::move(refusal));
     range.until = call.name;
+    if (!context.cluster.read(ReadKv{call.name})) return delete_missing_key(context.cluster, call.name, reply);
   }
   delete_range(context.cluster, range, 1, reply);
 }

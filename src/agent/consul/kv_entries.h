@@ -10,11 +10,12 @@
 #include <string>
 #include <string_view>
 
+#include "base/types/scope.h"
 #include "hearsay/kv.h"
 
 namespace hearsay::agent::consul {
 
-inline constexpr std::string_view kFlagsPrefix = "_consul_flags/";
+inline constexpr std::string_view kFlagsPrefix = base::kConsulFlagsPrefix;
 inline std::string flags_key(std::string_view key) { return std::string(kFlagsPrefix) + std::string(key); }
 
 // `flags`: the entry of flags_key(), if there is one.

@@ -19,6 +19,13 @@ bool is_reserved(const Scope& scope) {
          (name.starts_with('_') || name.starts_with(kFactsPrefix) || name.starts_with(kHealthPrefix));
 }
 
+std::optional<Scope> first_uncovered(std::span<const Scope> granted, const std::vector<Scope>& all_needed) {
+  for (const Scope& needed : all_needed) {
+    if (std::ranges::none_of(granted, [&](const Scope& scope) { return covers(scope, needed); })) return needed;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::string scope_text(const Scope& scope) {
@@ -63,10 +70,13 @@ bool covers(const Scope& granted, const Scope& needed) {
 }
 
 std::optional<Scope> first_missing(std::span<const Scope> granted, Mode mode, const Scope& wanted) {
-  for (const Scope& needed : scopes_behind(mode, wanted)) {
-    if (std::ranges::none_of(granted, [&](const Scope& scope) { return covers(scope, needed); })) return needed;
-  }
-  return std::nullopt;
+  const auto missing = first_uncovered(granted, scopes_behind(mode, wanted));
+  const bool writes_flags = mode == Mode::write && wanted.resource == Resource::kv &&
+                            wanted.extent == Scope::exact && wanted.name.starts_with(kConsulFlagsPrefix);
+  if (!missing || !writes_flags) return missing;
+  // The permission for a key covers its flags, too.
+  const Scope key{Resource::kv, wanted.name.substr(kConsulFlagsPrefix.size()), Scope::exact};
+  return first_uncovered(granted, scopes_behind(mode, key));
 }
 
 }  // namespace hearsay::base

@@ -24,6 +24,9 @@ struct Scope {
 
   bool operator==(const Scope&) const = default;
 };
+// Consul's flags of a key are the value of a second key with this prefix (agent/consul/kv_entries.h).
+inline constexpr std::string_view kConsulFlagsPrefix = "_consul_flags/";
+
 std::string scope_text(const Scope& scope);
 // The reverse: only a * at the end makes a prefix. None: it names no resource.
 std::optional<Scope> scope_from_text(std::string_view text);

@@ -25,6 +25,9 @@ TEST(MemberPermissions, they_are_matched_like_those_of_tokens) {
        trust::kv_subject("app/a\x1f"
                          "0123456789abcdef"),
        true},
+      {"kv:app/*", trust::kv_subject("_consul_flags/app/a"), true},
+      {"kv:app/*", trust::kv_subject("_consul_flags/other"), false},
+      {"kv:_consul_flags/*", trust::kv_subject("_consul_flags/other"), true},
       {"kv:*", trust::kv_subject("_files/a"), false},
       {"file:a", trust::kv_subject("_files/a"), true},
       {"kv:app/*", trust::kv_subject("_rollouts/app///plan"), true},
