@@ -166,12 +166,13 @@ void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
   stream_ = {};
   if (!missing_) return;
   const Known& ours = replica_->store.known;
-  Known theirs;
-  theirs.merge(answer.known, UINT64_MAX);
+  confirmed_ = Known();
+  confirmed_.merge(answer.known, UINT64_MAX);
+  confirmed_.merge(ours.all(answer.same_writers), UINT64_MAX);
   std::erase_if(*missing_, [&](const KnownKv& row) {
     const Known::Writer writer = ours.find(row.writer, row.life);
     return writer == Known::kNobody || ours.is_behind(writer, answer.horizon) ||
-           answer.same_writers[ours.group_of(writer)] || theirs.has_all_of(row);
+           answer.same_writers[ours.group_of(writer)] || confirmed_.has_all_of(row);
   });
   if (missing_->empty() && !answer.with_proofs && context.members.contains(peer_) &&
       !is_full_writer(context, peer_)) {
@@ -189,6 +190,7 @@ void HandOver::on_answer(Context& context, const wire::KvAnswer& answer) {
 
 void HandOver::on_stream_end(const Context& context) {
   stream_ = {};
+  confirmed_ = Known();  // the word of a member that is gone, or ends, no longer counts
   unfit_.push_back(std::exchange(peer_, {}));
   due_ = context.now.steady;
 }
@@ -203,6 +205,8 @@ std::vector<std::string_view> HandOver::keys_owed(const Context& context) const 
   };
   std::vector<std::pair<std::uint64_t, std::string_view>> written;
   for (const auto& [key, entry] : store.entries()) {
+    const Known::Writer there = confirmed_.find(store.known.name(entry.writer), store.known.life(entry.writer));
+    if (there != Known::kNobody && confirmed_.has(there, entry.time)) continue;
     if (is_owed(store.known.name(entry.writer))) written.emplace_back(entry.time, key_of_people(key));
   }
   std::ranges::sort(written, std::greater());
@@ -238,6 +242,7 @@ void HandOver::finish(Context& context) {
   if (fate == Fate::end_with_cluster && !context.config.kv.keep)
     answer.keys_ending_here = replica_->store.tree().all().count;
   ending_until_ = context.after(kEndsWithin);
+  confirmed_ = Known();
   missing_.reset();
   if (stream_.value != 0) context.out.close(std::exchange(stream_, {}));
   due_ = deadline_ = kNever;

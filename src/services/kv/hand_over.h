@@ -80,6 +80,7 @@ class HandOver {
   // The writes that we knew at the first question to peer_, and that it has not confirmed. None: there was no
   // question since the last write. Later writes of other members are their own business.
   std::optional<std::vector<KnownKv>> missing_;
+  Known confirmed_;  // by the last answer
   MemberId peer_;
   std::vector<MemberId> unfit_;  // they are silent, or ending
   std::vector<MemberId> ending_;
