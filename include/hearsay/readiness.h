@@ -12,9 +12,9 @@ namespace hearsay {
 // member that is ready itself. Ends when that is done. If all members have just started, it fetches from several of
 // them.
 //
-// It also ends if there is nobody to fetch from: at once without seeds, and after 5 s if no seed answers or every
-// transfer fails. ReadCopyState tells these cases apart. A transfer that makes progress may take longer. Later
-// calls end at once.
+// It also ends if there is nobody to fetch from: at once without seeds or an invitation, and after 5 s if no seed
+// answers or every transfer fails. ReadCopyState tells these cases apart. A transfer that makes progress may take
+// longer. Later calls end at once.
 struct AwaitReady {
   struct Answer {};
 };

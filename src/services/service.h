@@ -180,8 +180,10 @@ inline bool has_unprobed_member(const component::Context& context) {
   });
 }
 
-// Whether this node has peers to join, and has met none of them.
+// Whether this node has peers to join, or an invitation, and has met none of them.
 inline bool is_still_joining(const component::Context& context) {
+  const bool has_identity = context.keys != nullptr && context.keys->own_certificate() != nullptr;
+  if (context.members.size() == 1 && !context.config.invitation.empty() && !has_identity) return true;
   return context.members.size() == 1 && std::ranges::any_of(context.config.contact.seeds, [&](const auto& seed) {
            const auto address = parse_address(seed);
            return !address || *address != context.config.advertise;

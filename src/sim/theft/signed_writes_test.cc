@@ -3,6 +3,7 @@
 
 #include "hearsay/hand_over.h"
 #include "hearsay/kv.h"
+#include "hearsay/readiness.h"
 #include "sim/forgery/stream_forger.h"
 #include "sim/forgery/thief.h"
 #include "sim/theft/identity_cluster.h"
@@ -171,6 +172,28 @@ TEST_P(SignedWrites, a_narrowed_member_cannot_delete_its_earlier_write_by_keepin
   cluster.network().heal();
   cluster.run_for(300s);
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
+}
+
+TEST_P(SignedWrites, a_hand_over_that_fails_names_only_the_keys_that_were_refused) {
+  cut_off(kWriter);
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/permitted"}}});
+  cluster.run_for(10s);
+  ASSERT_TRUE(attempt(kWriter, WriteKv{{"app/refused", large}}, 5s).answer.has_value());
+  cluster.network().heal();
+  cluster.run_for(120s);
+  ask(kWriter, WriteKv{{"app/permitted", "1"}});
+  cluster.run_for(10s);
+  const std::string cause = attempt(kWriter, HandOverWrites{}, 20s).error.value_or(Error{}).cause;
+  EXPECT_TRUE(cause.ends_with("such as app/refused")) << cause;
+}
+
+TEST_P(SignedWrites, a_member_is_not_complete_before_its_invitation_is_accepted) {
+  const std::string invitation = ask(kFull, Invite{"n4"}).text;
+  cluster.crash(kFull);
+  settings.contact.seeds.clear();
+  const Place newcomer = add(invitation);
+  attempt(newcomer, AwaitReady{}, 10s);
+  EXPECT_EQ(cluster.node(newcomer).read(ReadCopyState{}), CopyState::no_peer);
 }
 
 TEST_P(SignedWrites, a_limited_member_hands_over_to_a_limited_one) {
