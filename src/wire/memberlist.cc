@@ -46,9 +46,7 @@ void write_extension(MsgpackWriter& map, const Message& message) {
 
 // suspect and dead have the same fields.
 template <class Message>
-void write_accusation(ByteWriter& out, Type type, const Message& message) {
-  auto map = begin_message(out, type);
-  map.map(3);
+void write_accusation(MsgpackWriter& map, const Message& message) {
   map.text("From");
   map.text(message.from);
   map.text("Incarnation");
@@ -101,7 +99,8 @@ void read_fields(MsgpackReader& in, Alive& m) {
             field("Port", m.port), field("Meta", m.meta), field("Vsn", m.vsn));
 }
 void read_fields(MsgpackReader& in, Dead& m) {
-  in.record(field("Incarnation", m.incarnation), field("Node", m.node), field("From", m.from));
+  in.record(field("Incarnation", m.incarnation), field("Node", m.node), field("From", m.from),
+            field("Hs", extension_of(m)));
 }
 void read_fields(MsgpackReader& in, PushPullHeader& m) {
   in.record(field("Nodes", m.nodes), field("UserStateLen", m.user_state_bytes), field("Join", m.join),
@@ -213,8 +212,18 @@ void encode(ByteWriter& out, const ErrorReply& message) {
   map.text(message.error);
 }
 
-void encode(ByteWriter& out, const Suspect& message) { write_accusation(out, Type::suspect, message); }
-void encode(ByteWriter& out, const Dead& message) { write_accusation(out, Type::dead, message); }
+void encode(ByteWriter& out, const Suspect& message) {
+  auto map = begin_message(out, Type::suspect);
+  map.map(3);
+  write_accusation(map, message);
+}
+
+void encode(ByteWriter& out, const Dead& message) {
+  auto map = begin_message(out, Type::dead);
+  map.map(3 + extension_pairs(message));
+  write_accusation(map, message);
+  write_extension(map, message);
+}
 
 void encode(ByteWriter& out, const Alive& message) {
   auto map = begin_message(out, Type::alive);

@@ -124,6 +124,7 @@ struct Dead {
   Incarnation incarnation;
   std::string_view node;
   std::string_view from;
+  ByteView extension{};  // Hs, with identities: the member's leave intent, with its proof
 };
 
 // 6, streams only: header, `nodes` entries, `user_state_bytes` raw bytes. Nodes, UserStateLen, Join.

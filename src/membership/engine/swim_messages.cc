@@ -68,6 +68,10 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
 }
 
 void SwimProtocol::on_dead(Context& context, Origin origin, const wire::Dead& dead) {
+  if (const auto attached = wire::decode_serf(dead.extension)) {
+    if (const auto* leave = std::get_if<wire::LeaveIntent>(&*attached))
+      intents_.take_signature(context, origin, *leave);
+  }
   const auto accusation = intents_.signed_leaves().as_accusation(context, origin, dead);
   if (accusation) origin.verbatim = {};  // others would believe the leave if this node passed it on
   gossip_round_.on_message(context, origin, accusation.value_or(dead));

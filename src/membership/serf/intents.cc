@@ -118,13 +118,17 @@ void Intents::on_message(Context& context, const Origin& origin, const wire::Joi
 }
 
 void Intents::on_message(Context& context, const Origin& origin, const wire::LeaveIntent& intent) {
-  if (!intent.proof.empty() && !has_joined_since(context, intent.node, intent.time))
-    signed_leaves_.take(context, origin, {&intent, 1});
+  take_signature(context, origin, intent);
   if (!signed_leaves_.believes(context, origin, intent.node, removal_of(intent))) return;
   const IntentClaim claim{intent.node, counted(context, intent.node, intent.time), Intent::leaving, intent.prune};
   if (take(context, origin, claim)) tell_on(context, origin, intent.node);
   if (intent.prune)
     remember(context, intent.node, intent.time, context.config.serf.forget_after, evidence_from(origin));
+}
+
+void Intents::take_signature(Context& context, const Origin& origin, const wire::LeaveIntent& leave) const {
+  if (!leave.proof.empty() && !has_joined_since(context, leave.node, leave.time))
+    SignedLeaves::take(context, origin, {&leave, 1});
 }
 
 void Intents::take_signed_leaves(Context& context, const Origin& origin, ByteView state) {
@@ -134,7 +138,7 @@ void Intents::take_signed_leaves(Context& context, const Origin& origin, ByteVie
     const bool is_of_use = leave.prune || context.members.find(leave.node).valid();
     return !is_of_use || has_joined_since(context, leave.node, leave.time);
   });
-  signed_leaves_.take(context, origin, leaves);
+  SignedLeaves::take(context, origin, leaves);
 }
 
 void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prune& prune) {
@@ -206,7 +210,7 @@ bool Intents::take(Context& context, const Origin& origin, const IntentClaim& in
     context.counters.add(Count::dropped_malformed);
     return false;
   }
-  if (intent.intent == Intent::joining) signed_leaves_.on_join(intent.name, intent.time);
+  if (intent.intent == Intent::joining) SignedLeaves::on_join(context.members, intent.name, intent.time);
   if (intent.intent == Intent::joining && !must_answer_first(context, origin, intent.name))
     end_prune(context, intent.name, intent.time);
   const Outcome outcome = context.submit({intent, evidence_from(origin)});

@@ -46,6 +46,8 @@ class Intents {
   // Call if a push/pull lists the member as left. `told` is its status time there.
   void on_left(component::Context& context, const component::Origin& origin, std::string_view name,
                LamportTime told);
+  void take_signature(component::Context& context, const component::Origin& origin,
+                      const wire::LeaveIntent& leave) const;
   // Call with Serf's part of a push/pull, before the table is merged.
   void take_signed_leaves(component::Context& context, const component::Origin& origin, ByteView state);
   // Call for each prune in a push/pull.
@@ -63,7 +65,7 @@ class Intents {
   void on_time(component::Context& context);
   Time next_deadline() const { return first_of(expire_.next_deadline(), prune_expires_); }
   std::size_t kept() const { return kept_.size(); }
-  SignedLeaves& signed_leaves() { return signed_leaves_; }
+  const SignedLeaves& signed_leaves() const { return signed_leaves_; }
 
   template <class Archive>
   void fields(Archive& archive) {

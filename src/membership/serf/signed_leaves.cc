@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/serf.h"
+
 namespace hearsay::serf {
 
 using component::Context;
@@ -19,6 +21,11 @@ trust::Remover remover_of(const wire::Record* member, std::string_view subject) 
   return {trust::allows(member->role, {trust::Resource::agent}), member->name == subject};
 }
 
+// It does not verify the signature.
+bool is_by_permitted_signer(const trust::Keys& keys, const wire::LeaveIntent& leave) {
+  return may_remove(remover_of(keys.author(leave.proof), leave.node), removal_of(leave));
+}
+
 const wire::Record* speaker_of(const Origin& origin) {
   return origin.relayed_for.empty() ? origin.sender : nullptr;
 }
@@ -26,6 +33,35 @@ const wire::Record* speaker_of(const Origin& origin) {
 bool runs_old_release(const table::MemberTable& members, std::string_view name) {
   const MemberId id = members.find(name);
   return id.valid() && members.row(id).incarnation > 0 && !wire::link_key_in_meta(members.meta(id));
+}
+
+// Null: there is none for this removal. That of a prune is one for the leave, too.
+const table::SignedLeave* find_signed(const table::MemberTable& members, std::string_view name, Removal removal) {
+  const auto found = members.signed_leaves().find(name);
+  if (found == members.signed_leaves().end()) return nullptr;
+  return found->second.prunes || removal == Removal::leave ? &found->second : nullptr;
+}
+
+bool is_new_signature(const table::MemberTable& members, const wire::LeaveIntent& leave) {
+  const table::SignedLeave* held = find_signed(members, leave.node, Removal::leave);
+  return held == nullptr || std::pair(leave.prune, leave.time) > std::pair(held->prunes, held->time);
+}
+
+// Returns the leave with a view of the proof that is kept.
+wire::LeaveIntent keep_signed(table::MemberTable& members, wire::LeaveIntent leave) {
+  table::SignedLeave next{leave.prune, leave.time, to_bytes(leave.proof), {}};
+  base::ByteWriter out(next.encoded);
+  wire::encode(out, leave);
+  leave.proof =
+      members.signed_leaves().insert_or_assign(std::string(leave.node), std::move(next)).first->second.proof;
+  return leave;
+}
+
+void drop_unused_signatures(table::MemberTable& members) {
+  if (members.signed_leaves().size() <= 2 * (members.size() + members.prunes().all().size())) return;
+  std::erase_if(members.signed_leaves(), [&](const auto& entry) {
+    return !members.find(entry.first).valid() && !members.prunes().time_of(entry.first);
+  });
 }
 
 }  // namespace
@@ -54,47 +90,26 @@ bool SignedLeaves::are_needed(const Context& context) const {
 
 // ---- keeping them ----
 
-const SignedLeaves::Signed* SignedLeaves::find(std::string_view name, Removal removal) const {
-  const auto found = by_name_.find(name);
-  return found != by_name_.end() && found->second.removal >= removal ? &found->second : nullptr;
-}
-
-bool SignedLeaves::is_news(const wire::LeaveIntent& leave) const {
-  const Signed* held = find(leave.node, Removal::leave);
-  return held == nullptr || std::pair(removal_of(leave), leave.time) > std::pair(held->removal, held->time);
-}
-
-void SignedLeaves::keep(const wire::LeaveIntent& leave, Bytes proof) {
-  by_name_[std::string(leave.node)] = {removal_of(leave), leave.time, std::move(proof)};
-}
-
-void SignedLeaves::drop_unused(const table::MemberTable& members) {
-  if (by_name_.size() <= 2 * (members.size() + members.prunes().all().size())) return;
-  std::erase_if(by_name_, [&](const auto& entry) {
-    return !members.find(entry.first).valid() && !members.prunes().time_of(entry.first);
-  });
-}
-
 void SignedLeaves::take(Context& context, const Origin& origin, std::span<const wire::LeaveIntent> leaves) {
   if (context.keys == nullptr) return;
-  drop_unused(context.members);
+  drop_unused_signatures(context.members);
   // It could have signed them all itself, so this node need not verify them.
   const bool is_vouched = remover_of(speaker_of(origin), {}).may_remove_members;
   std::size_t verified = 0;
   for (const wire::LeaveIntent& leave : leaves) {
-    const bool is_permitted =
-        may_remove(remover_of(context.keys->author(leave.proof), leave.node), removal_of(leave));
-    if (!is_permitted || !is_news(leave) || leave.node.size() > kNameBytesMax) continue;
+    if (leave.node.size() > kNameBytesMax || !is_new_signature(context.members, leave) ||
+        !is_by_permitted_signer(*context.keys, leave))
+      continue;
     if (!is_vouched && (++verified > kLeavesVerifiedMax ||
                         context.keys->author(trust::Purpose::leave, signed_part(leave), leave.proof) == nullptr))
       return;
-    keep(leave, to_bytes(leave.proof));
+    keep_signed(context.members, leave);
   }
 }
 
-void SignedLeaves::on_join(std::string_view name, LamportTime joined) {
-  const auto found = by_name_.find(name);
-  if (found != by_name_.end() && joined > found->second.time) by_name_.erase(found);
+void SignedLeaves::on_join(table::MemberTable& members, std::string_view name, LamportTime joined) {
+  const auto found = members.signed_leaves().find(name);
+  if (found != members.signed_leaves().end() && joined > found->second.time) members.signed_leaves().erase(found);
 }
 
 // ---- believing ----
@@ -105,7 +120,7 @@ bool SignedLeaves::believes(const Context& context, const Origin& origin, std::s
   if (!are_needed(context) || name == context.config.name) return true;
   return trust::is_believed({.removal = removal,
                              .sender = remover_of(speaker_of(origin), name),
-                             .is_signed = find(name, removal) != nullptr,
+                             .is_signed = find_signed(context.members, name, removal) != nullptr,
                              .subject_runs_old_release = runs_old_release(context.members, name)});
 }
 
@@ -132,28 +147,25 @@ std::optional<wire::PushPull> SignedLeaves::with_accusations(const Context& cont
 
 // ---- telling ----
 
-wire::LeaveIntent SignedLeaves::to_tell(const Context& context, const wire::LeaveIntent& leave) {
-  if (!are_needed(context)) return leave;
-  const trust::Keys& keys = *context.keys;
-  const Signed* held = find(leave.node, removal_of(leave));
-  // Its signer may have been revoked or narrowed since.
-  const bool counts =
-      held != nullptr && may_remove(remover_of(keys.author(held->proof), leave.node), held->removal);
-  if (counts) return {held->time, leave.node, held->removal == Removal::prune, held->proof};
-  return sign(context, leave);
-}
-
-wire::LeaveIntent SignedLeaves::sign(const Context& context, wire::LeaveIntent leave) {
+wire::LeaveIntent SignedLeaves::sign(const Context& context, wire::LeaveIntent leave) const {
   if (!are_needed(context) ||
       !may_remove(remover_of(context.keys->own_certificate(), leave.node), removal_of(leave)))
     return leave;
-  keep(leave, context.keys->prove(trust::Purpose::leave, signed_part(leave)));
-  leave.proof = find(leave.node, Removal::leave)->proof;
-  return leave;
+  const Bytes proof = context.keys->prove(trust::Purpose::leave, signed_part(leave));
+  leave.proof = proof;
+  return keep_signed(context.members, leave);
+}
+
+wire::LeaveIntent SignedLeaves::to_tell(const Context& context, const wire::LeaveIntent& leave) const {
+  const table::SignedLeave* held = find_signed(context.members, leave.node, removal_of(leave));
+  if (held == nullptr || !are_needed(context)) return sign(context, leave);
+  const wire::LeaveIntent kept{held->time, leave.node, held->prunes, held->proof};
+  // Its signer may have been revoked or narrowed since.
+  return is_by_permitted_signer(*context.keys, kept) ? kept : sign(context, leave);
 }
 
 std::vector<wire::LeaveIntent> SignedLeaves::for_table(const Context& context,
-                                                       std::span<const wire::Prune> prunes) {
+                                                       std::span<const wire::Prune> prunes) const {
   if (!are_needed(context)) return {};
   std::vector<wire::LeaveIntent> leaves;
   for (const MemberId id : context.members.order()) {

@@ -4,10 +4,8 @@
 // A signature counts until its subject announces a later join.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <span>
-#include <string>
 #include <vector>
 
 #include "membership/component/context.h"
@@ -29,18 +27,19 @@ class SignedLeaves {
   bool are_needed(const component::Context& context) const;
 
   // Keeps the signatures that count. REQUIRES: their subjects have not joined since.
-  void take(component::Context& context, const component::Origin& origin,
-            std::span<const wire::LeaveIntent> leaves);
-  void on_join(std::string_view name, LamportTime joined);
+  static void take(component::Context& context, const component::Origin& origin,
+                   std::span<const wire::LeaveIntent> leaves);
+  static void on_join(table::MemberTable& members, std::string_view name, LamportTime joined);
   bool believes(const component::Context& context, const component::Origin& origin, std::string_view name,
                 trust::Removal removal) const;
 
   // Adds this node's signature, if it is needed and counts. Views of proofs are valid until the next change here.
-  wire::LeaveIntent sign(const component::Context& context, wire::LeaveIntent leave);
+  wire::LeaveIntent sign(const component::Context& context, wire::LeaveIntent leave) const;
   // What to tell others in place of a leave that this node believes: the signed one that it has, or else sign().
-  wire::LeaveIntent to_tell(const component::Context& context, const wire::LeaveIntent& leave);
+  wire::LeaveIntent to_tell(const component::Context& context, const wire::LeaveIntent& leave) const;
   // The signed leaves for a table with these prunes.
-  std::vector<wire::LeaveIntent> for_table(const component::Context& context, std::span<const wire::Prune> prunes);
+  std::vector<wire::LeaveIntent> for_table(const component::Context& context,
+                                           std::span<const wire::Prune> prunes) const;
 
   // A leave that is not believed counts as an accusation, which any member may make. None: nothing has to change.
   std::optional<wire::Dead> as_accusation(const component::Context& context, const component::Origin& origin,
@@ -49,18 +48,6 @@ class SignedLeaves {
                                                  const wire::PushPull& table) const;
 
  private:
-  struct Signed {
-    trust::Removal removal = trust::Removal::leave;
-    LamportTime time;
-    Bytes proof;
-  };
-  // Null: there is none for this removal. That of a prune is one for the leave, too.
-  const Signed* find(std::string_view name, trust::Removal removal) const;
-  bool is_news(const wire::LeaveIntent& leave) const;
-  void keep(const wire::LeaveIntent& leave, Bytes proof);
-  void drop_unused(const table::MemberTable& members);
-
-  std::map<std::string, Signed, std::less<>> by_name_;
   struct Need {
     std::uint64_t records_version = 0;
     bool is_there = false;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/end_message.h"
 #include "membership/component/subject.h"
 #include "membership/component/suspicion_bounds.h"
 
@@ -75,6 +76,7 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
   encoded_.clear();
   base::ByteWriter writer(encoded_);
   std::string_view subject;
+  ByteView verbatim = claim.verbatim;
   auto rumor_class = broadcast::RumorClass::membership;
   if (const auto* alive = std::get_if<table::AliveClaim>(&claim.body)) {
     subject = alive->name;
@@ -88,12 +90,14 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
   } else if (const auto* dead = std::get_if<table::DeadClaim>(&claim.body)) {
     subject = dead->name;
     if (dead->from == dead->name) rumor_class = broadcast::RumorClass::departure;
-    wire::encode(writer, wire::Dead{dead->incarnation, dead->name, dead->from});
+    const wire::Dead message = component::end_message(context.members, *dead);
+    wire::encode(writer, message);
+    if (!message.extension.empty()) verbatim = {};  // that may lack the signature
   } else {
     return;
   }
   context.rumors.push(rumor_class, broadcast::Audience::all, subject,
-                      claim.verbatim.empty() ? ByteView(encoded_) : claim.verbatim);
+                      verbatim.empty() ? ByteView(encoded_) : verbatim);
 }
 
 void GossipRound::maybe_wake(const Context& context) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/hash.h"
+#include "membership/component/end_message.h"
 
 namespace hearsay::swim {
 
@@ -181,7 +182,7 @@ void ViewRepair::tell(Context& context, MemberId peer, MemberId subject) {
       context.out.send_bare(to, wire::Dead{incarnation, name, self});
       break;
     case Verdict::left:
-      context.out.send_bare(to, wire::Dead{incarnation, name, name});
+      context.out.send_bare(to, component::end_message(context.members, {name, incarnation, name}));
       break;
   }
 }

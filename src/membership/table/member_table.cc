@@ -366,6 +366,11 @@ bool MemberTable::is_paused(Time now, MemberId id) const {
   return !excuse.restarts && (!excuse.counter_rose || rows_[id.index].verdict == Verdict::suspect);
 }
 
+bool MemberTable::has_stood_still(MemberId id) const {
+  const auto found = contains(id) ? excuses_.find(id.index) : excuses_.end();
+  return found != excuses_.end() && !found->second.restarts && !found->second.counter_rose;
+}
+
 bool MemberTable::has_said_farewell(MemberId id) const {
   const auto found = contains(id) ? excuses_.find(id.index) : excuses_.end();
   return found != excuses_.end() && found->second.restarts;

@@ -25,6 +25,7 @@
 #include "membership/table/precedence.h"
 #include "membership/table/prunes.h"
 #include "membership/table/row.h"
+#include "membership/table/signed_leave.h"
 #include "membership/table/zone_table.h"
 
 namespace hearsay::table {
@@ -126,6 +127,8 @@ class MemberTable {
   bool is_excused(Time now, MemberId id) const;
   // It was found paused, and has given no sign of life since.
   bool is_paused(Time now, MemberId id) const;
+  // With heartbeats: the same, however long ago that was.
+  bool has_stood_still(MemberId id) const;
   // It has said that its present run ends. That outlasts its excuse.
   bool has_said_farewell(MemberId id) const;
   // In the heartbeat protocol, that is a sign of life, if the counter is from after the excuse. `sent_after`: it is
@@ -150,6 +153,8 @@ class MemberTable {
 
   const Prunes& prunes() const { return prunes_; }
   Prunes& prunes() { return prunes_; }
+  const SignedLeaves& signed_leaves() const { return signed_leaves_; }
+  SignedLeaves& signed_leaves() { return signed_leaves_; }
   const Arrival& arrival() const { return arrival_; }
   Arrival& arrival() { return arrival_; }
 
@@ -245,6 +250,7 @@ class MemberTable {
 
   ZoneTable zones_;
   Prunes prunes_;
+  SignedLeaves signed_leaves_;
   Arrival arrival_;
   std::vector<Row> rows_;
   std::vector<std::uint32_t> free_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/component/end_message.h"
 #include "membership/component/peer_facts.h"
 #include "wire/envelope.h"
 
@@ -138,7 +139,7 @@ MemberId Forwarding::on_message(Context& context, const component::Origin& origi
     const std::string_view accuser =
         row.verdict == table::Verdict::left ? relay.to : std::string_view(context.config.name);
     context.out.send_bare(component::peer_of(members, from),
-                          wire::Dead{Incarnation{row.incarnation}, relay.to, accuser});
+                          component::end_message(members, {relay.to, Incarnation{row.incarnation}, accuser}));
   }
   pass_on(context, to, {relay.from, relay.to, static_cast<std::uint8_t>(relay.hops_left - 1), relay.message});
   return {};
