@@ -106,7 +106,10 @@ void Catalogue::on_command(Context& context, CommandId id, const PublishMemberCh
 
 void Catalogue::on_command(Context& context, CommandId id, const DeregisterService& command) {
   const std::string key = catalogue::key_of_id(command.id);
-  if (index_.find(self_, key) == nullptr) {
+  // The index lacks an instance that this member's role forbids.
+  const auto published =
+      answer_in<ReadState>(registry_->read(ReadState{self_, {facts_key(key)}}, context.now.steady));
+  if (!published || value_of(*published, facts_key(key)) == nullptr) {
     return refuse(context, id,
                   {Errc::not_found, "this member has no instance \"" + command.id.substr(0, 128) + "\"",
                    "`hearsay service list` shows its instances; others are deregistered at their own member"});
@@ -334,10 +337,12 @@ bool Catalogue::lasts_in_own_zone(const Context& context, MemberId id, const Dou
   if (row.verdict == table::Verdict::suspect) return true;
   const bool is_paused = context.members.is_paused(context.now.steady, id);
   const Duration age = context.now.steady - doubt.since;
-  // Heartbeats may take longer than kUnconfirmedMax to suspect it.
-  if (context.config.family == Family::heartbeat)
-    return is_paused || row.refuses ||
-           (is_unanswered(row, doubt) && age < kUnconfirmedMax + context.config.crash.pause_max);
+  // Heartbeats may take longer than kUnconfirmedMax to suspect it, and longer than its excuse lasts.
+  if (context.config.family == Family::heartbeat) {
+    const Duration pause_max = context.config.crash.pause_max;
+    return is_paused || row.refuses || (is_unanswered(row, doubt) && age < kUnconfirmedMax + pause_max) ||
+           (context.members.has_stood_still(id) && age < kUnconfirmedMax + 2 * pause_max);
+  }
   // With probes, the suspicion may come a little later than kDoubted, and nobody confirms a crash in a cluster of
   // two.
   const bool stands_still = doubt.cause == Doubt::Cause::paused && is_paused && row.last_contact < doubt.since;
