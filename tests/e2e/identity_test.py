@@ -1,4 +1,5 @@
 """Identities with real agents: invitations, roles, revocation, and the move from a shared key."""
+import http.client
 import json
 import os
 import pty
@@ -6,12 +7,13 @@ import shutil
 import signal
 import subprocess
 import threading
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.error import HTTPError
 
 import pytest
 
-from support.cluster import HEARSAY, wait_until
+from support.cluster import ANSWER_SECONDS, HEARSAY, wait_until
 from support.identities import agent, closed_cluster, invite, refusal, run
 
 KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
@@ -33,12 +35,38 @@ def test_members_work_within_their_roles(cluster):
     run(n1, "identity certify n2 --role web --wait all")
     assert "db" not in run(n3, "services")
     wait_until("its log says why", lambda: "db is no longer listed" in n2.log_text())
+    run(n2, "service deregister db")
+    run(n1, "identity certify n2 --role full --wait all")
+    wait_until("it does not return with the role", lambda: "db" not in run(n3, "services") + run(n2, "services"))
+    run(n1, "identity certify n2 --role web --wait all")
     run(n2, "service register WebShop --port 1")
     with pytest.raises(HTTPError, match="403"):
         n2.api("POST", "/v1/events", {"name": "go"})
     assert "do this on n1" in refusal(n2, "revoke n3")
     assert "no shared key" in refusal(n1, "keys rotate")
     assert (n1.data / "identity").stat().st_mode & 0o077 == 0
+
+
+def test_consul_s_api_applies_a_member_s_role_as_it_does_a_token_s(cluster):
+    n1, n2, n3 = closed_cluster(cluster, "web", "web")
+    n2.end(signal.SIGTERM)
+    config = cluster.directory / "roles.toml"
+    config.write_text(f'consul = "{n2.ip}"\n' + config.read_text())
+    n2.start()
+
+    def status_of(method, path):
+        with closing(http.client.HTTPConnection(n2.ip, 8500, timeout=ANSWER_SECONDS)) as connection:
+            connection.request(method, path, "1" if method == "PUT" else None)
+            return connection.getresponse().status
+
+    assert status_of("PUT", "/v1/kv/web/a?flags=4") == 200
+    wait_until("the flags arrive", lambda: n3.ask("kv", "get", "_consul_flags/web/a", check=False).stdout == "4")
+    assert [status_of("DELETE", f"/v1/kv/{key}") for key in ("web/a", "web/missing", "db/missing")] == [200, 200, 403]
+    assert status_of("PUT", "/v1/kv/db/a?flags=4") == 403
+    run(n1, "revoke n2")
+    wait_until("it is told", lambda: "this member is revoked" in n2.log_text())
+    assert status_of("PUT", "/v1/kv/web/a") == 403
+    assert "revoked" in refusal(n2, "service register web --port 1")
 
 
 def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_deleted(cluster):

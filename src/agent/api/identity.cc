@@ -71,7 +71,9 @@ class IdentityRoutes {
 
   void certify(const api::CertifyRequest& request, const ChangeReply& reply) const {
     if (request.admitter != request.role.empty())
-      return reply.reject("a member either has a role, or is an admitter", "give one of the two");
+      return reply.reject(
+          "a member either has a role, or is an admitter",
+          request.write.empty() ? "give one of the two" : "give \"role\" as a name for the permissions");
     if (request.admitter && !request.write.empty())
       return reply.reject("an admitter has all permissions", "leave out \"write\"");
     MemberRole role;

@@ -63,7 +63,7 @@ HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),
   (OwnerSignature, by, "", kInline),
   (WaitFor, waiting, "", kInline),
-  (bool, stolen, "Of an admitter: end its invitations, and refuse all its records that this agent lacks.", kOmitEmpty));
+  (bool, stolen, "Somebody else may have its key: its signatures prove no writes, and those of an admitter no further records.", kOmitEmpty));
 
 HEARSAY_STRUCT(OwnerChange, "An owner to add or remove.",
   (Text, key, "Its public key, in base64."),

@@ -114,6 +114,9 @@ class Router {
   void renew_link_key(Context& context);
   // Applies new certificates and revocations to the members, the streams and the services.
   void apply_identities(Context& context);
+  void announce_new_key(Context& context);
+  void forget_other_members(Context& context);
+  void end_prunes_of_new_members();
   void remove_revoked(Context& context);
   void compare_digest(Context& context, const Address& from, const wire::Sealer& sealer);
   void merge_held_table(Context& context);

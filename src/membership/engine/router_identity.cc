@@ -61,10 +61,9 @@ void Router::apply_identities(Context& context) {
   if (identity_->is_required()) {
     if (required_ == nullptr) use_pair_keys_only();
     context.keys = required_ = identity_;
-    const bool has_new_key = identity_->own_certificate() != nullptr &&
-                             std::exchange(announced_key_, identity_->own_id()) != identity_->own_id();
-    if (has_new_key && !is_gone()) protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
+    if (identity_->own_certificate() != nullptr && announced_key_ != identity_->own_id()) announce_new_key(context);
     drain(context);
+    end_prunes_of_new_members();
     // Most changes are new members, which shut nobody out.
     const bool only_adds = std::ranges::all_of(identity_->records.changes(), &trust::Records::Change::is_new);
     if (!std::exchange(has_checked_members_, true) || !only_adds) remove_revoked(context);
@@ -72,6 +71,34 @@ void Router::apply_identities(Context& context) {
   services_.on_identities_changed(context);
   identity_->records.clear_changes();
   drain(context);
+}
+
+void Router::announce_new_key(Context& context) {
+  const bool was_shut_out = std::exchange(announced_key_, identity_->own_id()) != 0;
+  if (was_shut_out) forget_other_members(context);
+  if (!is_gone()) protocol_->set_meta(context, to_bytes(members_.meta(members_.self())));
+}
+
+// Nobody has answered this node while it was shut out. So its verdicts are wrong, and the link keys may be old.
+void Router::forget_other_members(Context& context) {
+  const std::vector<MemberId> all(members_.order().begin(), members_.order().end());
+  Evidence evidence;
+  evidence.source = Evidence::Source::command;
+  for (const MemberId id : all) {
+    if (members_.is_self(id) || !members_.contains(id)) continue;
+    context.submit({table::ForgetClaim{std::string(members_.name(id))}, evidence});
+    drain(context);
+  }
+  rumors_.clear();
+}
+
+// A prune keeps late rumors out. But the facts of a new key are no late rumor, and its member may not live long
+// enough to be asked first.
+void Router::end_prunes_of_new_members() {
+  for (const trust::Records::Change& change : identity_->records.changes()) {
+    const wire::Record* member = change.is_new ? identity_->records.certificate(change.key) : nullptr;
+    if (member != nullptr) members_.prunes().erase(member->name);
+  }
 }
 
 void Router::remove_revoked(Context& context) {
@@ -139,7 +166,7 @@ std::optional<Error> Router::fault_of_role(const Ask& ask) const {
   auto subjects = subjects_of(ask);
   // A member registers its services before its invitation is accepted. They are listed if its role allows them.
   const auto* service = ask.as<RegisterService>();
-  if (service != nullptr && identity_->own_certificate() != nullptr)
+  if (service != nullptr && identity_->records.holder(identity_->own_id()) != nullptr)
     subjects.push_back({trust::Resource::service, service->instance.service});
   return error_of_role(subjects);
 }
@@ -148,8 +175,12 @@ std::optional<Error> Router::error_of_role(const std::vector<trust::Subject>& su
   const wire::Record* own = identity_->own_certificate();
   if (own == nullptr) {
     if (subjects.empty()) return std::nullopt;
-    return Error{Errc::wrong_state, "this member is revoked, or has no identity yet",
-                 "it needs an invitation from `hearsay invite`"};
+    if (identity_->records.holder(identity_->own_id()) != nullptr)
+      return Error{Errc::wrong_state, "this member is revoked, so it may write nothing",
+                   "stop it, empty its data directory, and invite it again", true};
+    return Error{Errc::wrong_state, "this member has no identity yet",
+                 config_.invitation.empty() ? "it needs an invitation from `hearsay invite`"
+                                            : "wait until its invitation is accepted; its log says if that fails"};
   }
   for (const trust::Subject& subject : subjects) {
     const auto missing = trust::missing_permission(own->role, subject);

@@ -28,6 +28,12 @@ class Removals : public sim::IdentityCluster {
     if (place == kLiar) resources.aead = &forger;
   }
 
+  void on_notice(Place /*place*/, const Notice& notice) override {
+    const auto* change = notice.as<MemberChange>();
+    using What = MemberChange::What;
+    if (change != nullptr && (change->what == What::suspected || change->what == What::failed)) ++failures;
+  }
+
   std::string gone_at(Place place) {
     const auto member = cluster.node(place).member("n3");
     return member ? name_of(member->status) : "forgotten";
@@ -58,6 +64,7 @@ class Removals : public sim::IdentityCluster {
   sim::SeededNonces nonces{base::Rng(1)};
   sim::StreamForger forger{aead};
   std::optional<sim::Thief> thief;
+  int failures = 0;  // and suspicions
 };
 
 TEST_P(Removals, a_member_without_the_permission_removes_nobody_by_rumor) {
@@ -100,6 +107,52 @@ TEST_P(Removals, any_member_passes_on_a_prune) {
 TEST_P(Removals, any_member_passes_on_the_leave_of_a_limited_one) {
   while_one_is_away(kGone, Leave{CommandId{2}});
   EXPECT_EQ(gone_at(kLate), "left");
+}
+
+TEST_P(Removals, a_member_that_has_missed_the_leave_intent_sees_no_failure) {
+  for (const Place from : {kAdmitter, kGone}) cluster.network().block(from, kLate);
+  cluster.network().block(kLimited, kLate);
+  cluster.network().block(kLiar, kLate);
+  cluster.command(kGone, Leave{CommandId{2}});
+  while (gone_at(kLimited) != "left") cluster.run_for(1ms);
+  ASSERT_EQ(gone_at(kLate), "alive");
+  for (const Place from : {kLimited, kLiar}) cluster.network().unblock(from, kLate);
+  while (gone_at(kLate) == "alive" || gone_at(kLate) == "leaving") cluster.run_for(1ms);
+  EXPECT_EQ(gone_at(kLate), "left");
+}
+
+TEST_P(Removals, a_new_member_with_a_pruned_name_is_listed_at_once) {
+  let_it_fail();
+  cluster.command(kAdmitter, ForceLeave{CommandId{2}, "n3", true});
+  cluster.run_for(5s);
+  add(ask(kAdmitter, Invite{"n3", {"app", {"kv:app"}}}).text, "n3");
+  while (cluster.node(5).members().size() == 1) cluster.run_for(1ms);
+  cluster.run_for(100ms);
+  EXPECT_EQ(gone_at(kAdmitter), "alive");
+}
+
+TEST_P(Removals, a_revoked_member_that_is_invited_again_accuses_nobody) {
+  ask(kAdmitter, Revoke{"n3"});
+  cluster.run_for(120s);
+  failures = 0;
+  ask(kGone, JoinByInvitation{ask(kAdmitter, Invite{"n3"}).text});
+  cluster.run_for(2s);
+  EXPECT_EQ(gone_at(kLate), "alive");
+  cluster.run_for(60s);
+  EXPECT_EQ(failures, 0);
+}
+
+TEST_P(Removals, a_revoked_member_that_is_invited_again_finds_members_that_have_restarted) {
+  ask(kAdmitter, Revoke{"n3"});
+  for (const Place place : {kAdmitter, kLimited, kLate, kLiar}) {
+    cluster.crash(place);
+    cluster.restart(place, Incarnation{100});
+    cluster.run_for(1s);
+  }
+  cluster.run_for(3s);
+  ask(kGone, JoinByInvitation{ask(kAdmitter, Invite{"n3"}).text});
+  cluster.run_for(1s);
+  EXPECT_EQ(gone_at(kAdmitter), "alive");
 }
 
 TEST_P(Removals, a_signed_leave_does_not_count_for_the_next_run) {
