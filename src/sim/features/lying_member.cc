@@ -1,6 +1,6 @@
 // A thief controls a running member with a limited role, and lies on its streams. In comparisons it offers
 // forbidden writes (theft.cc notices them), and keeps back what it wrote with a wider role (kv.cc notices the
-// loss). In tables it removes members that are down.
+// loss). In tables it removes members that have failed.
 #include <algorithm>
 #include <set>
 
@@ -59,15 +59,16 @@ class LyingMember final : public Feature {
     // Its member cannot read the answer to a request that was changed, so most messages stay as they are.
     const bool adds_lies = rng_.chance(0.3);
     if (std::holds_alternative<wire::PushPull>(message))
-      return adds_lies ? thief_->table_with_removals(message, names_of_those_down()) : std::nullopt;
+      return adds_lies ? thief_->table_with_removals(message, failed_at(to)) : std::nullopt;
     return thief_->comparison_with_lies(message, own->name, own->role, adds_lies ? "forbidden" : "",
                                         agents_.cluster().now().wall);
   }
 
-  std::set<std::string> names_of_those_down() const {
+  std::set<std::string> failed_at(Place place) const {
     std::set<std::string> names;
-    for (Place place = 0; place < agents_.plan().nodes; ++place) {
-      if (!agents_.cluster().is_up(place)) names.insert(name_of(place));
+    for (const Member& member : agents_.node(place).members()) {
+      // It may say of itself that it has left.
+      if (member.status == Status::failed && member.name != name_of(liar_)) names.insert(member.name);
     }
     return names;
   }

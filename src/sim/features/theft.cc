@@ -142,10 +142,9 @@ class Theft final : public Feature {
     send(to, other, thief_->writes(other, "forbidden", now));
     send(to, other, thief_->facts(other));
     send(to, self_, {thief_->certificate({{9}, {9}}, "invented"), thief_->revocation(other.name)});
-    if (const Place victim = anyone(); !agents_.cluster().is_up(victim)) {
-      if (const auto member = agents_.node(to).member(name_of(victim)))
-        send(to, other, thief_->removal(*member, agents_.node(to).info().lamport));
-    }
+    // Of a member that is up, a forged leave counts as an accusation, and a thief can make those.
+    if (const auto victim = agents_.node(to).member(name_of(anyone())); victim && victim->status == Status::failed)
+      send(to, other, thief_->removal(*victim, agents_.node(to).info().lamport));
     for (int left = 0; left < 4 && !seen_.empty(); ++left) {
       const auto& [from, message] = seen_[rng_.bounded(seen_.size())];
       send(to, mask_of(from), {message});
