@@ -62,6 +62,7 @@ def test_consul_s_api_applies_a_member_s_role_as_it_does_a_token_s(cluster):
     assert status_of("PUT", "/v1/kv/web/a?flags=4") == 200
     wait_until("the flags arrive", lambda: n3.ask("kv", "get", "_consul_flags/web/a", check=False).stdout == "4")
     assert [status_of("DELETE", f"/v1/kv/{key}") for key in ("web/a", "web/missing", "db/missing")] == [200, 200, 403]
+    assert [status_of("DELETE", f"/v1/kv/{prefix}?recurse") for prefix in ("web/", "db/")] == [200, 403]
     assert status_of("PUT", "/v1/kv/db/a?flags=4") == 403
     run(n1, "revoke n2")
     wait_until("it is told", lambda: "this member is revoked" in n2.log_text())

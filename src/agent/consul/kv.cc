@@ -127,8 +127,9 @@ void delete_key(const Context& context, const Call& call, const Reply& reply) {
   if (!has(call.request, "recurse")) {
     if (auto refusal = refuse_key(call.name)) return reply->respond(*std::move(refusal));
     range.until = call.name;
-    if (!context.cluster.read(ReadKv{call.name})) return delete_missing_key(context.cluster, call.name, reply);
   }
+  if (const KvPage page = context.cluster.read(range); page.entries.empty() && !page.after && !call.name.empty())
+    return delete_missing_key(context.cluster, call.name, reply);
   delete_range(context.cluster, range, 1, reply);
 }
 
