@@ -8,6 +8,7 @@
 #include "membership/component/zone_rules.h"
 #include "services/catalogue/codec.h"
 #include "wire/crash.h"
+#include "wire/serf.h"
 
 namespace hearsay::services {
 
@@ -66,6 +67,10 @@ void mark_refused(ServiceInstance& instance) {
   instance.health = Health::critical;
   instance.checks.push_back({"process:" + instance.id, "Port " + port, std::string(kProcessCheck), Health::critical,
                              "port " + port + " refuses connections while its member restarts"});
+}
+
+std::string run_tag_of(const table::MemberTable& members, MemberId id) {
+  return wire::decode_tags(members.meta(id))[kRunTag];
 }
 
 bool has_tags(const ServiceInstance& instance, const std::vector<std::string>& tags) {
@@ -151,6 +156,7 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
   const auto doubt = doubts_.find(member);
   const bool has_returned = doubt != doubts_.end() && doubt->second.cause == Doubt::Cause::returned;
   if (has_returned) doubts_.erase(doubt);
+  if (const auto ended = ended_runs_.find(member); ended != ended_runs_.end()) ended_runs_.erase(ended);
   absences_.on_published(context, member);
   if (has_returned || std::ranges::any_of(keys, concerns)) update(context, std::string(member), keys);
   review_absences(context);
@@ -267,6 +273,7 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   if (const auto* forget = std::get_if<table::ForgetClaim>(&outcome.claim->body)) {
     index_.forget(context.now.wall, forget->name);
     doubts_.erase(forget->name);
+    ended_runs_.erase(forget->name);
     return spread(context);
   }
   if (!context.members.contains(outcome.member)) return;
@@ -285,15 +292,26 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   } else if (shows_pause(context, outcome)) {
     begin_doubt(context, member, Doubt::Cause::paused);
   } else if (outcome.what == MemberChange::What::joined && member != self_) {
-    begin_doubt(context, member, Doubt::Cause::returned);
-    // If it has crashed again, it must be suspected before the doubt ends. The members that it has told find out.
-    if (!context.members.is_far(outcome.member) &&
-        same_ip(outcome.claim->evidence.heard_from, context.members.address(outcome.member)))
-      registry_->request_probe(outcome.member);
+    doubt_returned(context, outcome);
+  } else if (!table::is_up(outcome.verdict) && context.members.is_far(outcome.member)) {
+    ended_runs_.try_emplace(std::string(member), run_tag_of(context.members, outcome.member));
   } else if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) {
     if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
   }
   review(context, outcome.member);
+}
+
+// It may have crashed again. Then it must be suspected before the doubt ends.
+void Catalogue::doubt_returned(Context& context, const Outcome& joined) {
+  const table::MemberTable& members = context.members;
+  const std::string member(members.name(joined.member));
+  begin_doubt(context, member, Doubt::Cause::returned);
+  // In another zone nobody finds that out, but a new run that lives sends its values.
+  const auto ended = ended_runs_.extract(member);
+  doubts_[member].awaits_new_run = !ended.empty() && ended.mapped() != run_tag_of(members, joined.member);
+  // In its own zone, the members that it has told find out.
+  if (!members.is_far(joined.member) && same_ip(joined.claim->evidence.heard_from, members.address(joined.member)))
+    registry_->request_probe(joined.member);
 }
 
 // A member that ends before anybody watches it is only missed by probes, and its address refuses nothing once it
@@ -357,7 +375,7 @@ bool Catalogue::lasts_in_other_zone(const Context& context, MemberId id, const D
   if (members.is_excused(now, id)) return true;
   if (doubt.cause == Doubt::Cause::paused)
     return now - doubt.since < context.config.crash.pause_max + kUnconfirmedMax;
-  if (doubt.cause != Doubt::Cause::refused) return false;
+  if (doubt.cause != Doubt::Cause::refused && !doubt.awaits_new_run) return false;
   // In a zone of two, the verdict takes the longest time.
   return now - doubt.since < kUnconfirmedMax + component::suspicion_bounds(context.config.swim, members.up()).most;
 }

@@ -77,6 +77,7 @@ class Catalogue final : public Service {
     Cause cause = Cause::refused;
     Time since{};
     Time review{};
+    bool awaits_new_run = false;  // a far member has returned with another run, whose values have not come yet
     template <class Archive>
     void fields(Archive& archive) {
       archive(cause, since, review);
@@ -90,6 +91,7 @@ class Catalogue final : public Service {
   static bool lasts_in_other_zone(const Context& context, MemberId id, const Doubt& doubt);
   static bool is_unanswered(const table::Row& row, const Doubt& doubt);
   static bool is_worth_telling(const Context& context, MemberId id, const Doubt& doubt);
+  void doubt_returned(Context& context, const component::Outcome& joined);
   void doubt_former_owners(Context& context, const component::Outcome& joined);
   void on_accepted(Context& context, const component::Outcome& outcome);
   // Reads these keys again, of a member in the table.
@@ -111,7 +113,9 @@ class Catalogue final : public Service {
   catalogue::Index index_;
   catalogue::Absences absences_{index_};
   std::map<std::string, Doubt, std::less<>> doubts_;  // by member
-  std::set<std::string> changed_;                     // services, not yet reported
+  // The run tags of far members that are down, while their instances are those of that run.
+  std::map<std::string, std::string, std::less<>> ended_runs_;
+  std::set<std::string> changed_;  // services, not yet reported
   std::uint64_t changes_ = 0;
   Time told_{};
   Time tell_ = kNever;
