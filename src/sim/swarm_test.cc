@@ -167,6 +167,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
        "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
       {1011876, "a late heartbeat of a member that had stopped brought its instance back"},
       {1041753, "with heartbeats, the excuse of a paused member ended before it was suspected"},
+      {1054783, "a member joined one that had left, and knew only of a crashed one"},
+      {1061966, "a member of another zone crashed just after its return, and its old instance came back"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -145,13 +145,20 @@ class HandledEvents final : public Feature {
     if (event.name == kCoalescedName) machine.last_of_burst = std::max(machine.last_of_burst, event.time);
   }
 
+  // A table may list a member as alive that has crashed. A node that knows only such members has joined nobody.
+  bool knows_running_member(Place place) {
+    for (Place other = 0; other < agents_.cluster().size(); ++other) {
+      const auto member = agents_.node(place).member(name_of(other));
+      if (other != place && member && member->status == Status::alive && agents_.runs(other)) return true;
+    }
+    return false;
+  }
+
   // Otherwise a node could avoid all other checks by never noting its join.
   void check_promise_begins(Place place) {
     Machine& machine = machines_[place];
-    const NodeInfo info = agents_.node(place).info();
-    const bool is_member = info.members[static_cast<std::size_t>(Status::alive)] > 1 && !info.has_left;
-    const bool should_begin =
-        !machine.since && is_member && is_calm(agents_.plan(), agents_.clock(), agents_.clock());
+    const bool is_member = !machine.since && !agents_.node(place).info().has_left && knows_running_member(place);
+    const bool should_begin = is_member && is_calm(agents_.plan(), agents_.clock(), agents_.clock());
     machine.seconds_without_promise = should_begin ? machine.seconds_without_promise + 1 : 0;
     if (machine.seconds_without_promise == kSecondsToNoteJoin)
       agents_.found(place, "a member that has joined handles the events from then on", "its disk knows of no join");
