@@ -7,17 +7,6 @@
 
 namespace hearsay::services {
 
-namespace {
-
-// Null: the service does not handle this command or question.
-const Handler* find_handler(const Entry& entry, const std::type_info& type) {
-  const auto found =
-      std::ranges::find_if(entry.handlers, [&](const Handler& handler) { return *handler.type == type; });
-  return found == entry.handlers.end() ? nullptr : &*found;
-}
-
-}  // namespace
-
 Services::Services(const Config& config, const base::Rng& rng) {
   for (const Entry& entry : all()) {
     if (!entry.is_on(config)) continue;
@@ -50,12 +39,25 @@ auto Services::let(Context& context, std::size_t place, Work work) {
   return work(*slot.service);
 }
 
+Services::FoundHandler Services::find_handler(const std::type_info& type) const {
+  const auto find_by = [this](auto matches) -> FoundHandler {
+    for (std::size_t slot = 0; slot < slots_.size(); ++slot) {
+      for (const Handler& handler : slots_[slot].entry->handlers) {
+        if (matches(*handler.type)) return {&handler, slot};
+      }
+    }
+    return {};
+  };
+  // Comparing two types compares their names, which takes longer than most reads. That is needed only if the
+  // caller is in another shared object, and has its own copy of the type.
+  const FoundHandler found = find_by([&](const std::type_info& handled) { return &handled == &type; });
+  return found.handler != nullptr ? found : find_by([&](const std::type_info& handled) { return handled == type; });
+}
+
 void Services::on_command(Context& context, const Ask& ask) {
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    const Handler* handler = find_handler(*slots_[i].entry, ask.what.type());
-    if (handler == nullptr || handler->command == nullptr) continue;
-    return let(context, i, [&](Service& service) { handler->command(service, context, ask); });
-  }
+  const FoundHandler found = find_handler(ask.what.type());
+  if (found.handler != nullptr && found.handler->command != nullptr)
+    return let(context, found.slot, [&](Service& service) { found.handler->command(service, context, ask); });
   refuse(context, ask.id,
          {Errc::wrong_state, "no service of this node takes this command",
           "switch the service on (docs/operating.md)"});
@@ -109,11 +111,9 @@ Copy Services::copy_from(Context& context, MemberId peer) {
 }
 
 std::any Services::read(const std::any& question, Time now) const {
-  for (const Slot& slot : slots_) {
-    const Handler* handler = find_handler(*slot.entry, question.type());
-    if (handler != nullptr && handler->question != nullptr) return handler->question(*slot.service, question, now);
-  }
-  return {};
+  const FoundHandler found = find_handler(question.type());
+  if (found.handler == nullptr || found.handler->question == nullptr) return {};
+  return found.handler->question(*slots_[found.slot].service, question, now);
 }
 
 bool Services::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body,

@@ -76,6 +76,11 @@ class Services final : public ServiceRegistry {
     Time next = kNever;
     bool asked = false;
   };
+  struct FoundHandler {
+    const Handler* handler = nullptr;  // null: no service that is switched on handles this type
+    std::size_t slot = 0;
+  };
+  FoundHandler find_handler(const std::type_info& type) const;
   static Time next_of(Slot& slot);
   // Calls `work` for a service, which then owns the streams that it opens.
   template <class Work>
