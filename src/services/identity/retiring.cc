@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/component/stopped.h"
 #include "membership/trust/changes.h"
 #include "services/identity/invitations.h"
 
@@ -9,6 +10,20 @@ namespace hearsay::services::identity {
 namespace {
 
 constexpr Duration kRetiringPause = std::chrono::seconds(2);
+// Between reviews, while writes may still come.
+constexpr Duration kWaitingPause = std::chrono::seconds(10);
+
+bool allows_entries(const std::string& permission) {
+  const auto scope = base::scope_from_text(permission);
+  return scope && (covers(*scope, {base::Resource::kv, {}, base::Scope::some}) ||
+                   covers(*scope, {base::Resource::file, {}, base::Scope::some}));
+}
+
+bool may_have_written(const trust::Holder& holder) {
+  return std::ranges::any_of(holder.certificates, [](const trust::Entry* certificate) {
+    return std::ranges::any_of(certificate->record.role.write, &allows_entries);
+  });
+}
 
 }  // namespace
 
@@ -46,18 +61,49 @@ std::optional<Retiring::Candidate> Retiring::candidate_of(const Context& context
   const auto absence = absences_.of(context, holder.certificate.name);
   if (!absence) return std::nullopt;
   const bool has_left = absence->cause == Absences::Absence::Cause::left;
-  candidate.may_return = !is_ephemeral || (!has_left && context.now.steady - absence->since < kEphemeralAwaited);
-  if (candidate.may_return) candidate.gone_since = absence->since;
+  if (!is_ephemeral || (!has_left && context.now.steady - absence->since < kEphemeralAwaited)) {
+    candidate.state = Candidate::State::may_return;
+    candidate.gone_since = absence->since;
+  }
   return candidate;
 }
 
-std::vector<Retiring::Candidate> Retiring::candidates(const Context& context,
-                                                      const std::set<wire::KeyId>& needed) const {
+bool Retiring::is_away(const Context& context, const std::string& name) const {
+  const table::MemberTable& members = context.members;
+  const Time now = context.now.steady;
+  // A member that has left has handed its entries over.
+  if (const auto absence = absences_.of(context, name))
+    return absence->cause == Absences::Absence::Cause::forgotten && now - absence->since < kEphemeralAwaited;
+  const MemberId id = members.find(name);
+  return !id.valid() || members.row(id).verdict != table::Verdict::alive || members.is_unreachable(id) ||
+         component::seems_stopped(members, now, id);
+}
+
+bool Retiring::review_limited_members(const Context& context) {
   const trust::Records& records = keys_.records;
+  bool has_any = false;
+  std::vector<wire::KeyId> away;
+  for (const wire::KeyId key : records.limited()) {
+    const wire::Record* member = records.certificate(key);
+    if (member == nullptr || trust::allows_all_keys(member->role)) continue;
+    has_any = true;
+    if (is_away(context, member->name)) away.push_back(key);
+  }
+  last_writes_.begin_review(context.now.steady, away);
+  return has_any;
+}
+
+std::vector<Retiring::Candidate> Retiring::candidates(const Context& context, const std::set<wire::KeyId>& needed) {
+  const trust::Records& records = keys_.records;
+  const bool needs_signatures = review_limited_members(context);
   std::vector<Candidate> all;
   for (const auto& [key, holder] : records.holders()) {
-    if (const auto candidate = needed.contains(key) ? std::nullopt : candidate_of(context, key, holder))
-      all.push_back(*candidate);
+    auto candidate = needed.contains(key) ? std::nullopt : candidate_of(context, key, holder);
+    if (!candidate) continue;
+    if (candidate->state == Candidate::State::past && needs_signatures && may_have_written(holder) &&
+        !last_writes_.have_arrived(key))
+      candidate->state = Candidate::State::writes_may_come;
+    all.push_back(*candidate);
   }
   for (const wire::KeyId id : records.invitations()) {
     const trust::Entry& invitation = *records.invitation(id);
@@ -70,10 +116,16 @@ std::vector<Retiring::Candidate> Retiring::candidates(const Context& context,
   return all;
 }
 
-void Retiring::review(Context& context, const std::set<wire::KeyId>& needed) {
-  due_ = kNever;
+void Retiring::review(Context& context, const std::set<wire::KeyId>& needed, bool has_all_entries) {
+  // The time in which this node has received nothing does not count.
+  const bool was_paused = context.now.steady - due_ > kRetiringPause;
+  if (was_paused || !has_all_entries) last_writes_ = {};
   const std::vector<Candidate> all = candidates(context, needed);
-  const auto past = static_cast<std::size_t>(std::ranges::count(all, false, &Candidate::may_return));
+  const auto number_of = [&](Candidate::State state) {
+    return static_cast<std::size_t>(std::ranges::count(all, state, &Candidate::state));
+  };
+  due_ = number_of(Candidate::State::writes_may_come) > 0 ? context.after(kWaitingPause) : kNever;
+  const std::size_t past = number_of(Candidate::State::past);
   // Many at once, because each retirement lists all that remain.
   const std::size_t most = context.config.limits.past_identities_max;
   const std::size_t count = past > most ? past - most / 2 : 0;

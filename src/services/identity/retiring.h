@@ -5,6 +5,7 @@
 #include <set>
 
 #include "services/identity/absences.h"
+#include "services/identity/last_writes.h"
 #include "services/identity/spreading.h"
 
 namespace hearsay::services::identity {
@@ -22,12 +23,14 @@ class Retiring {
   // Call it when there may be more to retire.
   void plan_review(const Context& context);
   Time next_deadline() const { return due_; }
-  // `needed`: keys whose signatures must remain verifiable.
-  void review(Context& context, const std::set<wire::KeyId>& needed);
+  // `needed`: keys whose signatures must remain verifiable. `has_all_entries`: the store is not catching up.
+  void review(Context& context, const std::set<wire::KeyId>& needed, bool has_all_entries);
 
  private:
   struct Candidate {
-    bool may_return = false;
+    // All but the first are retired only when the records need the room.
+    enum class State : std::uint8_t { past, writes_may_come, may_return };
+    State state = State::past;
     Time gone_since{};
     std::uint64_t sequence = 0;
     wire::KeyId subject = 0;
@@ -36,13 +39,17 @@ class Retiring {
   };
   bool can_retire_records_of(const IdentityKey& admitter) const;
   std::optional<Candidate> candidate_of(const Context& context, wire::KeyId key, const trust::Holder& holder) const;
+  bool is_away(const Context& context, const std::string& name) const;
+  // Returns false if all members are believed without signatures, so that no write needs one.
+  bool review_limited_members(const Context& context);
   // Those that go first come first.
-  std::vector<Candidate> candidates(const Context& context, const std::set<wire::KeyId>& needed) const;
+  std::vector<Candidate> candidates(const Context& context, const std::set<wire::KeyId>& needed);
 
   trust::Keys& keys_;
   const Absences& absences_;
   Spreading& spreading_;
   base::Rng rng_;
+  LastWrites last_writes_;
   Time due_ = kNever;
 };
 

@@ -278,7 +278,8 @@ void IdentityService::on_time(Context& context) {
   parts_->spreading.on_time(context);
   parts_->joining.on_time(context);
   if (now >= parts_->retiring.next_deadline())
-    parts_->retiring.review(context, needed_keys(*registry_, parts_->keys.records, now));
+    parts_->retiring.review(context, needed_keys(*registry_, parts_->keys.records, now),
+                            answer_in<kv::IsComplete>(registry_->read(kv::IsComplete{}, now)));
   if (now >= parts_->saving.next_deadline()) written_ = parts_->keys.records.last_sequence();
   parts_->saving.on_time(context);
 }

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::uint8_t kAbsentMembers = 6;
 constexpr std::uint8_t kOwnerKeys = 5;
-constexpr const char* kPermissions[] = {"kv:a", "kv:b", "agent"};
+// None for keys, because an admitter waits with retiring a writer for longer than most plans last.
+constexpr const char* kPermissions[] = {"event:a", "event:b", "agent"};
 // Stands for the membership itself, which a revocation takes away.
 constexpr const char* kMembership = "its identity";
 
@@ -79,8 +80,9 @@ class Restrictions final : public Feature {
       backups_.push_back(agents_.node(place).read(ReadIdentityFile{}));
     }
     Thief admitter(crypto_, aead_, nonces_, backups_[0]);
+    const MemberRole role{"first", {std::begin(kPermissions), std::end(kPermissions)}};
     for (std::uint8_t number = 0; number < kAbsentMembers; ++number) {
-      const Bytes news = admitter.certificate({{number, 0, 0, 2}, {number}}, absent_member(number));
+      const Bytes news = admitter.certificate({{number, 0, 0, 2}, {number}}, absent_member(number), role);
       agents_.cluster().intrude(1, address_of(0),
                                 admitter.seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), news));
     }

@@ -1,8 +1,10 @@
 // A cluster with two admitters, n0 and n1, through partitions, restored backups and machines that come and go.
 #include <gmock/gmock.h>
 
+#include "hearsay/kv.h"
 #include "hearsay/leader.h"
 #include "hearsay/rollouts.h"
+#include "services/identity/last_writes.h"
 #include "sim/theft/identity_cluster.h"
 
 namespace hearsay::admitters_test {
@@ -123,7 +125,7 @@ TEST_P(Admitters, ephemeral_members_leave_no_identities_behind_and_their_uses_st
   leave(away);
   settings.ephemeral = true;
   for (int i = 0; i < 30; ++i) leave(join(invitation));
-  cluster.run_for(20s);
+  cluster.run_for(services::identity::LastWrites::kTimeToSpread + 20s);
   cluster.restart(away, Incarnation{50});
   cluster.run_for(10s);
   for (Place place = 0; place <= away; ++place) {
@@ -132,6 +134,35 @@ TEST_P(Admitters, ephemeral_members_leave_no_identities_behind_and_their_uses_st
     EXPECT_LE(all.members.size(), 5 + settings.limits.past_identities_max);
     EXPECT_EQ(all.invitations.at(0).uses_left, 1000u - 31);
   }
+}
+
+TEST_P(Admitters, a_writer_is_not_retired_while_its_last_write_is_with_a_member_that_is_away) {
+  const std::string invitation = reusable();
+  const Place holder = join(invitation);
+  settings.ephemeral = true;
+  const Place writer = join(invitation, "writer");
+  for (Place full = 0; full < holder; ++full) {
+    for (const Place limited : {holder, writer}) {
+      cluster.network().block(full, limited);
+      cluster.network().block(limited, full);
+    }
+  }
+  ASSERT_TRUE(attempt(writer, WriteKv{{"web/result", "done"}}, 5s).answer.has_value());
+  cluster.run_for(60s);
+  cluster.crash(writer);
+  ask(0, Revoke{"writer"});
+  cut_off(holder);
+  cluster.pause(holder);
+
+  for (int i = 0; i < 30; ++i) leave(join(invitation));
+  cluster.run_for(120s);
+  ASSERT_FALSE(cluster.node(0).read(ReadKv{"web/result"}));
+
+  cluster.network().heal();
+  cluster.resume(holder);
+  cluster.run_for(120s);
+  for (Place place = 0; place < holder; ++place) EXPECT_TRUE(cluster.node(place).read(ReadKv{"web/result"}));
+  EXPECT_LE(cluster.node(0).read(ReadIdentities{}).members.size(), 6 + settings.limits.past_identities_max);
 }
 
 TEST_P(Admitters, the_epoch_of_a_revoked_leader_reaches_later_members) {
