@@ -74,10 +74,13 @@ class IdentityService final : public Service {
     Adoption adoption{keys, saving, spreading};
   };
 
-  // InitIdentities, Certify and Revoke.
+  // InitIdentities and Revoke.
   template <class Command>
   void run(Context& context, CommandId id, const Command& command) {
     publish(context, id, sign(parts_->keys, context.config.name, command));
+  }
+  void run(Context& context, CommandId id, const Certify& certify) {
+    publish(context, id, sign(parts_->keys, certify, rng_.fork("certificates").next()));
   }
   void run(Context& context, CommandId id, const ChangeOwner& change);
   void run(Context& context, CommandId id, const Invite& invite);

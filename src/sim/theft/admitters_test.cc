@@ -136,6 +136,17 @@ TEST_P(Admitters, ephemeral_members_leave_no_identities_behind_and_their_uses_st
   }
 }
 
+TEST_P(Admitters, a_restriction_stays_even_if_an_equal_one_was_lifted_where_its_member_could_not_see_it) {
+  cut_off(2);
+  cluster.run_for(30s);
+  as_owner(0, Certify{"n3", web});
+  as_owner(0, Certify{"n3"});
+  as_owner(2, Certify{"n3", web});
+  cluster.network().heal();
+  cluster.run_for(60s);
+  EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
+}
+
 TEST_P(Admitters, a_writer_is_not_retired_while_its_last_write_is_with_a_member_that_is_away) {
   const std::string invitation = reusable();
   const Place holder = join(invitation);
