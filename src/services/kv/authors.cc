@@ -57,8 +57,7 @@ class ProofVerifier {
 
   ProofFacts facts_about(const wire::KvRecord& record, const wire::KvProof& proof,
                          const wire::Record& signer) const {
-    const auto subject = proof.is_countersigned ? std::nullopt : std::optional(trust::kv_subject(record.key));
-    return {.right = trust::right_of(keys_.records, proof.signer, subject),
+    return {.right = right_of_signer(keys_.records, proof, record.key),
             .is_countersigned = proof.is_countersigned,
             .signer_is_writer = signer.name == record.writer,
             .signer_is_sender = signer.name == sender_.name,
@@ -186,6 +185,11 @@ std::optional<std::vector<std::string>> proofs_of_news(const Context& context, B
 }
 
 // ---- comparisons ----
+
+trust::Right right_of_signer(const trust::Records& records, const wire::KvProof& proof, std::string_view key) {
+  const auto subject = proof.is_countersigned ? std::nullopt : std::optional(trust::kv_subject(key));
+  return trust::right_of(records, proof.signer, subject);
+}
 
 std::optional<ProofRefusal> refusal_of(const ProofFacts& facts) {
   if (!facts.is_countersigned && !facts.signer_is_writer) return ProofRefusal::wrong_name;

@@ -13,6 +13,7 @@
 #include "membership/trust/authorship.h"
 #include "services/kv/taking.h"
 #include "wire/kv.h"
+#include "wire/kv_proof.h"
 
 namespace hearsay::services::kv {
 
@@ -31,9 +32,12 @@ std::optional<std::vector<std::string>> proofs_of_news(const component::Context&
 
 // ---- comparisons ----
 
+// To write the key; of a countersigner, to write every key.
+trust::Right right_of_signer(const trust::Records& records, const wire::KvProof& proof, std::string_view key);
+
 // What is known about a proof that fits its entry, before its signature is verified.
 struct ProofFacts {
-  trust::Right right = trust::Right::none;  // to write the key; of a countersigner, to write every key
+  trust::Right right = trust::Right::none;  // see right_of_signer
   bool is_countersigned = false;
   bool signer_is_writer = false;  // these two compare names, because a machine may have had several keys
   bool signer_is_sender = false;

@@ -6,6 +6,7 @@
 
 #include "membership/trust/authorship.h"
 #include "services/kv/proof.h"
+#include "services/kv/witness.h"
 
 namespace hearsay::services::kv {
 
@@ -22,6 +23,14 @@ constexpr std::size_t kLateBytesMax = std::size_t{1} << 20;
 
 bool lacks_proof(const trust::Keys& keys, const Entry& entry) {
   return !trust::can_have_rights(keys.records, wire::signer_of_kv_proof(entry.proof));
+}
+
+bool has_better_proof(const Context& context, const wire::KvRecord& record, const Entry& held) {
+  const auto is_refused_from_here = [&](std::string_view proof) {
+    return needs_witness(*context.keys, context.config.name, record.key, proof);
+  };
+  return lacks_proof(*context.keys, held) ||
+         (is_refused_from_here(held.proof) && !is_refused_from_here(record.proof));
 }
 
 // Returns the bytes that it has signed; 0: this node may not sign this write.
@@ -70,7 +79,7 @@ bool fill_in_proofs(const Context& context, Store& store, std::span<const wire::
   bool has_filled = false;
   for (const wire::KvRecord& record : records) {
     const auto place = record.proof.empty() ? store.entries().end() : store.entries().find(record.key);
-    if (place == store.entries().end() || !lacks_proof(*context.keys, place->second)) continue;
+    if (place == store.entries().end() || !has_better_proof(context, record, place->second)) continue;
     const wire::KvRecord held = store.record_of(place->first, place->second);
     const auto fields = [](const wire::KvRecord& one) {
       return std::tie(one.time, one.writer, one.life, one.deleted, one.together, one.ends_ms, one.value);

@@ -19,7 +19,8 @@ namespace hearsay::services::kv {
 bool has_all_proofs(const component::Context& context, const Store& store);
 // The ids of values without a proof, one for each write.
 std::vector<std::uint64_t> ids_without_proof(const component::Context& context, const Store& store);
-// Copies the verified proofs of these records to the same entries, if they have none. True: there was one.
+// Copies the verified proofs of these records to the same entries, if they have none, or need a witness. True:
+// there was one.
 bool fill_in_proofs(const component::Context& context, Store& store, std::span<const wire::KvRecord> records);
 
 // Goes through the store in short steps, and signs what this node may.

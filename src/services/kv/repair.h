@@ -53,6 +53,8 @@ class Repair {
   // `differences`: at least about this many are expected. REQUIRES: no comparison is running.
   void begin(component::Context& context, const Store& store, MemberId peer, CommandId command,
              std::uint64_t differences = 0);
+  // Sends these entries in the running comparison, even if the peer has them.
+  void show(const std::vector<std::string>& keys) { to_send_.insert(keys.begin(), keys.end()); }
   bool owns(StreamId stream) const { return stream_.value != 0 && stream == stream_; }
   // Handles the answer to the last question, which had `bytes` bytes. True: the comparison has ended, and found()
   // has its result. `sifted`: what sift() has said about the answer.

@@ -298,6 +298,7 @@ void Kv::on_outcome(Context& context, const component::Outcome& outcome) {
 
 void Kv::on_identities_changed(Context& context) {
   replica_.on_identities_changed(context);
+  spreading_.on_identities_changed(context);
   ends_ = replica_.next_end(context);
   late_signing_.plan(context, replica_.store);
 }

@@ -4,6 +4,7 @@
 
 #include "services/kv/authors.h"
 #include "services/kv/missing_proofs.h"
+#include "services/kv/witness.h"
 #include "services/service.h"
 
 namespace hearsay::services::kv {
@@ -26,6 +27,9 @@ constexpr unsigned kPassedOverMax = 3;
 constexpr std::uint64_t kFreshDeletionMs = 60'000;
 constexpr std::size_t kFreshDeletionsMax = 256;
 constexpr Duration kUnprovenWarningPause = std::chrono::minutes(10);
+// A write that no full writer has will never be countersigned, so the attempts become rare.
+constexpr Duration kWitnessPauseMin = std::chrono::seconds(1);
+constexpr Duration kWitnessPauseMax = std::chrono::minutes(1);
 
 // A comparison brings only the deletions of values that the asker has, but makes all of them known there. The asker
 // would then confirm a deletion that it cannot apply to an older value which is still on its way.
@@ -124,6 +128,14 @@ void Spreading::on_changed(const Context& context) {
   wake(context);
 }
 
+void Spreading::on_identities_changed(const Context& context) {
+  if (context.keys == nullptr || replica_->is_empty() ||
+      std::ranges::count(context.keys->records.changes(), context.keys->own_id(), &trust::Records::Change::key) ==
+          0)
+    return;
+  next_witness_ = tick_ = context.now.steady;
+}
+
 void Spreading::greet(Context& context, MemberId member) {
   wake(context);
   const std::uint32_t up = context.members.near_up();
@@ -139,7 +151,19 @@ void Spreading::on_time(Context& context) {
   tick_ = replica_->is_empty() ? kNever
           : hurries_ > 0       ? context.after(std::min(interval, 2 * context.config.swim.gossip_interval))
                                : context.after(pause);
-  if (table::is_up(context.members.self_row().verdict)) compare(context);
+  if (!table::is_up(context.members.self_row().verdict)) return;
+  compare(context);
+  maybe_ask_witness(context);
+}
+
+void Spreading::maybe_ask_witness(Context& context) {
+  if (context.keys == nullptr || context.now.steady < next_witness_ || repair_.runs()) return;
+  const std::vector<std::string> keys = keys_that_need_witness(*context.keys, replica_->self, replica_->store);
+  witness_pause_ = keys.empty() ? Duration{} : std::clamp(2 * witness_pause_, kWitnessPauseMin, kWitnessPauseMax);
+  next_witness_ = keys.empty() ? kNever : context.after(witness_pause_);
+  if (keys.empty() || !prefer_full_writer(context)) return;
+  begin_repair(context, picked_.front(), {});
+  repair_.show(keys);
 }
 
 void Spreading::compare(Context& context) {
@@ -215,6 +239,10 @@ bool Spreading::on_ask(Context& context, const Origin& origin, wire::KvAsk ask, 
   std::vector<std::string_view> also = rest.outranked;
   if (ask.known) add_fresh_deletions(replica_->store, ask, replica_->now_ms(context), also);
   wire::KvAnswer answer = answer_to(replica_->store, ask, also);
+  // The answer has those of the asker's entries that were refused, but are here already.
+  const auto countersignatures = sifted.limited_to && origin.sender != nullptr && !rest.outranked.empty()
+                                     ? countersign_for(*context.keys, origin.sender->name, answer.records)
+                                     : std::deque<std::string>();
   answer.is_catching_up = standing.is_catching_up;
   answer.is_ending = standing.is_ending;
   answer.lacks_seed = standing.lacks_seed;

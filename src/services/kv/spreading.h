@@ -49,6 +49,7 @@ class Spreading {
   // Somebody waits for a write that is on its way, or that this node has missed.
   void wait_for_rumors(const component::Context& context);
   void on_changed(const component::Context& context);
+  void on_identities_changed(const component::Context& context);
   // This member may have no entries, or old ones.
   void greet(component::Context& context, MemberId member);
   void on_view(component::Context& context, MemberId sender, const wire::KvView& theirs);
@@ -86,12 +87,15 @@ class Spreading {
   // With identities: picks one full writer (authors.h), if there is any.
   bool prefer_full_writer(const component::Context& context);
   void compare(component::Context& context);
+  void maybe_ask_witness(component::Context& context);
   void warn_of_unproven(component::Context& context);
   // One of the picked members. The one that last gave no answer is only chosen if there is no other.
   MemberId pick_to_ask(const component::Context& context) const;
 
   Replica* replica_;
   Time next_full_writer_{};  // none is asked before then
+  Time next_witness_{};      // when to look for entries that need one (witness.h)
+  Duration witness_pause_{};
   Time next_warning_{};
   std::string unproven_;  // the last refusal of an entry that a peer could not prove
   Time tick_ = kNever;    // when to compare

@@ -148,6 +148,20 @@ TEST_P(SignedWrites, a_narrowed_member_cannot_bring_a_write_that_nobody_has_seen
   EXPECT_EQ(ask(kFull, RepairKv{"n1"}).unproven, 1u);
 }
 
+TEST_P(SignedWrites, a_narrowed_member_brings_its_earlier_writes_when_all_other_copies_are_lost) {
+  for (int number = 0; number < 200; ++number)
+    attempt(kWriter, WriteKv{{"app/" + std::to_string(number), "1"}}, 20ms);
+  ask(kWriter, WriteKv{std::vector<KvChange>{{"app/forbidden", large}, {"app/permitted", "1"}}});
+  cluster.run_for(10s);
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/permitted"}}});
+  cluster.run_for(5s);
+  EXPECT_TRUE(is_proven_at(kRelay, "app/forbidden"));
+  for (const Place place : {kFull, kRelay, kLate}) cluster.crash(place);
+  for (const Place place : {kFull, kRelay, kLate}) cluster.restart(place, Incarnation{100});
+  cluster.run_for(60s);
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(entries_at(place), 202u);
+}
+
 TEST_P(SignedWrites, a_narrowed_member_cannot_delete_its_earlier_write_by_keeping_it_back) {
   ask(kWriter, WriteKv{{"app/a", "1"}});
   cluster.run_for(10s);
