@@ -83,6 +83,8 @@ const char* cause_of(ProofRefusal refusal) {
   switch (refusal) {
     case ProofRefusal::missing:
       return "it has no signature, because it is from release 0.4 or from before identities";
+    case ProofRefusal::forbidden_to_sender:
+      return "its writer's role forbids it, and no signature shows that it was ever permitted";
     case ProofRefusal::unknown_signer:
       return "its signer is unknown here, or retired";
     case ProofRefusal::not_permitted:
@@ -119,7 +121,10 @@ std::optional<ProofRefusal> sift_write(ProofVerifier& verifier, const wire::Reco
   const bool is_partial =
       !before_if_whole(write) && (!is_vouched || std::ranges::any_of(write, &wire::KvRecord::is_partial));
   for (wire::KvRecord& record : write) record.is_partial = is_partial;
-  return is_vouched ? std::nullopt : last_refusal;
+  if (is_vouched) return std::nullopt;
+  // Its own write would need no signature if its role allowed it.
+  const bool is_forbidden = last_refusal == ProofRefusal::missing && write.front().writer == sender.name;
+  return is_forbidden ? ProofRefusal::forbidden_to_sender : last_refusal;
 }
 
 }  // namespace

@@ -45,6 +45,7 @@ struct ProofFacts {
 };
 enum class ProofRefusal : std::uint8_t {
   missing,
+  forbidden_to_sender,
   unknown_signer,
   wrong_name,
   not_permitted,

@@ -38,6 +38,20 @@ bool is_last_store(const Context& context) {
   });
 }
 
+// What to do if this member's identity is why the others have not confirmed these keys; empty: it is not.
+std::string advice_on_identity(const Context& context, std::vector<std::string_view> keys) {
+  if (context.keys == nullptr) return {};
+  const wire::Record* own = context.keys->own_certificate();
+  if (own == nullptr)
+    return "this member is revoked, so it cannot ask them; the others keep what they got before the revocation, "
+           "which `hearsay kv history KEY` shows there";
+  std::erase_if(keys, [&](std::string_view key) { return trust::allows(own->role, trust::kv_subject(key)); });
+  if (keys.empty()) return {};
+  return "its role " + own->role.name + " may not write " + base::listed(keys, kKeysNamed) +
+         ": write that again on a member that may (and delete it there, if it is not wanted); `hearsay kv history "
+         "KEY` there shows whether the rest has arrived";
+}
+
 }  // namespace
 
 void HandOver::on_write() {
@@ -222,6 +236,8 @@ Error HandOver::unconfirmed(const Context& context) const {
   for (const auto& [name, copied] : givers_) givers.push_back(name);
   if (!givers.empty()) cause += " or of those that have handed over to it (" + base::listed(givers) + ")";
   if (!keys.empty()) cause += ", such as " + base::listed(keys, kKeysNamed);
+  if (std::string advice = advice_on_identity(context, keys); !advice.empty())
+    return {Errc::unreachable, cause, std::move(advice)};
   const bool is_last = !is_still_joining(context) && std::ranges::all_of(context.members.order(), [&](MemberId id) {
     return context.members.is_self(id) || ends_in_order(context, id);
   });

@@ -197,8 +197,26 @@ TEST_P(SignedWrites, a_hand_over_that_fails_names_only_the_keys_that_were_refuse
   cluster.run_for(120s);
   ask(kWriter, WriteKv{{"app/permitted", "1"}});
   cluster.run_for(10s);
-  const std::string cause = attempt(kWriter, HandOverWrites{}, 20s).error.value_or(Error{}).cause;
-  EXPECT_TRUE(cause.ends_with("such as app/refused")) << cause;
+  const Error error = attempt(kWriter, HandOverWrites{}, 20s).error.value_or(Error{});
+  EXPECT_TRUE(error.cause.ends_with("such as app/refused")) << error.cause;
+  EXPECT_TRUE(error.cure.starts_with("its role narrower may not write app/refused")) << error.cure;
+
+  // The operator follows the advice.
+  ask(kFull, WriteKv{{"app/refused", "1"}});
+  ask(kFull, WriteKv{{"app/refused", std::nullopt}});
+  cluster.run_for(60s);
+  EXPECT_EQ(value_at(kWriter, "app/refused"), "(none)");
+  EXPECT_TRUE(attempt(kWriter, HandOverWrites{}, 20s).answer.has_value());
+}
+
+TEST_P(SignedWrites, a_revoked_member_says_why_nobody_confirms_its_writes) {
+  cut_off(kWriter);
+  ASSERT_TRUE(attempt(kWriter, WriteKv{{"app/a", "1"}}, 5s).answer.has_value());
+  ask(kFull, Revoke{"n1"});
+  cluster.network().heal();
+  cluster.run_for(60s);
+  const std::string cure = attempt(kWriter, HandOverWrites{}, 20s).error.value_or(Error{}).cure;
+  EXPECT_TRUE(cure.starts_with("this member is revoked")) << cure;
 }
 
 TEST_P(SignedWrites, a_member_is_not_complete_before_its_invitation_is_accepted) {
