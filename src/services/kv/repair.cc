@@ -20,6 +20,18 @@ constexpr std::size_t kMuch = kPieceBytesAim / 16;
 // With proofs an answer holds few writes, and the other ids would be sent again and again.
 constexpr std::size_t kWantedWithProofsMax = 4 * kPieceProofsAim;
 
+// The peer has raised its horizon during the comparison, and now knows `after`. That is no loss of entries.
+Known without_forgotten_writers(const Known& before, const Known& after, std::uint64_t horizon) {
+  std::vector<KnownKv> rows = before.all();
+  std::erase_if(rows, [&](const KnownKv& row) {
+    return after.find(row.writer, row.life) == Known::kNobody &&
+           before.is_behind(before.find(row.writer, row.life), horizon);
+  });
+  Known rest;
+  rest.merge(rows, UINT64_MAX);
+  return rest;
+}
+
 }  // namespace
 
 void Repair::begin(Context& context, const Store& store, MemberId peer, CommandId command,
@@ -193,7 +205,10 @@ void Repair::look_at_known(const wire::KvAnswer& answer, std::uint64_t latest) {
     theirs_stage_ = Theirs::told;
     theirs_is_exact_ = answer.known_is_exact;
     their_horizon_ = answer.horizon;
-  } else if (!told.has_all_of(theirs_)) {
+    return;
+  }
+  if (answer.horizon > their_horizon_) theirs_ = without_forgotten_writers(theirs_, told, answer.horizon);
+  if (!told.has_all_of(theirs_)) {
     // It has restarted and lost entries. They are not deleted, and must not become known here without arriving.
     theirs_ = Known();
     theirs_stage_ = Theirs::lost;
