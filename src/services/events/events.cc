@@ -27,6 +27,21 @@ bool may_one_answer(const Context& context) {
   });
 }
 
+// Invalid: no member has been heard.
+MemberId last_heard_peer(const Context& context) {
+  MemberId last;
+  Time heard{};
+  for (const MemberId id : context.members.nearby()) {
+    const table::Row& row = context.members.row(id);
+    if (row.last_contact <= heard || context.members.is_self(id) || !table::is_up(row.verdict) ||
+        !component::speaks_hearsay(context, id))
+      continue;
+    last = id;
+    heard = row.last_contact;
+  }
+  return last;
+}
+
 // The query "do you have this event?", with its time and hash, u64 each.
 constexpr std::string_view kHeardQuery = "_hearsay_event";
 
@@ -453,7 +468,12 @@ wire::EventView Events::view(const Context& context, bool asks) const {
 
 void Events::compare(Context& context) {
   pick_hearsay_peers(context, rng_, 1, picked_);
-  if (!picked_.empty()) compare_with(context, picked_[0]);
+  if (picked_.empty()) return;
+  compare_with(context, picked_[0]);
+  // Where members come and go, most of those in a new member's table may have ended. Events would be skipped until
+  // chance finds one that runs.
+  const MemberId heard = knows_clock_ ? MemberId{} : last_heard_peer(context);
+  if (heard.valid() && heard != picked_[0]) compare_with(context, heard);
 }
 
 void Events::compare_with(Context& context, MemberId peer) {
