@@ -88,6 +88,20 @@ Evidence evidence_from(const Origin& origin) {
   return evidence;
 }
 
+// A member that may not prune can still declare one of its own zone failed. If it has forgotten that one during a
+// cut, the prune is all that is left of its verdict, and other zones would keep the member as alive.
+void take_as_verdict(Context& context, const Origin& origin, std::string_view pruned) {
+  const table::MemberTable& members = context.members;
+  const MemberId subject = members.find(pruned);
+  const MemberId accuser = origin.sender == nullptr ? MemberId{} : members.find(origin.sender->name);
+  if (!members.is_far(subject) || accuser == subject || members.zones().of(accuser) != members.zones().of(subject))
+    return;
+  Evidence evidence = evidence_from(origin);
+  evidence.accuser = members.name(accuser);
+  context.submit(
+      {table::DeadClaim{pruned, Incarnation{members.row(subject).incarnation}, members.name(accuser)}, evidence});
+}
+
 void tell_on(Context& context, const Origin& origin, std::string_view subject) {
   if (origin.verbatim.empty()) return;
   context.rumors.push(broadcast::RumorClass::intent, broadcast::Audience::all, subject, origin.verbatim);
@@ -142,7 +156,10 @@ void Intents::take_signed_leaves(Context& context, const Origin& origin, ByteVie
 }
 
 void Intents::on_pruned(Context& context, const Origin& origin, const wire::Prune& prune) {
-  if (!signed_leaves_.believes(context, origin, prune.name, trust::Removal::prune)) return;
+  if (!signed_leaves_.believes(context, origin, prune.name, trust::Removal::prune)) {
+    if (!has_joined_since(context, prune.name, prune.time)) take_as_verdict(context, origin, prune.name);
+    return;
+  }
   if (prune.name == context.config.name)
     return on_message(context, origin, wire::LeaveIntent{prune.time, prune.name});
   const MemberId id = context.members.find(prune.name);
