@@ -25,7 +25,7 @@ Time out_time(const component::Context& context) {
 
 // Only a sign of life may bring instances back. A member that still counts as alive is no such sign: a detector may
 // take longer than crash.pause_max, and the verdict of another zone may get lost. Values of another run must do for
-// a far member, which cannot be asked.
+// a far member, which is not asked.
 bool is_silent(const component::Context& context, MemberId id, bool has_published) {
   const table::Row& row = context.members.row(id);
   const bool was_heard = row.last_contact != Time{} && context.now.steady - row.last_contact < kValuesWait;
@@ -44,7 +44,6 @@ void submit_doubt(component::Context& context, MemberId id, Incarnation incarnat
 
 void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation) {
   const table::MemberTable& members = context.members;
-  if (members.is_far(id)) return;
   context.out.send_bare(component::peer_of(members, id),
                         wire::Doubt{context.config.name, members.name(id), incarnation, true});
 }
@@ -282,7 +281,7 @@ void Absences::on_time(Context& context) {
     }
     if (now >= absence.ask_at) {
       absence.ask_at = context.after(kRecheckInterval);
-      ask_for_sign_of_life(context, id, absence.incarnation);
+      if (!context.members.is_far(id)) ask_for_sign_of_life(context, id, absence.incarnation);
     }
     if (now >= absence.connect_at) connect_round(context, *entry, id);
     ++entry;

@@ -32,7 +32,7 @@ inline constexpr std::size_t kConnectionsMax = 128;   // no port of an instance 
 inline constexpr std::size_t kRefusedPortsMax = 128;  // of one member, so that they fit one rumor
 
 // Sends the member a doubt, which it refutes if it runs. It may have lost its disk, and have the incarnation of the
-// run that has ended. A far member is not asked.
+// run that has ended.
 void ask_for_sign_of_life(component::Context& context, MemberId id, Incarnation incarnation);
 
 // Whether an accepted claim shows that its member runs. With heartbeats, other tags and a higher counter do not:

@@ -296,6 +296,7 @@ void Catalogue::on_accepted(Context& context, const Outcome& outcome) {
   } else if (!table::is_up(outcome.verdict) && context.members.is_far(outcome.member)) {
     ended_runs_.try_emplace(std::string(member), run_tag_of(context.members, outcome.member));
   } else if (const auto doubt = doubts_.find(member); is_alive && doubt != doubts_.end()) {
+    if (outcome.raised) doubt->second.awaits_new_run = false;
     if (doubt->second.cause != Doubt::Cause::returned) doubts_.erase(doubt);
   }
   review(context, outcome.member);
@@ -409,6 +410,17 @@ void Catalogue::on_connect_end(Context& context, StreamId stream, component::Str
   review_absences(context);
 }
 
+// A member that runs ends the doubt with its answer. It may never have heard of it, or the values of its new run
+// may have come before the news of its failure.
+void Catalogue::maybe_ask(Context& context, MemberId id, const Doubt& doubt) {
+  const table::Row& row = context.members.row(id);
+  if (row.verdict != table::Verdict::alive || !(is_unanswered(row, doubt) || doubt.awaits_new_run)) return;
+  // Gateways carry these questions, and gossip brings the answer to all, so a few members ask for the rest.
+  constexpr std::uint32_t kFarAskers = 16;
+  if (context.members.is_far(id) && rng_.bounded(context.members.up()) >= kFarAskers) return;
+  catalogue::ask_for_sign_of_life(context, id, Incarnation{row.incarnation});
+}
+
 void Catalogue::on_time(Context& context) {
   absences_.on_time(context);
   review_absences(context);
@@ -419,9 +431,7 @@ void Catalogue::on_time(Context& context) {
     }
     const MemberId id = context.members.find(doubt->first);
     if (id.valid() && lasts(context, id, doubt->second)) {
-      const table::Row& row = context.members.row(id);
-      if (row.verdict == table::Verdict::alive && is_unanswered(row, doubt->second))
-        catalogue::ask_for_sign_of_life(context, id, Incarnation{row.incarnation});
+      maybe_ask(context, id, doubt->second);
       doubt->second.review = context.after(kDoubted);
       ++doubt;
       continue;

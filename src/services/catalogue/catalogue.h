@@ -91,6 +91,7 @@ class Catalogue final : public Service {
   static bool lasts_in_other_zone(const Context& context, MemberId id, const Doubt& doubt);
   static bool is_unanswered(const table::Row& row, const Doubt& doubt);
   static bool is_worth_telling(const Context& context, MemberId id, const Doubt& doubt);
+  void maybe_ask(Context& context, MemberId id, const Doubt& doubt);
   void doubt_returned(Context& context, const component::Outcome& joined);
   void doubt_former_owners(Context& context, const component::Outcome& joined);
   void on_accepted(Context& context, const component::Outcome& outcome);
