@@ -73,6 +73,10 @@ std::vector<MemberId> witnesses_for(const Context& context, MemberId subject) {
   return witnesses;
 }
 
+bool is_restarting(const Context& context, MemberId member) {
+  return context.members.has_said_farewell(member) && context.members.is_excused(context.now.steady, member);
+}
+
 // Whether a member of this zone says itself that its present run ends.
 bool is_farewell(const Context& context, const Origin& origin, MemberId member, const wire::Excuse& excuse) {
   const auto& members = context.members;
@@ -151,7 +155,7 @@ void Detector::on_message(Context& context, MemberId sender, const wire::TcpProb
   const TcpProbes::Asker asker{sender, call.number};
   if (context.members.is_self(subject)) return answer(context, asker, subject, Finding::answers);
   // The asker has missed the farewell, for example because it is new.
-  if (context.members.has_said_farewell(subject) && context.members.is_excused(context.now.steady, subject))
+  if (is_restarting(context, subject))
     send_excuse(context, sender, {subject, Incarnation{context.members.row(subject).incarnation}, {}, true});
   // Anybody can invent a member at a loopback address, and could reach local services through us.
   if (context.members.address(subject).is_loopback() && !context.config.advertise.is_loopback())
@@ -201,11 +205,14 @@ void Detector::on_refused_line(Context& context, const Lifelines::Refused& refus
   // It may have been forgotten since the connection began.
   if (!context.members.contains(refused.member) || !table::is_up(context.members.row(refused.member).verdict))
     return;
+  // A line that a partition had broken ends late, and without the farewell. That has come by gossip, and since the
+  // line was opened, which ends older excuses.
+  if (is_restarting(context, refused.member)) return;
   if (refused.times == 1) {
     if (refused.lost) doubt_services(context, refused.member);
     return;
   }
-  // A farewell went to the former watchers, so a refusal is no news to their heir.
+  // The former watchers have excused it, so a refusal is no news to their heir.
   const bool is_excused = context.members.is_excused(context.now.steady, refused.member);
   if (!refused.lost && (is_excused || !is_heir(context, refused.member))) return;
   confirmations_.begin(context, refused.member, true, witnesses_for(context, refused.member));

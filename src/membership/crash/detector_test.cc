@@ -68,6 +68,22 @@ TEST_F(DetectorTest, a_member_that_was_forgotten_while_it_was_dialled_is_nobody)
   EXPECT_EQ(counters[Count::witnesses_called], 0u);
 }
 
+TEST_F(DetectorTest, a_line_that_ends_after_the_news_of_a_farewell_shows_no_crash) {
+  ASSERT_TRUE(answer(2));
+  table::Claim farewell{table::ExcuseClaim{"n2", {table->row(id("n2")).incarnation}}, {}};
+  farewell.evidence.source = Evidence::Source::restarts;
+  auto now_context = context();
+  ASSERT_TRUE(now_context.submit(std::move(farewell)).accepted());
+  offer();
+  end(2, component::StreamEnd::closed);
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    steady += seconds(2);
+    tick();
+    end(2, component::StreamEnd::refused);
+  }
+  EXPECT_EQ(counters[Count::witnesses_called], 0u);
+}
+
 TEST_F(DetectorTest, a_probe_that_ends_after_the_refutation_finds_nothing) {
   ASSERT_TRUE(answer(2));
   for (const auto how : {component::StreamEnd::hangs, component::StreamEnd::refused}) {
