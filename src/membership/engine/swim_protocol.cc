@@ -73,6 +73,7 @@ void SwimProtocol::on_pause(Context& context, Duration length) {
   probe_.on_pause(context, length);
   relay_.on_pause();
   suspicion_.on_pause(length);
+  reconnect_.on_pause(context, length);
 }
 
 void SwimProtocol::on_input_end(const Context& context) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/broadcast/peer_picker.h"
+#include "membership/component/ephemeral.h"
 #include "membership/join/presence.h"
 
 namespace hearsay::join {
@@ -31,6 +32,10 @@ bool is_present(const Context& context, const std::string& seed) {
   const auto address = parse_address(seed);
   return address && is_there(context, *address);
 }
+// With its name, because another node may have the address now.
+void join_member(Context& context, MemberId member) {
+  context.out.join({std::string(context.members.name(member)) + "/" + to_string(context.members.address(member))});
+}
 }  // namespace
 
 void Reconnect::start(Context& context) {
@@ -49,6 +54,21 @@ void Reconnect::plan_while_alone(Context& context) {
   if (alone_pause_ >= context.config.contact.reconnect_interval) return;
   alone_ = context.after(alone_pause_ + alone_rng_.within(alone_pause_));
   alone_pause_ *= 2;
+}
+
+// The others may have forgotten an ephemeral member meanwhile. They would still answer its pings, so it would not
+// miss them, but they would tell it no news.
+void Reconnect::on_pause(Context& context, Duration length) {
+  constexpr std::size_t kPeersAsked = 2;
+  if (!context.config.ephemeral || length < context.config.crash.silence_max ||
+      table::is_leaving_or_left(context.members.self_row()))
+    return;
+  const auto stays = [&](MemberId id, const table::Row& row) {
+    return table::is_up(row.verdict) && !component::is_ephemeral(context.members, id);
+  };
+  std::vector<MemberId> peers;
+  broadcast::pick_among(context.members.order(), context.members, rng_, kPeersAsked, stays, peers);
+  for (const MemberId peer : peers) join_member(context, peer);
 }
 
 void Reconnect::on_time(Context& context) {
@@ -72,10 +92,7 @@ void Reconnect::try_failed(Context& context) {
   if (failed == 0 || !rng_.chance(reconnect_chance(failed, context.members.near_up()))) return;
   const MemberId failed_one = broadcast::pick_lost(
       context.members, rng_, [&](MemberId, const table::Row& row) { return is_sought(context.config, row); });
-  if (!failed_one.valid()) return;
-  // With its name, because another node may have the address now.
-  context.out.join(
-      {std::string(context.members.name(failed_one)) + "/" + to_string(context.members.address(failed_one))});
+  if (failed_one.valid()) join_member(context, failed_one);
 }
 
 // Any of the seeds may be up first.

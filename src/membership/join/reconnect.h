@@ -40,6 +40,7 @@ class Reconnect {
   Reconnect(base::Rng rng, Join& join) : rng_(rng), alone_rng_(rng.fork("alone")), join_(&join) {}
 
   void start(component::Context& context);
+  void on_pause(component::Context& context, Duration length);
   void on_time(component::Context& context);
   Time next_deadline() const { return first_of(attempt_, alone_, join_->next_deadline()); }
 

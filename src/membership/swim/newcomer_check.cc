@@ -58,8 +58,10 @@ void NewcomerCheck::ask(Context& context, SeqNo seq, const Newcomer& newcomer) {
 }
 
 void NewcomerCheck::ask_by_stream(Context& context, SeqNo seq, Newcomer& newcomer) {
-  if (!newcomer.dialled_us() || !context.config.swim.stream_probe || streams_.size() >= kNewcomersByStreamMax)
-    return;
+  // With identities, no datagram can be sealed for an address without a member. But there the address is signed,
+  // so a rumor cannot direct these connections at others.
+  const bool may_dial = newcomer.dialled_us() || context.keys != nullptr;
+  if (!may_dial || !context.config.swim.stream_probe || streams_.size() >= kNewcomersByStreamMax) return;
   newcomer.stream = context.out.request(newcomer.address, context.after(context.config.swim.probe_interval),
                                         component::ping(context, seq, newcomer.name));
   streams_[newcomer.stream] = seq;

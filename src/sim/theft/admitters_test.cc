@@ -176,6 +176,20 @@ TEST_P(Admitters, a_writer_is_not_retired_while_its_last_write_is_with_a_member_
   EXPECT_LE(cluster.node(0).read(ReadIdentities{}).members.size(), 6 + settings.limits.past_identities_max);
 }
 
+TEST_P(Admitters, an_ephemeral_member_that_was_forgotten_during_a_pause_returns_at_once) {
+  settings.ephemeral = true;
+  const Place job = join(reusable(), "job");
+  cluster.run_for(60s);
+  cut_off(job);
+  cluster.pause(job);
+  cluster.run_for(90s);
+  ASSERT_FALSE(cluster.node(0).member("job"));
+  cluster.network().heal();
+  cluster.resume(job);
+  cluster.run_for(5s);
+  for (Place place = 0; place < job; ++place) EXPECT_TRUE(cluster.node(place).member("job"));
+}
+
 TEST_P(Admitters, the_epoch_of_a_revoked_leader_reaches_later_members) {
   ask(3, TakeLead{"db", 7, "10.0.0.4:1"});
   cluster.run_for(2s);
