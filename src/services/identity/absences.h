@@ -2,6 +2,7 @@
 // retired. A member that has failed is not gone: it is expected back until it is forgotten.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,9 @@ class Absences {
  public:
   // A member that this node has never seen may be about to join, or be in a table that has not come yet.
   static constexpr Duration kTimeToAppear = std::chrono::minutes(1);
+  // For an ephemeral member from before this node's start. It is forgotten as soon as it is missed, so only the
+  // first table must have come.
+  static constexpr Duration kTimeForTable = std::chrono::seconds(10);
 
   struct Absence {
     enum class Cause : std::uint8_t { never_seen, forgotten, left };
@@ -45,7 +49,9 @@ class Absences {
     const Absence absence = found != by_name_.end() ? found->second : Absence{started_};
     if (absence.cause != Absence::Cause::never_seen) return absence;
     const bool sees_most = members.up() > members.count(Status::failed);
-    return sees_most && context.now.steady - absence.since >= kTimeToAppear ? std::optional(absence) : std::nullopt;
+    const Duration patience =
+        absence.since <= started_ && is_ephemeral(context, name) ? kTimeForTable : kTimeToAppear;
+    return sees_most && context.now.steady - absence.since >= patience ? std::optional(absence) : std::nullopt;
   }
 
   void forget_names_without_identity(const trust::Records& records) {
@@ -53,6 +59,13 @@ class Absences {
   }
 
  private:
+  static bool is_ephemeral(const component::Context& context, const std::string& name) {
+    return context.keys != nullptr &&
+           std::ranges::all_of(context.keys->records.keys_of(name), [&](wire::KeyId key) {
+             return context.keys->records.certificate(key)->is_ephemeral;
+           });
+  }
+
   Time started_{};
   std::map<std::string, Absence> by_name_;
 };

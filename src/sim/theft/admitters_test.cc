@@ -136,6 +136,20 @@ TEST_P(Admitters, ephemeral_members_leave_no_identities_behind_and_their_uses_st
   }
 }
 
+TEST_P(Admitters, the_name_of_an_ephemeral_member_is_free_soon_after_the_admitters_have_restarted) {
+  const std::string invitation = reusable();
+  settings.ephemeral = true;
+  leave(join(invitation, "gone"));
+  join(invitation, "running");
+  for (const Place admitter : {Place{0}, Place{1}}) {
+    cluster.crash(admitter);
+    cluster.restart(admitter, Incarnation{50});
+  }
+  cluster.run_for(11s);
+  EXPECT_TRUE(is_in(join(invitation, "gone")));
+  EXPECT_FALSE(is_in(join(invitation, "running")));
+}
+
 TEST_P(Admitters, a_restriction_stays_even_if_an_equal_one_was_lifted_where_its_member_could_not_see_it) {
   cut_off(2);
   cluster.run_for(30s);
