@@ -89,6 +89,7 @@ void Neighbours::plan_far() {
   for (const Peer& peer : peers_) zones[peer.zone] |= peer.holds;
   imports_ = place_.zone != place_.origin_zone && rank_ == 0 && !zones[place_.zone];
   far_.clear();
+  if (plan_without_origin()) return;
   if (!imports_ && (place_.zone != place_.origin_zone || zones.size() == 1)) return;
   auto exporters = ring_of(place_.origin_zone);
   if (exporters.size() > 1) std::erase(exporters, place_.origin);  // it is busy with its one copy
@@ -100,6 +101,23 @@ void Neighbours::plan_far() {
       if (exporter == place_.self) far_.push_back(ring_of(zone).front());
     }
   }
+}
+
+// Where members come and go, the zone in which a file was put may no longer have it.
+bool Neighbours::plan_without_origin() {
+  const auto is_usual_source = [this](const Peer& peer) {
+    return peer.name == place_.origin ||
+           (peer.holds && (peer.zone == place_.zone || peer.zone == place_.origin_zone));
+  };
+  if (rank_ != 0 || place_.self == place_.origin || std::ranges::any_of(peers_, is_usual_source)) return false;
+  for (const Peer& peer : peers_) {
+    if (peer.holds) far_.push_back(peer.name);
+  }
+  if (far_.empty()) return false;
+  std::ranges::sort(far_, {}, [this](const std::string& name) { return ring_position(place_.file, name); });
+  far_.resize(std::min(far_.size(), kExporters));
+  imports_ = true;
+  return true;
 }
 
 bool Neighbours::exports() const { return !imports_ && !far_.empty(); }

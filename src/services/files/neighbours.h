@@ -81,6 +81,8 @@ class Neighbours {
   std::vector<std::string> ring_of(const std::string& zone) const;
   void plan();
   void plan_far();
+  // True: this member imports the file from any zone that has it.
+  bool plan_without_origin();
   bool may_dial(Time now, const std::set<std::string>& linked, const std::string& name) const;
   std::optional<std::string> pick_further(Time now, const std::set<std::string>& linked, bool starves);
 

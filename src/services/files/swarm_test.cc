@@ -98,6 +98,14 @@ TEST_F(FileSwarm, with_a_basis_only_able_peers_are_asked_for_chunks_and_may_fini
   }
 }
 
+TEST(FileNeighbours, a_file_whose_zone_no_longer_has_it_is_fetched_from_another_at_once) {
+  for (const char* zone : {"jobs", "third"}) {
+    Neighbours neighbours({7, "job-2", zone, "job-1", "jobs"}, base::Rng(1));
+    neighbours.set_peers({{"server", "main", true}, {"new-server", "main", false}});
+    EXPECT_EQ(neighbours.next(Time{}, {}, Duration{}, false).dial, std::vector<std::string>{"server"}) << zone;
+  }
+}
+
 TEST(FileNeighbours, everybody_has_eight_and_they_agree) {
   std::map<std::string, std::set<std::string>> dials;
   for (int self = 0; self < 50; ++self) {
