@@ -1,13 +1,30 @@
 #include "cli/client/waiting.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 
 #include "agent/text.h"
+#include "base/listed.h"
 #include "cli/client/api_client.h"
 #include "cli/client/incomplete.h"
 #include "hearsay/queries.h"
 
 namespace hearsay::cli {
+namespace {
+
+bool is_share(const std::optional<std::string>& wait) {
+  const auto wanted = parse_holders(wait.value_or("1"));
+  return wanted && wanted->percent;
+}
+
+// The agent would log a refused request, which the user has never made.
+bool may_read_members(const ApiClient& client) {
+  const auto access = client.call(api::kGetAccess);
+  const auto allows_it = [](const std::string& permission) { return permission == "*" || permission == "members"; };
+  return access && (access->change || std::ranges::any_of(access->read, allows_it));
+}
+
+}  // namespace
 
 void add_waiting_options(CLI::App& app, WaitingOptions& options, const std::string& help) {
   auto* wait = app.add_option("--wait", options.wait, help)->type_name("SHARE");
@@ -55,14 +72,28 @@ int report_waiting(Terminal& terminal, std::string_view command, const std::opti
 }
 
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
-                   const WaitingOptions& options) {
-  const bool is_alone = result && !result->error && result->counts && result->counts->members == 1;
-  const auto wanted = parse_holders(options.wait.value_or("1"));
-  if (!is_alone || !was_incomplete() || !wanted || !wanted->percent)
-    return report_waiting(terminal, command, result);
+                   const WaitingOptions& options, const ClientOptions& agent) {
+  if (!result || result->error) return report_waiting(terminal, command, result);
+  const bool is_alone = result->counts && result->counts->members == 1;
+  if (!is_alone || !was_incomplete() || !is_share(options.wait)) {
+    warn_of_uncounted(terminal, options.wait, agent);
+    return kDone;
+  }
   return report(terminal, command,
                 {Errc::unreachable, "only this agent has it, and its cluster may have more members",
                  "keep the agent running until `hearsay wait` succeeds"});
+}
+
+void warn_of_uncounted(Terminal& terminal, const std::optional<std::string>& wait, const ClientOptions& agent) {
+  if (!is_share(wait)) return;
+  const auto client = ApiClient::create(agent);
+  if (!client || !may_read_members(*client)) return;
+  const auto failed = client->call(api::kListMembers, api::MemberFilter{{"failed"}});
+  if (!failed || failed->members.empty()) return;
+  std::vector<std::string> names;
+  for (const auto& member : failed->members) names.push_back(printable(member.name));
+  terminal.err("warning: members that have failed, or are behind a partition, were not counted: " +
+               base::listed(names) + "\n");
 }
 
 }  // namespace hearsay::cli

@@ -32,6 +32,8 @@ int report_waiting(Terminal& terminal, std::string_view command, const std::opti
 // The same, but a share of the members is not reached if the agent has only itself, and says that it may lack
 // others.
 int report_waiting(Terminal& terminal, std::string_view command, const std::optional<api::WaitResult>& result,
-                   const WaitingOptions& options);
+                   const WaitingOptions& options, const ClientOptions& agent);
+// A share such as "all" counts only the members that are up. Call this when it is reached, to name the others.
+void warn_of_uncounted(Terminal& terminal, const std::optional<std::string>& wait, const ClientOptions& agent);
 
 }  // namespace hearsay::cli

@@ -42,7 +42,7 @@ int run_event(const ApiClient& client, const EventOptions& options, Terminal& te
     print_waiting(terminal, answer->wait,
                   {"heard by ", "not known to have heard it: ", " more cannot say: they run no hearsay, or 0.1"});
   }
-  return report_waiting(terminal, "event", answer->wait, options.waiting);
+  return report_waiting(terminal, "event", answer->wait, options.waiting, options);
 }
 
 }  // namespace

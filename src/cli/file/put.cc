@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
 
+#include "cli/client/waiting.h"
 #include "cli/file/client.h"
 #include "cli/rollout/follow.h"
 #include "experiments/numbers.h"
@@ -151,7 +152,9 @@ int await_announced(const ApiClient& client, const char* command, const std::str
     terminal.out(put_line(*awaited, options.wait.has_value()));
     if (awaited->failure) terminal.out(lacking_table(awaited->status, terminal));
   }
-  return awaited->failure ? failed(*awaited->failure) : kDone;
+  if (awaited->failure) return failed(*awaited->failure);
+  warn_of_uncounted(terminal, options.wait, options);
+  return kDone;
 }
 
 // None without `--wait applied`.

@@ -89,6 +89,7 @@ int report_change(Terminal& terminal, std::string_view command, const ChangeOpti
   } else {
     terminal.out(printable(done) + "\n");
   }
+  if (answer->wait && !answer->wait->error) warn_of_uncounted(terminal, options.waiting.wait, options);
   return report_waiting(terminal, command, answer->wait);
 }
 

@@ -130,7 +130,7 @@ int print_written(const std::string& command, const KvOptions& options, const An
     print_waiting(terminal, answer.wait,
                   {"held by ", "not known to have it: ", " more cannot have it: they run no hearsay, or 0.1"});
   }
-  return report_waiting(terminal, command, answer.wait, options.waiting);
+  return report_waiting(terminal, command, answer.wait, options.waiting, options);
 }
 
 int write_and_follow(const ApiClient& client, const std::string& command, KvOptions options, Changes changes,

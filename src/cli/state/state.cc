@@ -99,7 +99,7 @@ int write(const ApiClient& client, const StateOptions& options, Terminal& termin
     print_waiting(terminal, answer->wait,
                   {"held by ", "not known to hold it: ", " more cannot hold it: they run no hearsay"});
   }
-  return report_waiting(terminal, "state", answer->wait, options.waiting);
+  return report_waiting(terminal, "state", answer->wait, options.waiting, options);
 }
 
 // Prints a node's published values, one key per line.
