@@ -42,7 +42,7 @@ def test_members_work_within_their_roles(cluster):
     run(n2, "service register WebShop --port 1")
     with pytest.raises(HTTPError, match="403"):
         n2.api("POST", "/v1/events", {"name": "go"})
-    assert "do this on n1" in refusal(n2, "revoke n3")
+    assert "do this on one of the admitters (n1)" in refusal(n2, "revoke n3")
     assert "no shared key" in refusal(n1, "keys rotate")
     assert (n1.data / "identity").stat().st_mode & 0o077 == 0
 

@@ -119,3 +119,4 @@ def test_files_pass_between_the_releases_until_forward_secrecy_is_required(clust
     wait_until("the old member knows the strict one", lambda: old.status_of("strict"))
     wait_until("it is refused", lambda: "forward secrecy" in strict.ask("join", old.address, check=False).stderr)
     wait_until("the log names the cause", lambda: "does not talk to old" in strict.log_text())
+    wait_until("`why` names it too", lambda: "It runs release 0.4" in run(strict, "why old"), 60)

@@ -25,8 +25,10 @@ api::Invitation invitation_view(const Invitation& one) {
           one.text, one.issuer};
 }
 
-// A signature that is not base64 is refused like any other wrong one.
-OwnerSignature owner_of(const api::OwnerSignature& by) {
+// A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
+// and let the admitter sign.
+OwnerSignature owner_of(const api::OwnerSignature& by, const AnyReply& reply) {
+  if (by.owner.empty() && !by.signature.empty()) reply->add_field("Hearsay-Ignored", "signature");
   return {by.owner, base::from_base64(by.signature).value_or(Bytes{0})};
 }
 
@@ -52,7 +54,7 @@ class IdentityRoutes {
       return reply.reject("the field \"owner\" is missing", "give an owner's public key");
     if (!request.replace && !cluster_.read(ReadIdentities{}).owners.empty())
       return reply.fail({Errc::wrong_state, "this cluster has owners already", "to begin again, set \"replace\""});
-    change(InitIdentities{owner_of(request.by), request.other_owners}, {}, reply);
+    change(InitIdentities{owner_of(request.by, reply), request.other_owners}, {}, reply);
   }
   void adopt(api::Nothing, const ReplyWith<api::Adopted>& reply) const {
     cluster_.ask(AdoptMembers{},
@@ -62,11 +64,11 @@ class IdentityRoutes {
     change(RequireIdentities{}, waiting, reply);
   }
   void revoke(const api::RevokeRequest& request, const ChangeReply& reply) const {
-    change(Revoke{request.member, owner_of(request.by), request.stolen}, request.waiting, reply);
+    change(Revoke{request.member, owner_of(request.by, reply), request.stolen}, request.waiting, reply);
   }
   void change_owner(const api::OwnerChange& request, const ChangeReply& reply) const {
     const auto action = request.remove ? ChangeOwner::Action::remove : ChangeOwner::Action::add;
-    change(ChangeOwner{action, request.key, owner_of(request.by), request.stolen}, request.waiting, reply);
+    change(ChangeOwner{action, request.key, owner_of(request.by, reply), request.stolen}, request.waiting, reply);
   }
 
   void certify(const api::CertifyRequest& request, const ChangeReply& reply) const {
@@ -83,7 +85,7 @@ class IdentityRoutes {
       role = *typed;
     }
     if (request.admitter || !request.write.empty() || find_role(request.role, role, reply))
-      change(Certify{request.member, role, request.admitter, owner_of(request.by)}, request.waiting, reply);
+      change(Certify{request.member, role, request.admitter, owner_of(request.by, reply)}, request.waiting, reply);
   }
 
   void invite(const api::InviteRequest& request, const ReplyWith<api::Invitation>& reply) const {

@@ -37,15 +37,16 @@ void warn_of_invitations(const Identities& all, std::vector<std::string>& warnin
   }
   for (const Invitation& invitation : all.invitations) {
     // A member whose name was given away again was not revoked by an operator.
-    const auto knows_it = std::ranges::find_if(all.members, [&](const Identity& member) {
-      return member.revoked && !member.is_retired && !valid.contains(member.name) &&
-             (member.invitation == invitation.id || member.name == invitation.issuer);
-    });
-    if (knows_it != all.members.end())
-      warnings.push_back(
-          "the revoked member " + knows_it->name +
-          " knows an invitation that is still open; if it was stolen, run `hearsay identity cancel " +
-          invitation.id + "`");
+    std::vector<std::string> knowers;
+    for (const Identity& member : all.members) {
+      if (member.revoked && !member.is_retired && !valid.contains(member.name) &&
+          (member.invitation == invitation.id || member.name == invitation.issuer) &&
+          (knowers.empty() || knowers.back() != member.name))
+        knowers.push_back(member.name);
+    }
+    if (knowers.empty()) continue;
+    warnings.push_back("an invitation that is still open is known to revoked members (" + base::listed(knowers) +
+                       "); if it was stolen, run `hearsay identity cancel " + invitation.id + "`");
   }
 }
 

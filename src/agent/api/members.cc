@@ -132,6 +132,22 @@ void get_history(Cluster& cluster, const api::HistoryQuery& request, const Reply
   });
 }
 
+void add_cause_from_identities(const Identities& identities, const std::vector<Member>& members,
+                               const Explanation& told, std::string& cause) {
+  // Of one name, valid identities come first.
+  const auto identity = std::ranges::find(identities.members, told.member, &Identity::name);
+  if (identity != identities.members.end() && identity->revoked) {
+    cause = told.member + " is revoked; only a new invitation brings it back";
+    return;
+  }
+  const auto member = std::ranges::find(members, told.member, &Member::name);
+  if (member == members.end()) return;
+  const bool is_unheard =
+      member->status == Status::suspect || member->status == Status::failed || !told.links.empty();
+  if (is_unheard && std::ranges::count(identities.outdated, told.member) > 0)
+    cause += ". It runs release 0.4, so members with crypto.require_forward_secrecy do not talk to it";
+}
+
 void explain_member(Cluster& cluster, const api::MemberName& request, const ReplyWith<api::Why>& reply) {
   cluster.why(request.name, [&cluster, reply, name = request.name](const Result<Explanation>& told) {
     if (!told) {
@@ -144,10 +160,7 @@ void explain_member(Cluster& cluster, const api::MemberName& request, const Repl
       cluster.members([&cluster, reply, told, cut_off = info.cut_off](const Cluster::Members& members, Now now) {
         cluster.history([&cluster, reply, told, cut_off, members, now](const std::vector<Notice>& history) {
           auto out = why_view(*members, history, told, cut_off, now);
-          const auto all = cluster.read(ReadIdentities{}).members;  // of one name, valid ones come first
-          const auto identity = std::ranges::find(all, told.member, &Identity::name);
-          if (identity != all.end() && identity->revoked)
-            out.cause = told.member + " is revoked; only a new invitation brings it back";
+          add_cause_from_identities(cluster.read(ReadIdentities{}), *members, told, out.cause);
           reply.send(out);
         });
       });

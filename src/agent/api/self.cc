@@ -147,7 +147,10 @@ void find_readiness(const AgentSelf& self, std::function<void(std::string_view w
         self.has_left_before && !knows_others && self.live.config().join.empty() && self.live.config().rejoin;
     if (info.defunct) return done("it is defunct");
     if (info.has_left) return done("it has left");
-    if (info.of<IdentityFigures>().shut_out) return done("it is revoked, or its invitation is not accepted yet");
+    if (info.of<IdentityFigures>().shut_out) {
+      const bool is_new = self.cluster.read(ReadIdentities{}).own_key.empty();
+      return done(is_new ? "its invitation is not accepted yet; its log says why" : "it is revoked");
+    }
     if (info.is_seeking) return done("none of the peers to join has answered yet; its log says why");
     if (apart) return done("it left its cluster the last time and has no peers to join: `hearsay join HOST`");
     const bool is_awaited =

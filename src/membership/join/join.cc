@@ -26,8 +26,10 @@ bool was_reset(std::string_view failure) {
 }
 
 // What helps against this failure of a peer to answer, and nothing else.
-const char* cure_of(std::string_view failure) {
+const char* cure_of(const Config& config, std::string_view failure) {
   const auto says = [&](std::string_view part) { return failure.find(part) != std::string_view::npos; };
+  if (says("has none") && says("identit") && !config.invitation.empty())
+    return "it joins by itself once its invitation is accepted";
   if (says("identit")) return "run `hearsay invite` on an admitter, and the line that it prints on the new member";
   if (says("it is encrypted"))
     return "give this node the keyring of a member (`hearsay keys list` there shows the keys), and start it again";
@@ -258,7 +260,7 @@ void Join::one_done(Context& context, std::uint64_t number, std::string failure)
                   "the peer is there and reachable: mend what it says, then join again"};
   } else if (!running.last_failure.empty()) {
     error = Error{Errc::unreachable, "no peer could be joined; the last one tried, " + running.last_failure,
-                  cure_of(running.last_failure)};
+                  cure_of(context.config, running.last_failure)};
   } else if (!running.self.empty()) {
     error = Error{Errc::invalid_argument, "nobody else to join: " + running.self + " is this node itself",
                   "name another node; the first one of a cluster joins nobody"};

@@ -61,6 +61,9 @@ Identities list_identities(const trust::Keys& keys, const table::MemberTable& me
   });
   all.invitations = open_invitations(records, now);
   if (all.required) all.outdated = outdated_members(members);
+  // Of a member that is only remembered from before a restart, this node knows nothing but the address.
+  std::erase_if(all.outdated,
+                [&](const std::string& name) { return members.row(members.find(name)).incarnation == 0; });
   return all;
 }
 

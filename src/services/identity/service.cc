@@ -109,8 +109,10 @@ void IdentityService::run(Context& context, CommandId id, const ChangeOwner& cha
   if (change.action == ChangeOwner::Action::add && parts_->keys.is_required() && !outdated.empty())
     return refuse(context, id,
                   {Errc::wrong_state,
-                   "these members run release 0.4, which knows only the first owners: " + base::listed(outdated),
-                   "upgrade them first; `hearsay force-leave` removes one that is gone"});
+                   "these members run release 0.4, which knows only the first owners, or have been down since this "
+                   "agent started: " +
+                       base::listed(outdated),
+                   "upgrade or start them first; `hearsay force-leave` removes one that is gone"});
   publish(context, id, sign(parts_->keys, context.config.name, change));
 }
 

@@ -75,10 +75,11 @@ std::optional<Error> fault_as_admitter(const trust::Keys& keys) {
   for (const auto& [key, holder] : keys.records.holders()) {
     if (holder.is_valid() && holder.certificate.admits) admitters.push_back(holder.certificate.name);
   }
-  return Error{Errc::wrong_state,
-               own == nullptr ? "this member has no valid identity" : own->name + " is not an admitter",
-               (admitters.empty() ? "" : "do this on " + base::listed(admitters) + ", or ") +
-                   "make an admitter with `hearsay identity certify NAME --admitter --key FILE`"};
+  return Error{
+      Errc::wrong_state, own == nullptr ? "this member has no valid identity" : own->name + " is not an admitter",
+      (admitters.empty() ? ""
+                         : "do this on one of the admitters (" + base::listed(admitters) + ") that is up, or ") +
+          "make an admitter with `hearsay identity certify NAME --admitter --key FILE`"};
 }
 
 Result<const trust::Entry*> issue(trust::Keys& keys, wire::Record record) {
