@@ -153,7 +153,8 @@ void leave_cluster(const Context& context, const Call&, const Reply& reply) {
   context.cluster.leave([reply, on_left = context.on_left](const Result<std::uint32_t>& left) {
     // Unreachable: no other member was heard from, but this node has left.
     const bool has_left = left || left.error().code == Errc::unreachable;
-    reply->respond(has_left ? text_answer(200, "") : error_answer(left.error()));
+    const std::string unconfirmed = left ? "" : http::clean_text(describe(left.error()));
+    reply->respond(has_left ? text_answer(200, unconfirmed) : error_answer(left.error()));
     if (has_left && on_left) on_left();
   });
 }
