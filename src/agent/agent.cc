@@ -162,6 +162,7 @@ void Agent::Impl::check_own_admission() {
 }
 
 void Agent::Impl::on_notice(const Notice& notice) {
+  first_copy.on_notice(notice);
   for (const Part& part : parts) {
     if (part.take_notice && part.take_notice(notice)) return;
   }

@@ -17,6 +17,7 @@
 #include "agent/leader/figures.h"
 #include "agent/leader/voted_elections.h"
 #include "agent/member/mdns.h"
+#include "agent/member/open_reads.h"
 #include "agent/overview/overview.h"
 #include "agent/serf/config/snapshot.h"
 #include "agent/serf/config/tags_file.h"
@@ -290,6 +291,9 @@ Result<Part> Agent::Impl::start_http() {
   if (https) part.banner += "  HTTPS      " + to_string(*https) + "\n";
   part.set_access = [this, server](const Access& now) {
     if (std::exchange(router->access, now) != now) server->check_again();
+  };
+  part.on_notice = [server](const Notice& notice) {
+    if (may_end_completeness(notice)) server->check_again();
   };
   if (config.certificate) part.figures = [this] { return TlsFigures{config.certificate->expires()}; };
   part.stop = [server](const Part::Done& done) { server->stop(kStopGrace, done); };

@@ -302,6 +302,33 @@ def test_an_agent_without_room_for_all_keys_does_not_deny_them(cluster):
     assert "may exist" not in pod.ask("kv", "get", "large", check=False).stderr
 
 
+@pytest.mark.parametrize("limits, write, path", [
+    (["kv.bytes_max=64KiB"], ["kv", "put"], "/v1/kv"),
+    (["state.total_bytes_max=64KiB", "state.node_bytes_max=32KiB"], ["state", "set"], "/v1/services/web"),
+], ids=["keys", "services"])
+def test_a_watch_ends_when_its_agent_runs_out_of_room(cluster, limits, write, path):
+    server = cluster.hearsay("server").start()
+    server.ask("service", "register", "web", "--port", "80")
+    pod = job(cluster, "pod", server, *(f"--set={limit}" for limit in limits))
+    with urllib.request.urlopen(f"http://{pod.http}{path}?watch=true", timeout=60) as watch:
+        assert "Hearsay-Incomplete" not in watch.headers
+        server.ask(*write, "large", "x" * 100_000)
+        watch.read()
+    with urllib.request.urlopen(f"http://{pod.http}{path}?watch=true", timeout=60) as watch:
+        assert "no room" in watch.headers["Hearsay-Incomplete"]
+
+
+def test_waiting_for_all_names_the_members_that_it_does_not_count(cluster):
+    server = cluster.hearsay("server").start()
+    pod = cluster.hearsay("pod", "--join", server.address, "--data-dir", cluster.directory / "pod").start()
+    pod.ask("wait", "--members", "2")
+    assert pod.ask("kv", "put", "a", "1", "--wait", "all").stderr == ""
+    server.kill()
+    wait_until("the server has failed", lambda: statuses(pod).get("server") == "failed", 60)
+    for command in (["kv", "put", "a", "2"], ["state", "set", "a", "2"], ["event", "go"], ["file", "put", __file__]):
+        assert "were not counted: server" in pod.ask(*command, "--wait", "all").stderr
+
+
 def test_a_full_agent_logs_that_it_is_full_and_fetches_the_rest_when_it_gets_room(cluster):
     server = cluster.hearsay("server").start()
     server.ask("kv", "put", "large", "x" * 100_000)

@@ -64,10 +64,45 @@ def test_consul_s_api_applies_a_member_s_role_as_it_does_a_token_s(cluster):
     assert [status_of("DELETE", f"/v1/kv/{key}") for key in ("web/a", "web/missing", "db/missing")] == [200, 200, 403]
     assert [status_of("DELETE", f"/v1/kv/{prefix}?recurse") for prefix in ("web/", "db/")] == [200, 403]
     assert status_of("PUT", "/v1/kv/db/a?flags=4") == 403
-    run(n1, "revoke n2")
+    with closing(http.client.HTTPConnection(n2.ip, 8500, timeout=60)) as blocking:
+        blocking.request("GET", "/v1/kv/web/later")
+        first = blocking.getresponse()
+        first.read()
+        blocking.request("GET", "/v1/kv/web/later?wait=50s&index=" + first.getheader("X-Consul-Index"))
+        run(n1, "revoke n2")
+        assert (first.status, blocking.getresponse().status) == (404, 503)
     wait_until("it is told", lambda: "this member is revoked" in n2.log_text())
     assert status_of("PUT", "/v1/kv/web/a") == 403
     assert "revoked" in refusal(n2, "service register web --port 1")
+    assert [status_of(method, "/v1/kv/web/missing") for method in ("GET", "DELETE")] == [503, 403]
+
+
+def test_a_revoked_member_does_not_present_its_copy_as_the_cluster_s(cluster):
+    n1, n2 = closed_cluster(cluster, "full")
+    run(n1, "kv put old 1 --wait all")
+    assert n2.ask("members").stderr == ""
+    run(n1, "revoke n2")
+    run(n1, "kv put new 2")
+    wait_until("it is told", lambda: "this member is revoked" in n2.log_text())
+    for _ in ("before a restart", "after it"):
+        assert "revoked" in n2.ask("members").stderr
+        old = n2.ask("kv", "get", "old")
+        assert (old.stdout, "revoked" in old.stderr) == ("1", True)
+        assert "revoked" in refusal(n2, "kv get new")
+        n2.end(signal.SIGTERM)
+        n2.start()
+    run(n2, "join --invitation " + n1.json("invite", "--name", "n2", "--role", "full")["invitation"])
+    wait_until("it has caught up", lambda: n2.ask("kv", "get", "new", check=False).stdout == "2")
+    wait_until("the warning ends", lambda: n2.ask("members").stderr == "")
+
+
+def test_a_signature_without_its_owner_is_named_as_ignored(cluster):
+    n1, _ = closed_cluster(cluster, "full")
+    with closing(http.client.HTTPConnection(n1.ip, 7980, timeout=ANSWER_SECONDS)) as connection:
+        connection.request("POST", "/v1/identity/revoke", json.dumps({"member": "n2", "signature": "AAAA"}),
+                           {"Content-Type": "application/json"})
+        answer = connection.getresponse()
+    assert (answer.status, answer.getheader("Hearsay-Ignored")) == (200, "signature")
 
 
 def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_deleted(cluster):

@@ -81,7 +81,7 @@ void apply_if_decidable(const KvWriter& writer, std::vector<KvChange> changes, c
   };
   const auto unknown = std::ranges::find_if(changes, relies_on_absence);
   const Completeness copy = writer.router.completeness(SharedData::keys);
-  if (unknown == changes.end() || copy.level == Completeness::Level::whole)
+  if (unknown == changes.end() || !copy.blocks_writes())
     return apply_kv_changes(writer.cluster, std::move(changes), wait, reply, has_condition);
   if (copy.level == Completeness::Level::awaited) {
     return writer.router.wait_for_copy(reply, [&writer, changes, wait, reply, has_condition] {

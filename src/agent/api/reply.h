@@ -18,6 +18,12 @@ http::Response response_of(const Answer& answer, unsigned status = 200) {
   return {status, "application/json", api::serialize(answer) + "\n", {}};
 }
 
+inline http::Response busy_response(std::string cause, std::string cure) {
+  auto response = http::error_response(503, "busy", std::move(cause), std::move(cure));
+  response.fields.emplace_back("Retry-After", "1");
+  return response;
+}
+
 // A long answer that is written piece by piece: see agent/api/json_list.h.
 template <class Answer>
 struct Slices {
@@ -34,9 +40,7 @@ class AnyReply : public Reply {
   }
   // For what this agent cannot know yet: status 503.
   void try_again_later(std::string cause, std::string cure) const {
-    auto response = http::error_response(503, "busy", std::move(cause), std::move(cure));
-    response.fields.emplace_back("Retry-After", "1");
-    get()->respond(std::move(response));
+    get()->respond(busy_response(std::move(cause), std::move(cure)));
   }
   // Answers "try again" in place of "not found". `why`: the reason why this agent may lack something.
   void never_deny(std::string_view why, const char* cure) const {

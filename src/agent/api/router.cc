@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/api/web_page.h"
+#include "agent/member/open_reads.h"
 #include "agent/text.h"
 
 namespace hearsay::agent {
@@ -42,13 +43,16 @@ SharedData data_behind(api::Shows shows) {
   return shows == api::Shows::keys ? SharedData::keys : SharedData::both;
 }
 
+const char* fix_for(Completeness::Level level) {
+  if (level == Completeness::Level::overflowing) return "ask another member, or raise that limit and reload";
+  if (level == Completeness::Level::revoked) return "ask another member, or invite this one again";
+  return "ask another member, or start a peer; the first member of a cluster needs no `join`";
+}
+
 void mark_if_incomplete(const Completeness& copy, const Reply& reply) {
   if (copy.level == Completeness::Level::whole) return;
   reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
-  const char* fix = copy.level == Completeness::Level::overflowing
-                        ? "ask another member, or raise that limit and reload"
-                        : "ask another member, or start a peer; the first member of a cluster needs no `join`";
-  AnyReply(reply).never_deny(copy.why, fix);
+  AnyReply(reply).never_deny(copy.why, fix_for(copy.level));
 }
 
 }  // namespace
@@ -106,6 +110,11 @@ bool Router::admit(const api::AnyRoute& route, const http::Request& request, con
   if (auto refusal = guard(user)) {
     reply->respond(std::move(*refusal));
     return false;
+  }
+  if (route.options.needs_copy && route.permission.mode == Mode::read) {
+    guard = while_whole(
+        std::move(guard), completeness_, data_behind(route.permission.resource),
+        [](const Completeness& copy) { return busy_response(std::string(copy.why), fix_for(copy.level)); });
   }
   reply->set_guard(std::move(guard));
   if (route.options.needs_copy) return admit_by_completeness(route, request, reply);

@@ -6,6 +6,7 @@
 
 #include "agent/access/access.h"
 #include "agent/consul/endpoint.h"
+#include "agent/member/open_reads.h"
 #include "api/route.h"
 #include "hearsay/events.h"
 #include "hearsay/kv.h"
@@ -75,6 +76,19 @@ SharedData data_behind(Topic topic) {
                                   : SharedData::published;
 }
 
+// None: it is no read, or shows only what this agent knows.
+std::optional<SharedData> shared_data_of(const Endpoint& endpoint) {
+  if (std::holds_alternative<Endpoint::Act>(endpoint.run) || endpoint.topic == Topic::none ||
+      endpoint.path.starts_with("/v1/agent/"))
+    return std::nullopt;
+  return data_behind(endpoint.topic);
+}
+
+http::Response incomplete_answer(const Completeness& copy) {
+  const char* fix = copy.level == Completeness::Level::revoked ? "; ask another member" : "; try again in a second";
+  return text_answer(503, std::string(copy.why) + fix);
+}
+
 }  // namespace
 
 void ConsulFigures::fields(Fields& to) const {
@@ -110,7 +124,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Result<void> listen(const Address& address, const http::CertificateSource& certificate, Address& taken);
   void handle(const http::Request& request, const Reply& reply);
   // False: the caller has its refusal.
-  bool admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail);
+  bool admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail,
+             std::optional<SharedData> shown = {});
   // Calls `then` later, with all members as they are then.
   void with_nodes(std::function<void(const std::shared_ptr<const Nodes>&)> then);
   void act(const Endpoint& endpoint, Call call, const Reply& reply);
@@ -180,8 +195,8 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
               "stop it, or choose another port for this one");
 }
 
-bool Server::Impl::admit(const http::Request& request, const Reply& reply,
-                         const std::function<Needs()>& in_detail) {
+bool Server::Impl::admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail,
+                         std::optional<SharedData> shown) {
   const auto user = [&] { return reply->user(); };
   http::Request head = with_bearer(request);
   Needs needs = access.needs_of(head.method == "GET" ? Mode::read : Mode::write, head, user, in_detail);
@@ -200,6 +215,7 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply,
     return text_answer(403, "Permission denied: " + error.cause + "; " + error.cure);
   };
   auto refusal = guard(user);
+  if (shown) guard = while_whole(std::move(guard), options.completeness, *shown, &incomplete_answer);
   refusal ? reply->respond(*refusal) : reply->set_guard(std::move(guard));
   return !refusal;
 }
@@ -218,7 +234,8 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
       allowed += (allowed.empty() ? "" : ", ") + std::string(endpoint.method);
       continue;
     }
-    if (!admit(request, reply, [&] { return needs_of(endpoint, request, *name, context.services); })) return;
+    const auto needs = [&] { return needs_of(endpoint, request, *name, context.services); };
+    if (!admit(request, reply, needs, shared_data_of(endpoint))) return;
     if (auto refusal = refuse_parameters(request, endpoint.parameters)) return reply->respond(*std::move(refusal));
     if (std::holds_alternative<Endpoint::Act>(endpoint.run)) return act(endpoint, {request, *name}, reply);
     return read(endpoint, request, *name, reply);
@@ -246,7 +263,7 @@ void Server::Impl::with_nodes(std::function<void(const std::shared_ptr<const Nod
 void Server::Impl::act(const Endpoint& endpoint, Call call, const Reply& reply) {
   // Only keys that are here can be deleted, and the answer would be "true" for the others too.
   if (endpoint.path == kKeysPath && call.request.method == "DELETE" && options.completeness) {
-    if (const Completeness copy = options.completeness(SharedData::keys); copy.level != Completeness::Level::whole)
+    if (const Completeness copy = options.completeness(SharedData::keys); copy.blocks_writes())
       return reply->respond(text_answer(503, std::string(copy.why) + "; ask another member"));
   }
   const auto run = std::get<Endpoint::Act>(endpoint.run);
@@ -265,9 +282,8 @@ void Server::Impl::read(const Endpoint& endpoint, const http::Request& request, 
                         const Reply& reply) {
   const auto patience = read_patience(request);
   if (!patience) return reply->respond(error_answer(patience.error()));
-  const bool needs_others = endpoint.topic != Topic::none && !endpoint.path.starts_with("/v1/agent/");
-  const Completeness copy =
-      needs_others && options.completeness ? options.completeness(data_behind(endpoint.topic)) : Completeness{};
+  const auto shown = shared_data_of(endpoint);
+  const Completeness copy = shown && options.completeness ? options.completeness(*shown) : Completeness{};
   if (copy.level == Completeness::Level::overflowing) {
     // It may last for days, so clients get what there is. The reply owns the function, which must not own it.
     reply->add_field(std::string(api::kIncompleteField), std::string(copy.why));
@@ -276,7 +292,7 @@ void Server::Impl::read(const Endpoint& endpoint, const http::Request& request, 
     });
   } else if (copy.level != Completeness::Level::whole) {
     // Consul's clients cannot be told that a list is partial. Consul itself answers nothing without its servers.
-    return reply->respond(text_answer(503, std::string(copy.why) + "; try again in a second"));
+    return reply->respond(incomplete_answer(copy));
   }
   const http::Request essence = essence_of(request);
   const auto subject = [&] {
@@ -319,6 +335,7 @@ void Server::set_access(Access access) {
 }
 
 void Server::on_notice(const Notice& notice) {
+  if (may_end_completeness(notice)) impl_->server->check_again();
   Reads& reads = *impl_->reads;
   if (const auto* service = notice.as<ServiceChanged>()) {
     reads.on_change(Topic::service, service_key(service->service));

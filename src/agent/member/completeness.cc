@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "hearsay/identity.h"
 #include "hearsay/readiness.h"
 
 namespace hearsay::agent {
@@ -14,7 +15,19 @@ constexpr std::string_view kNoPeer = "this agent has not reached any of its peer
 
 }  // namespace
 
+void FirstCopy::on_notice(const Notice& notice) {
+  if (notice.as<IdentityChanged>() != nullptr) is_revoked_.reset();
+}
+
+bool FirstCopy::is_revoked(const Host& host) {
+  // A member that waits for its invitation is shut out too, but has no key yet.
+  if (!is_revoked_)
+    is_revoked_ = host.info().of<IdentityFigures>().shut_out && !host.read(ReadIdentities{}).own_key.empty();
+  return *is_revoked_;
+}
+
 Completeness FirstCopy::completeness(const Host& host, SharedData data) {
+  if (is_revoked(host)) return {Level::revoked, "this member is revoked, so it gets no more updates"};
   if (data == SharedData::members) return of_members(host);
   if (const Completeness copy = of_first_copy(host); copy.level != Level::whole) return copy;
   if ((data == SharedData::keys || data == SharedData::both) && host.read(ReadKvOverflow{}))

@@ -22,6 +22,9 @@ constexpr Duration kWarningPause = std::chrono::minutes(1);
 // Each member hashes all of our values for each signature, so large ones are signed less often.
 constexpr Duration kSignPausePerByte = std::chrono::nanoseconds(200);
 constexpr std::size_t kHeadBytes = 3;  // of a user message: memberlist's type and ours
+constexpr const char* kNoRoomForValues =
+    "this member has no room for the services and values of another, so its answers are incomplete: raise "
+    "state.total_bytes_max and reload";
 
 state::Limits limits_of(const Config& config) {
   return {config.state.node_bytes_max, config.state.total_bytes_max};
@@ -375,6 +378,7 @@ bool StateSync::take(Context& context, const wire::StateDelta& delta) {
       return false;
     case state::Store::Taken::no_room:
       context.counters.add(Count::dropped_state_limit);
+      if (up && refused_for_room_.empty()) context.out.notify({context.now, Warning{kNoRoomForValues}});
       if (up) note_no_room(delta);
       make_room(context);
       return false;
