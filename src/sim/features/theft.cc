@@ -74,6 +74,9 @@ class Theft final : public Feature {
   }
 
   void on_notice(Place place, const Notice& notice) override {
+    if (const auto wiped = keys_since_wipe_.find(place);
+        wiped != keys_since_wipe_.end() && notice.as<IdentityChanged>() != nullptr)
+      wiped->second = agents_.node(place).read(ReadIdentities{}).own_key;
     if (!thief_) return;
     const auto* event = notice.as<UserEvent>();
     const auto* query = notice.as<QueryAsked>();
@@ -92,7 +95,7 @@ class Theft final : public Feature {
 
   // The backup is from before the theft.
   void on_directory_replaced(Place place, bool) override {
-    if (agents_.is_visitor(place)) wiped_visitors_.insert(place);
+    if (agents_.is_visitor(place)) keys_since_wipe_[place].clear();
     if (!thief_ || agents_.is_visitor(place)) return;
     agents_.disk(place).directory.identity = backups_[place];
     saved_.erase(place);
@@ -171,13 +174,15 @@ class Theft final : public Feature {
   }
 
   // A visitor that returns with an empty disk has a new key, and its admitter revokes the old one.
-  bool has_been_replaced(const std::string& name) const {
-    return std::ranges::any_of(wiped_visitors_, [&](Place place) { return name_of(place) == name; });
+  bool has_been_replaced(const Identity& identity) const {
+    return std::ranges::any_of(keys_since_wipe_, [&](const auto& visitor) {
+      return name_of(visitor.first) == identity.name && visitor.second != identity.key;
+    });
   }
 
   void check(Place place) {
     for (const Identity& one : agents_.node(place).read(ReadIdentities{}).members) {
-      if (one.name == "invented" || (one.revoked && one.name != kStolen && !has_been_replaced(one.name)))
+      if (one.name == "invented" || (one.revoked && one.name != kStolen && !has_been_replaced(one)))
         agents_.found(place, "only admitters and owners admit and revoke", one.name);
     }
     if (saved_.contains(place) && !is_revoked_at(place)) agents_.found(place, "a revocation stays", kStolen);
@@ -190,9 +195,9 @@ class Theft final : public Feature {
   const Thief::Mask self_{kStolen, address_of(kClusterNodesMax)};
   std::optional<Thief> thief_;
   std::vector<Bytes> backups_;
-  std::vector<std::pair<Place, Bytes>> seen_;  // messages, with their senders
-  std::set<Place> saved_;                      // they have the revocation on their disks
-  std::set<Place> wiped_visitors_;
+  std::vector<std::pair<Place, Bytes>> seen_;     // messages, with their senders
+  std::set<Place> saved_;                         // they have the revocation on their disks
+  std::map<Place, std::string> keys_since_wipe_;  // of visitors that have lost a disk; empty: it has none yet
   bool is_over_ = false;
 };
 
