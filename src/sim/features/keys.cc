@@ -71,14 +71,7 @@ class KeyChanges final : public Feature {
         named_.insert(one.name);
       }
     }
-    const auto* member = std::get_if<MemberChange>(&notice.body);
-    if (member != nullptr && member->member.is_self) {
-      if (member->member.status == Status::left && agents_.config(place).ephemeral) {
-        gone_for_good_.insert(place);
-      } else {
-        gone_for_good_.erase(place);
-      }
-    }
+    if (const auto* change = notice.as<MemberChange>()) follow_end(place, change->member);
     const auto* changed = notice.as<KeysChanged>();
     if (changed != nullptr && changed->action != KeyAction::install && !given_.contains(place))
       on_change(place, in_memory(place));
@@ -122,6 +115,17 @@ class KeyChanges final : public Feature {
   Keyring keys_of(Place place) {
     if (given_.contains(place)) return given_[place];
     return is_up(place) ? in_memory(place) : on_disk(place);
+  }
+
+  // An ephemeral agent has said that it will never return. So it needs no key once it has left, or once its process
+  // has ended and others have given its place away.
+  void follow_end(Place observer, const Member& member) {
+    if (member.is_self) gone_for_good_.erase(observer);
+    if (member.status != Status::left) return;
+    for (Place place = 0; place < agents_.cluster().size(); ++place) {
+      if (name_of(place) == member.name && agents_.config(place).ephemeral && (member.is_self || !is_up(place)))
+        gone_for_good_.insert(place);
+    }
   }
 
   // The other members that this node lists and that have not left, and those that it misses since its start.
@@ -246,7 +250,7 @@ class KeyChanges final : public Feature {
   Place commander_ = 0;             // where it was given
   Names named_;                     // by these commands
   Names protected_;                 // known since these commands began, and not named by them
-  std::set<Place> gone_for_good_;   // ephemeral agents that have left, and so have said that they need no key
+  std::set<Place> gone_for_good_;   // see follow_end
 };
 
 }  // namespace
