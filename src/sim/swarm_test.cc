@@ -169,6 +169,16 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1041753, "with heartbeats, the excuse of a paused member ended before it was suspected"},
       {1054783, "a member joined one that had left, and knew only of a crashed one"},
       {1061966, "a member of another zone crashed just after its return, and its old instance came back"},
+      {1102820, "an admitter retired a job whose last write only limited members had"},
+      {1105295, "a new member asked only jobs that had ended for the time of events"},
+      {1105438, "the checker wanted a key for an ephemeral member whose address another machine had taken"},
+      {1110887, "a limited member forgot a failed job during a cut, and other zones did not believe its prune"},
+      {1112275, "the values of a far member's new run came before the news of its failure, and were awaited again"},
+      {1112532, "a narrowed member had the last copy of its earlier write"},
+      {1113955, "the same"},
+      {1139760, "a lifeline that a partition had broken ended after a farewell, which then passed for a crash"},
+      {1152503, "a peer forgot past writers during a repair, which took that for a restart, and ended in vain"},
+      {1166428, "a restriction had the same bytes as an earlier one, which a wider role had replaced"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)
