@@ -121,6 +121,22 @@ TEST(Checkers, a_forgotten_member_that_comes_back_is_found) {
   EXPECT_EQ(checker->on_change(0, change(What::joined, Status::alive, 2)), "") << "it runs again";
 }
 
+TEST(Checkers, a_run_that_an_observer_has_missed_is_news_only_once) {
+  const auto checker = nothing_forgotten_returns();
+  auto forgotten = change(What::forgotten, Status::left, 1);
+  forgotten.evidence.source = Evidence::Source::own_timer;
+  for (const Place place : {0u, 1u}) checker->on_start(place);
+  checker->on_end(1);
+  EXPECT_EQ(checker->on_change(0, change(What::left, Status::left, 1)), "");
+  checker->on_start(1);
+  checker->on_end(1);
+  EXPECT_EQ(checker->on_change(0, forgotten), "");
+  EXPECT_EQ(checker->on_change(0, change(What::joined, Status::alive, 1)), "");
+  EXPECT_EQ(checker->on_change(0, change(What::left, Status::left, 1)), "");
+  EXPECT_EQ(checker->on_change(0, forgotten), "");
+  EXPECT_NE(checker->on_change(0, change(What::joined, Status::alive, 1)), "");
+}
+
 NodeState state_of(std::uint32_t generation, std::uint64_t version, std::vector<StateItem> items) {
   return {"n1", generation, version, std::move(items), 7};
 }

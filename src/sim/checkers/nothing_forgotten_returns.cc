@@ -13,6 +13,7 @@ class NothingForgottenReturns final : public Checker {
 
   void on_start(Place place) override {
     forgotten_[place].clear();
+    runs_when_left_[place].clear();
     for (auto& [observer, forgotten] : forgotten_) forgotten.erase("n" + std::to_string(place));
     ++starts_["n" + std::to_string(place)];
     up_.insert("n" + std::to_string(place));
@@ -22,6 +23,7 @@ class NothingForgottenReturns final : public Checker {
   std::string on_change(Place observer, const MemberChange& change) override {
     auto& forgotten = forgotten_[observer];
     const auto& name = change.member.name;
+    const bool has_missed_a_run = note_leave(observer, change);
     if (up_.contains(name)) {  // it can announce itself
       forgotten.erase(name);
       return {};
@@ -30,6 +32,8 @@ class NothingForgottenReturns final : public Checker {
       // A prune may be overtaken by a join that its node had not heard of. sim/features/removals checks those.
       const bool is_prune = change.evidence.source != Evidence::Source::own_timer;
       if (is_prune && starts_[name] > 1) return {};
+      // A run without a disk has the incarnation of the one that left, and its first news may still be on the way.
+      if (has_missed_a_run) return {};
       forgotten[name] = change.member.incarnation;
       return {};
     }
@@ -40,6 +44,15 @@ class NothingForgottenReturns final : public Checker {
   }
 
  private:
+  // Returns whether the observer's previous change of this member was a leave, and the member has started since.
+  bool note_leave(Place observer, const MemberChange& change) {
+    const std::string& name = change.member.name;
+    const auto previous = runs_when_left_[observer].extract(name);
+    if (change.what == MemberChange::What::left) runs_when_left_[observer][name] = starts_[name];
+    return previous && previous.mapped() < starts_[name];
+  }
+
+  std::map<Place, std::map<std::string, unsigned>> runs_when_left_;
   std::map<Place, std::map<std::string, Incarnation>> forgotten_;
   std::set<std::string> up_;
   std::map<std::string, unsigned> starts_;
