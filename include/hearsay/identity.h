@@ -110,6 +110,9 @@ struct Certify {
   MemberRole role{};
   bool admitter = false;
   OwnerSignature owner{};
+  // A random number that an owner gives with both commands. Without it, the change counts as a repeat if the owner
+  // has made an equal one that this member does not know yet.
+  std::uint64_t nonce = 0;
 };
 // Shuts a member out for good. If it is an admitter, what it has signed stays valid as far as this member knows it.
 // Its other revocations and narrower roles stay in force, too. Errors: not_found, invalid_argument (this member

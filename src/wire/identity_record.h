@@ -49,7 +49,7 @@ struct Record {
   bool admits = false;
   std::uint64_t serial = 0;             // 0: the first certificate of its key
   KeyId invitation = 0;                 // that a first certificate was given for
-  std::uint64_t number = 0;             // rises with each of these by one admitter; 0: none
+  std::uint64_t number = 0;             // rises with each of these by one admitter, or a later certificate's nonce
   bool is_ephemeral = false;            // the member has said that it never returns
   std::vector<IdentityKey> replaces{};  // the hashes of the certificates that its issuer meant to replace
   InvitationTerms terms{};

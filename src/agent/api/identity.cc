@@ -85,7 +85,8 @@ class IdentityRoutes {
       role = *typed;
     }
     if (request.admitter || !request.write.empty() || find_role(request.role, role, reply))
-      change(Certify{request.member, role, request.admitter, owner_of(request.by, reply)}, request.waiting, reply);
+      change(Certify{request.member, role, request.admitter, owner_of(request.by, reply), request.nonce},
+             request.waiting, reply);
   }
 
   void invite(const api::InviteRequest& request, const ReplyWith<api::Invitation>& reply) const {

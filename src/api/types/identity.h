@@ -57,7 +57,10 @@ HEARSAY_STRUCT(CertifyRequest, "Another certificate for a member.",
   (bool, admitter, "Instead of `role`: let it invite and revoke. This needs an owner.", kOmitEmpty),
   (OwnerSignature, by, "", kInline),
   (WaitFor, waiting, "", kInline),
-  (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty));
+  (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty),
+  (Count, nonce,
+   "A random number for both requests of an owner. Without it, the change counts as a repeat if the owner has "
+   "made an equal one that this agent does not know yet.", kOmitEmpty));
 
 HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),

@@ -6,6 +6,7 @@
 #include "base/listed.h"
 #include "cli/command.h"
 #include "cli/identity/owner.h"
+#include "runtime/net/seal.h"
 
 namespace hearsay::cli {
 namespace {
@@ -126,8 +127,8 @@ bool is_signed_already(const trust::Records& records, const MemberRole& role) {
   });
 }
 
-// The certificate that the agent would like to have signed.
-Result<wire::Record> proposal_of(const ApiClient& client, const Owner& owner, api::CertifyRequest request) {
+// What the agent says that the role is.
+Result<MemberRole> proposed_role(const ApiClient& client, const Owner& owner, api::CertifyRequest request) {
   request.by = {owner.public_key(), {}};
   const auto answer = client.call(api::kCertify, request);
   if (!answer) {
@@ -141,7 +142,7 @@ Result<wire::Record> proposal_of(const ApiClient& client, const Owner& owner, ap
   const std::size_t head = std::min(text.size(), trust::text_for(trust::Purpose::record, {}, {}).size());
   text.resize(text.size() + sizeof(Signature));
   const auto record = wire::decode_record(ByteView(text).subspan(head));
-  if (record && record->role.name == request.role) return *record;
+  if (record && record->role.name == request.role) return record->role;
   return fail(Errc::refused, "the agent wants a signature for something else", "use another agent");
 }
 
@@ -152,13 +153,10 @@ std::optional<Error> sign_certificate(const ApiClient& client, const OwnerKeyOpt
   const auto owner = Owner::open(client, key);
   if (!owner) return owner.error();
   const bool is_configured = !request.admitter && request.write.empty();
-  const auto proposal =
-      request.admitter ? Result<wire::Record>(wire::Record{}) : proposal_of(client, *owner, request);
-  if (!proposal) return proposal.error();
   Result<MemberRole> role = MemberRole{};
   if (!request.admitter)
-    role =
-        is_configured ? Result<MemberRole>(proposal->role) : agent::parse_member_role(request.role, request.write);
+    role = is_configured ? proposed_role(client, *owner, request)
+                         : agent::parse_member_role(request.role, request.write);
   if (!role) return role.error();
   // A role without permissions cannot be typed, and gives nothing.
   if (is_configured && !role->write.empty() && !is_signed_already(owner->records(), *role)) {
@@ -172,10 +170,10 @@ std::optional<Error> sign_certificate(const ApiClient& client, const OwnerKeyOpt
                  "an owner signs only what was typed, and only the agent says what " + role->name + " allows",
                  "if this is right, add it to the command:" + flags};
   }
-  auto record =
-      trust::record_for(owner->records(), Certify{request.member, *role, request.admitter, {owner->public_key()}});
+  if (!request.admitter) request.nonce = net::random_seed() >> 11;  // the 53 bits that any reader of JSON keeps
+  const auto record = trust::record_for(
+      owner->records(), Certify{request.member, *role, request.admitter, {owner->public_key()}, request.nonce});
   if (!record) return record.error();
-  record->number = proposal->number;  // it only tells this change from an equal one, and permits nothing
   request.by = owner->sign(*record, terminal);
   return std::nullopt;
 }

@@ -126,7 +126,8 @@ Result<Record> record_for(const Records& records, const Certify& certify) {
   Record record{.subject = present.subject,
                 .name = present.name,
                 .role = certify.admitter ? MemberRole{} : role,
-                .admits = certify.admitter};
+                .admits = certify.admitter,
+                .number = certify.nonce};
   for (const Entry* entry : holder.certificates) {
     if (entry->effect != Effect::none) record.serial = std::max(record.serial, entry->record.serial);
   }

@@ -103,6 +103,15 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
   parts_->saving.save_and_end<Certify>(context, id, {.id = announce(context, *made->entry)});
 }
 
+// A member that is behind, or was restored, could make the very certificate that a wider one has already replaced.
+// The restriction would end as soon as that one arrives. An owner brings its own nonce, because its two commands
+// may go to different members.
+void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
+  Certify unique = certify;
+  if (unique.nonce == 0 && unique.owner.key.empty()) unique.nonce = rng_.fork("certificates").next();
+  publish(context, id, sign(parts_->keys, context.config.name, unique));
+}
+
 void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {
   // They would ignore all that an added owner signs. A removal is never held up: it protects the others at least.
   const auto outdated = outdated_members(context.members);

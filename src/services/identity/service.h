@@ -79,9 +79,7 @@ class IdentityService final : public Service {
   void run(Context& context, CommandId id, const Command& command) {
     publish(context, id, sign(parts_->keys, context.config.name, command));
   }
-  void run(Context& context, CommandId id, const Certify& certify) {
-    publish(context, id, sign(parts_->keys, certify, rng_.fork("certificates").next()));
-  }
+  void run(Context& context, CommandId id, const Certify& certify);
   void run(Context& context, CommandId id, const ChangeOwner& change);
   void run(Context& context, CommandId id, const Invite& invite);
   void run(Context& context, CommandId id, const CancelInvitation& cancel);

@@ -36,7 +36,7 @@ Result<Signed> sign_as_owner(Records& records, wire::Record record, const OwnerS
   if (added) return Signed{*added};
   if (added.error() != Refusal::bad_signature) return Failure(error_of(added.error()));
   return fail(Errc::refused, "the owner's signature does not fit, or the identities have changed meanwhile",
-              "try again, and send both requests to the same run of one agent");
+              "try again");
 }
 
 Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const OwnerSignature& owner) {
@@ -103,12 +103,8 @@ Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdenti
   return Signed{&keys.records.log().begin()->second};
 }
 
-Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t run_number) {
-  auto record = trust::record_for(keys.records, certify);
-  // A member that is behind, or was restored, could otherwise make the very certificate that a wider one has
-  // already replaced. The restriction would then end as soon as that one arrives.
-  if (record && record->role != MemberRole{}) record->number = run_number;
-  return sign_record(keys, std::move(record), certify.owner);
+Result<Signed> sign(trust::Keys& keys, const std::string& /*self*/, const Certify& certify) {
+  return sign_record(keys, trust::record_for(keys.records, certify), certify.owner);
 }
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke) {

@@ -18,8 +18,7 @@ struct Signed {
 };
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdentities& init);
-// `run_number`: random, and the same for as long as this node runs.
-Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t run_number);
+Result<Signed> sign(trust::Keys& keys, const std::string& self, const Certify& certify);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const ChangeOwner& change);
 

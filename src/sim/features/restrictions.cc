@@ -147,7 +147,8 @@ class Restrictions final : public Feature {
       if (is_given != has(place, member, permission))
         (is_given ? given_back : taken).push_back({place, member, permission});
     }
-    sign(place, signer, Certify{member, role}, text, std::move(taken), given_back);
+    sign(place, signer, Certify{.member = member, .role = role, .nonce = ++roles_given_}, text, std::move(taken),
+         given_back);
   }
 
   template <class Command>
@@ -185,6 +186,7 @@ class Restrictions final : public Feature {
   std::vector<Bytes> backups_;
   std::vector<Restriction> restrictions_;
   std::map<std::pair<std::string, std::string>, unsigned> times_given_;  // by member and permission
+  std::uint64_t roles_given_ = 0;
 };
 
 }  // namespace

@@ -153,11 +153,20 @@ TEST_P(Admitters, the_name_of_an_ephemeral_member_is_free_soon_after_the_admitte
 TEST_P(Admitters, a_restriction_stays_even_if_an_equal_one_was_lifted_where_its_member_could_not_see_it) {
   cut_off(2);
   cluster.run_for(30s);
-  as_owner(0, Certify{"n3", web});
+  as_owner(0, Certify{.member = "n3", .role = web, .nonce = 1});
   as_owner(0, Certify{"n3"});
-  as_owner(2, Certify{"n3", web});
+  as_owner(2, Certify{.member = "n3", .role = web, .nonce = 2});
   cluster.network().heal();
   cluster.run_for(60s);
+  EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
+}
+
+TEST_P(Admitters, an_owner_can_hand_its_signature_to_another_member_than_the_one_that_it_asked) {
+  Certify certify{"n3", web};
+  certify.owner.key = base::to_base64(crypto.signing_key(sim::kToyOwner));
+  certify.owner.signature = to_bytes(crypto.sign(sim::kToyOwner, ask(0, certify).to_sign));
+  ask(2, certify);
+  cluster.run_for(10s);
   EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
 }
 

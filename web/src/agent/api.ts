@@ -88,6 +88,7 @@ export interface CertifyRequest {
   wait?: string;
   timeout_ms?: number;
   write?: string[];
+  nonce?: number;
 }
 export interface CheckDefinition {
   id?: string;
