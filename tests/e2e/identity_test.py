@@ -105,6 +105,20 @@ def test_a_signature_without_its_owner_is_named_as_ignored(cluster):
     assert (answer.status, answer.getheader("Hearsay-Ignored")) == (200, "signature")
 
 
+def test_an_owner_is_warned_of_a_restriction_without_a_nonce(cluster):
+    n1, _ = closed_cluster(cluster, "full")
+    request = {"member": "n2", "role": "web", "write": ["kv:web/*"], "owner": n1.json("identity", "list")["owners"][0]}
+
+    def certify(**fields):
+        with closing(http.client.HTTPConnection(n1.ip, 7980, timeout=ANSWER_SECONDS)) as connection:
+            connection.request("POST", "/v1/identity/certify", json.dumps(request | fields), {"Content-Type": "application/json"})
+            return json.load(connection.getresponse())
+
+    assert "nonce" in certify()["warning"]
+    assert list(certify(nonce=1)) == ["to_sign"]
+    assert certify(nonce=1) != certify(nonce=2)
+
+
 def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_deleted(cluster):
     n1, n2, n3 = closed_cluster(cluster, "full", "full")
     run(n1, f"identity certify n2 --admitter {n1.owner} --wait all")

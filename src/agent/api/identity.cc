@@ -25,6 +25,10 @@ api::Invitation invitation_view(const Invitation& one) {
           one.text, one.issuer};
 }
 
+constexpr const char* kNoNonce =
+    "this restriction is undone if you have made and lifted an equal one that this agent does not know yet; "
+    "to prevent that, give both requests the same random number as \"nonce\"";
+
 // A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
 // and let the admitter sign.
 OwnerSignature owner_of(const api::OwnerSignature& by, const AnyReply& reply) {
@@ -84,9 +88,11 @@ class IdentityRoutes {
       if (!typed) return reply.fail(typed.error());
       role = *typed;
     }
-    if (request.admitter || !request.write.empty() || find_role(request.role, role, reply))
-      change(Certify{request.member, role, request.admitter, owner_of(request.by, reply), request.nonce},
-             request.waiting, reply);
+    if (!request.admitter && request.write.empty() && !find_role(request.role, role, reply)) return;
+    // It cannot be refused, because programs for release 0.4 send no nonce.
+    const bool lacks_nonce = !request.by.owner.empty() && request.nonce == 0 && role != MemberRole{};
+    change(Certify{request.member, role, request.admitter, owner_of(request.by, reply), request.nonce},
+           request.waiting, reply, lacks_nonce ? kNoNonce : "");
   }
 
   void invite(const api::InviteRequest& request, const ReplyWith<api::Invitation>& reply) const {
@@ -131,16 +137,17 @@ class IdentityRoutes {
   }
 
   // The answer of `command` is an IdentityChange.
-  void change(std::any command, const api::WaitFor& waiting, const ChangeReply& reply) const {
+  void change(std::any command, const api::WaitFor& waiting, const ChangeReply& reply,
+              const char* warning = "") const {
     const auto wait = read_wait(waiting);
     if (!wait) return reply.fail(wait.error());
-    const auto done = [&cluster = cluster_, reply, wait](const Result<AnyAnswer>& answer) {
+    const auto done = [&cluster = cluster_, reply, wait, warning](const Result<AnyAnswer>& answer) {
       if (!answer) return reply.fail(answer.error());
       const IdentityChange made = answer_in<Revoke>(**answer);
-      if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign)});
+      if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign), {}, warning});
       reply->on_gone(cluster.ask(WatchIdentityChange{made.id, *wait->wanted, wait->timeout},
-                                 [reply](const Result<QueryEnd>& end) {
-                                   reply.send({"", wait_view(end, "saved it")});
+                                 [reply, warning](const Result<QueryEnd>& end) {
+                                   reply.send({"", wait_view(end, "saved it"), warning});
                                  }));
     };
     cluster_.ask_any(std::move(command), done, nullptr);

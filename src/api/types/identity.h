@@ -59,8 +59,8 @@ HEARSAY_STRUCT(CertifyRequest, "Another certificate for a member.",
   (WaitFor, waiting, "", kInline),
   (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty),
   (Count, nonce,
-   "A random number for both requests of an owner. Without it, the change counts as a repeat if the owner has "
-   "made an equal one that this agent does not know yet.", kOmitEmpty));
+   "A random number from 1 to 2^63 - 1, the same in both requests of an owner. Without it, a restriction is "
+   "undone if the owner has made and lifted an equal one that this agent does not know yet.", kOmitEmpty));
 
 HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),
@@ -77,7 +77,8 @@ HEARSAY_STRUCT(OwnerChange, "An owner to add or remove.",
 
 HEARSAY_STRUCT(IdentityChange, "A change is saved, or waits for its owner's signature.",
   (Text, to_sign, "Nothing has changed yet: sign these bytes (base64) with Ed25519.", kOmitEmpty),
-  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty),
+  (Text, warning, "Why this change may not last, and what to do.", kOmitEmpty));
 
 HEARSAY_STRUCT(Adopted, "The members have been visited.",
   (List<Text>, missing, "Those without an identity, each with the reason."));

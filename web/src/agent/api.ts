@@ -377,6 +377,7 @@ export interface Identity {
 export interface IdentityChange {
   to_sign?: string;
   wait?: WaitResult;
+  warning?: string;
 }
 export interface IdentityInit {
   owner?: string;
