@@ -110,8 +110,8 @@ struct Certify {
   MemberRole role{};
   bool admitter = false;
   OwnerSignature owner{};
-  // A random number that an owner gives with both commands. Without it, the change counts as a repeat if the owner
-  // has made an equal one that this member does not know yet.
+  // A random number that an owner gives with both commands. It tells a restriction from an equal one that was
+  // lifted. With 0, the member picks one of only 1,024.
   std::uint64_t nonce = 0;
 };
 // Shuts a member out for good. If it is an admitter, what it has signed stays valid as far as this member knows it.

@@ -26,8 +26,9 @@ api::Invitation invitation_view(const Invitation& one) {
 }
 
 constexpr const char* kNoNonce =
-    "this restriction is undone if you have made and lifted an equal one that this agent does not know yet; "
-    "to prevent that, give both requests the same random number as \"nonce\"";
+    "if this agent has missed that you set and lifted the same restriction earlier, this one is undone in 1 of "
+    "1,024 "
+    "cases; to rule that out, give both requests the same random number as \"nonce\"";
 
 // A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
 // and let the admitter sign.

@@ -59,8 +59,8 @@ HEARSAY_STRUCT(CertifyRequest, "Another certificate for a member.",
   (WaitFor, waiting, "", kInline),
   (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty),
   (Count, nonce,
-   "A random number from 1 to 2^63 - 1, the same in both requests of an owner. Without it, a restriction is "
-   "undone if the owner has made and lifted an equal one that this agent does not know yet.", kOmitEmpty));
+   "A random number from 1 to 2^63 - 1, the same in both requests of an owner. It tells a restriction "
+   "from an equal one that was lifted. Without it, or with 0, the agent picks one of only 1,024.", kOmitEmpty));
 
 HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),

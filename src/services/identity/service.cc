@@ -103,13 +103,8 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
   parts_->saving.save_and_end<Certify>(context, id, {.id = announce(context, *made->entry)});
 }
 
-// A member that is behind, or was restored, could make the very certificate that a wider one has already replaced.
-// The restriction would end as soon as that one arrives. An owner brings its own nonce, because its two commands
-// may go to different members.
 void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
-  Certify unique = certify;
-  if (unique.nonce == 0 && unique.owner.key.empty()) unique.nonce = rng_.fork("certificates").next();
-  publish(context, id, sign(parts_->keys, context.config.name, unique));
+  publish(context, id, sign(parts_->keys, certify, rng_.fork("certificates").next()));
 }
 
 void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {

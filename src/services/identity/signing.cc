@@ -36,8 +36,8 @@ Result<Signed> sign_as_owner(Records& records, wire::Record record, const OwnerS
   if (added) return Signed{*added};
   if (added.error() != Refusal::bad_signature) return Failure(error_of(added.error()));
   return fail(Errc::refused, "the owner's signature does not fit, or the identities have changed meanwhile",
-              "unless `hearsay identity list` shows the change, begin again; both requests need the same fields, "
-              "also the same nonce");
+              "unless `hearsay identity list` shows the change, begin again; both requests need the same member, "
+              "role and nonce");
 }
 
 Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const OwnerSignature& owner) {
@@ -52,6 +52,24 @@ Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const
   const auto entry = issue(keys, *std::move(record));
   if (!entry) return Failure(entry.error());
   return Signed{*entry};
+}
+
+// Programs for release 0.4 bring no nonce, and may hand in their signature at another member, or after a restart.
+// So the nonce is one of so few that any member can find out which one was signed.
+std::uint64_t nonce_for_owner(const trust::Keys& keys, wire::Record record, const OwnerSignature& owner,
+                              std::uint64_t random) {
+  constexpr std::uint64_t kNonces = 1024;
+  const auto nonce_at = [random](std::uint64_t offset) { return 1 + (random + offset) % kNonces; };
+  const auto key = trust::read_owner_key(owner.key);
+  if (!key || owner.signature.size() != sizeof(Signature)) return nonce_at(0);
+  record.issuer = *key;
+  for (std::uint64_t offset = 0; offset < kNonces; ++offset) {
+    record.number = nonce_at(offset);
+    const Bytes text =
+        trust::text_for(trust::Purpose::record, keys.records.cluster(), wire::unsigned_bytes(record));
+    if (keys.crypto.verify(*key, text, owner.signature)) return record.number;
+  }
+  return 0;  // the owner has built the text itself, or its signature is wrong
 }
 
 // A record that all members accept, and that says as much as this revocation or removal. Null: there is none.
@@ -104,8 +122,18 @@ Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdenti
   return Signed{&keys.records.log().begin()->second};
 }
 
-Result<Signed> sign(trust::Keys& keys, const std::string& /*self*/, const Certify& certify) {
-  return sign_record(keys, trust::record_for(keys.records, certify), certify.owner);
+// A member that is behind, or was restored, could make the very certificate that a wider one has already replaced.
+// The restriction would end as soon as that one arrives. A nonce tells the two apart.
+Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t random) {
+  auto record = trust::record_for(keys.records, certify);
+  if (record && certify.nonce == 0) {
+    if (certify.owner.key.empty()) {
+      record->number = random;
+    } else if (record->role != MemberRole{}) {
+      record->number = nonce_for_owner(keys, *record, certify.owner, random);
+    }
+  }
+  return sign_record(keys, std::move(record), certify.owner);
 }
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke) {

@@ -18,7 +18,8 @@ struct Signed {
 };
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdentities& init);
-Result<Signed> sign(trust::Keys& keys, const std::string& self, const Certify& certify);
+// `random` is the same for as long as this node runs.
+Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t random);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const ChangeOwner& change);
 

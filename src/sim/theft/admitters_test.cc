@@ -153,9 +153,9 @@ TEST_P(Admitters, the_name_of_an_ephemeral_member_is_free_soon_after_the_admitte
 TEST_P(Admitters, a_restriction_stays_even_if_an_equal_one_was_lifted_where_its_member_could_not_see_it) {
   cut_off(2);
   cluster.run_for(30s);
-  as_owner(0, Certify{.member = "n3", .role = web, .nonce = 1});
+  as_owner(0, Certify{"n3", web});
   as_owner(0, Certify{"n3"});
-  as_owner(2, Certify{.member = "n3", .role = web, .nonce = 2});
+  as_owner(2, Certify{"n3", web});
   cluster.network().heal();
   cluster.run_for(60s);
   EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
