@@ -39,7 +39,7 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
   EXPECT_EQ(hash_of(all_swarm_plan(372576)), 9272299995033808340u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 7977587930979040184u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 7036058000531466107u);
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ void Former::start(const Context& context) {
   std::erase_if(missed_, [&](const FormerMember& one) {
     return one.name == context.config.name || down_for(context, started_, one) >= context.config.serf.forget_after;
   });
+  context.members.arrival().missed = missed_.size();
   if (missed_.empty()) return;
   alone_ = context.after(kFindWithin);
   due_ = context.after(std::max<Duration>(kFindWithin, context.config.crash.pause_max));
@@ -41,6 +42,7 @@ void Former::start(const Context& context) {
 void Former::on_outcome(const Context& context, const Outcome& outcome) {
   if (missed_.empty() || !outcome.accepted() || !context.members.contains(outcome.member)) return;
   std::erase_if(missed_, [&](const FormerMember& one) { return one.name == context.members.name(outcome.member); });
+  context.members.arrival().missed = missed_.size();
 }
 
 void Former::on_time(Context& context) {
@@ -64,6 +66,7 @@ void Former::list_far_members(Context& context) {
 }
 
 void Former::fail(Context& context, std::vector<FormerMember> gone) {
+  context.members.arrival().missed = missed_.size();
   failed_ = std::move(gone);
   std::erase_if(failed_, is_far);
   for (const FormerMember& one : failed_) add_former(context, started_, one, table::Claim::Kind::missed);

@@ -116,7 +116,9 @@ void Reconnect::try_seed(Context& context) {
   }
   const double chance = join_->has_joined() ? seek_chance(missing, context.members.up()) : 1.0;
   if (next == seeds || !rng_.chance(chance)) return;
-  if (join_->is_alone(context.members)) return try_all(context);
+  // Another restarted member may have joined this one, while most of its saved peers are jobs that have ended.
+  const bool misses_its_cluster = !join_->has_joined() && context.members.arrival().missed > 0;
+  if (join_->is_alone(context.members) || misses_its_cluster) return try_all(context);
   next_seed_ = next + 1;
   context.out.join({join_->contact(context.config, next)});
 }

@@ -36,6 +36,7 @@ inline constexpr std::size_t kAccusersMax = 16;
 struct Arrival {
   Time joined_at = kNever;    // when a peer first answered its join
   bool is_with_seed = false;  // a seed has turned out to be this node itself, or a member that has joined it
+  std::size_t missed = 0;     // members from before its restart that are not in the table yet (join/former)
 };
 
 class MemberTable {
