@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "hearsay/queries.h"
 #include "http/json.h"
+#include "runtime/net/clock.h"
 
 namespace hearsay::agent {
 namespace {
@@ -19,6 +20,9 @@ api::LocalCheck check_view(const CheckStatus& check, std::size_t output_max) {
   out.flaps = check.flaps;
   if (check.checked) out.checked = time_text(*check.checked);
   out.counts = check.counts;
+  if (check.observed_at)
+    out.age_ms = (net::SystemClock().now().steady - *check.observed_at) / std::chrono::milliseconds(1);
+  if (check.definition.kind == CheckDefinition::Kind::alias) out.alias_of = check.definition.target;
   return out;
 }
 

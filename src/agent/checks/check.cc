@@ -41,7 +41,13 @@ bool RunningCheck::is_probe() const {
 
 bool RunningCheck::is_awaited() const { return is_probe() && !is_known_ && !definition_.initial; }
 
+std::optional<Time> RunningCheck::observed_at() const {
+  const bool rests_on_report = definition_.kind == CheckKind::ttl && next_ != kNever;
+  return is_probe() || rests_on_report ? std::optional(observed_at_) : std::nullopt;
+}
+
 void RunningCheck::on_start(Time now) {
+  started_at_ = now;
   is_running_ = true;
   const Duration interval = definition_.interval;
   const Duration earlier = std::chrono::duration_cast<Duration>(interval * (spread_ / 2));
@@ -81,7 +87,11 @@ bool RunningCheck::on_result(Health found, std::string_view output, Now now) {
   is_known_ = true;
   output_ = clean_output(output);
   if (definition_.kind == CheckKind::ttl) next_ = later(now.steady, definition_.ttl);
-  return change(judge(found), now.steady) || is_first;
+  const Health health = judge(found);
+  // While a threshold holds the health back, that still rests on earlier runs.
+  if ((health == Health::passing) == (found == Health::passing))
+    observed_at_ = is_probe() ? started_at_ : now.steady;
+  return change(health, now.steady) || is_first;
 }
 
 bool RunningCheck::maybe_expire(Now now) {

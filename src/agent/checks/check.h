@@ -27,6 +27,8 @@ class RunningCheck {
   const std::string& output() const { return output_; }
   std::uint64_t flaps() const { return flaps_; }
   std::optional<WallTime> checked() const { return checked_; }
+  // When the last run began that found the present health; Time{}: none has. None: its health is always up to date.
+  std::optional<Time> observed_at() const;
   // kNever: it is not critical.
   Time critical_since() const { return critical_since_; }
   // Its health was observed, also if that was before a restart or a change of its definition.
@@ -64,6 +66,8 @@ class RunningCheck {
   std::string output_;
   std::uint64_t flaps_ = 0;
   std::optional<WallTime> checked_;
+  Time started_at_{};  // the last run
+  Time observed_at_{};
   Time critical_since_;
   Time next_ = kNever;
   bool is_running_ = false;

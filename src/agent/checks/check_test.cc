@@ -129,5 +129,21 @@ TEST(Check, its_output_is_short_and_clean) {
   EXPECT_EQ(clean_output(text + "\xc3\xa4 and more"), text + "\xc3\xa4");
 }
 
+TEST(CheckAge, a_health_rests_on_the_start_of_the_last_run_that_found_it) {
+  const auto at = [](int seconds) { return Time(std::chrono::seconds(seconds)); };
+  CheckDefinition definition;
+  definition.kind = CheckDefinition::Kind::tcp;
+  definition.failures_before_critical = 2;
+  RunningCheck check(definition, Health::critical, 0, at(1));
+  const auto run = [&](int start, Health found) {
+    check.on_start(at(start));
+    check.on_result(found, "", {at(start + 5), {}});
+    return check.observed_at();
+  };
+  EXPECT_EQ(run(10, Health::passing), at(10));
+  EXPECT_EQ(run(20, Health::critical), at(10));
+  EXPECT_EQ(run(30, Health::critical), at(30));
+}
+
 }  // namespace
 }  // namespace hearsay::agent

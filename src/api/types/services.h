@@ -85,7 +85,9 @@ HEARSAY_STRUCT(LocalCheck, "A check, as its own agent sees it.",
   (Count, flaps, "How often its health has changed."),
   (Optional<Text>, checked, "When it last ran. Null: not yet."),
   (Optional<bool>, counts,
-   "False for a check of the machine that is only shown, and does not change any health.", kOmitEmpty));
+   "False for a check of the machine that is only shown, and does not change any health.", kOmitEmpty),
+  (Optional<Int>, age_ms, "How long ago the last run began that found this health. Absent: it is always up to date.", kOmitEmpty),
+  (Text, alias_of, "The ID of the instance that a check of the kind `alias` follows.", kOmitEmpty));
 
 HEARSAY_STRUCT(LocalInstance, "An instance, as its own agent sees it.",
   (Text, id, "Its ID."),

@@ -727,6 +727,8 @@ export interface LocalCheck {
   flaps: number;
   checked: string | null;
   counts?: boolean;
+  age_ms?: number;
+  alias_of?: string;
 }
 export interface LocalInstance {
   id: string;
