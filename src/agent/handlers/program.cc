@@ -101,6 +101,32 @@ std::vector<std::string> whole_environment(const Environment& more) {
   return out;
 }
 
+// It leaves the process to be waited for.
+bool has_succeeded(int pid) {
+  siginfo_t ended{};
+  return ::waitid(P_PID, static_cast<id_t>(pid), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+         ended.si_code == CLD_EXITED && ended.si_status == 0;
+}
+
+// A daemon would die of SIGPIPE with its next line of output. So the pipe gets a reader that outlives this process,
+// and ends with the last writer.
+void discard_from(int pipe) {
+  ::fcntl(pipe, F_SETFL, 0);
+  posix_spawn_file_actions_t files;
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawn_file_actions_adddup2(&files, pipe, STDIN_FILENO);
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  std::vector<std::string> words{"/bin/sh", "-c", "exec 3<&0 >/dev/null 2>&1; cat <&3 &"};
+  int pid = 0;
+  if (::posix_spawn(&pid, words.front().c_str(), &files, &attributes, pointers(words).data(), environ) == 0)
+    ::waitpid(pid, nullptr, 0);
+  ::posix_spawn_file_actions_destroy(&files);
+  ::posix_spawnattr_destroy(&attributes);
+}
+
 std::string last_line(std::string_view text) {
   while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.remove_suffix(1);
   return std::string(text.substr(text.rfind('\n') + 1));
@@ -171,6 +197,7 @@ Program::Program(asio::io_context& loop, const Job& job, std::function<void(Ende
       timeout_(job.timeout),
       mercy_(job.mercy),
       keeps_children_(job.keeps_children),
+      detaches_children_(job.detaches_children),
       end_(loop),
       out_(loop),
       err_(loop),
@@ -276,7 +303,8 @@ void Program::on_deadline() {
 
 void Program::on_end() {
   // Until waitpid(), the number of its group cannot be used again.
-  if (late_ || !keeps_children_) ::kill(-process_->pid, SIGKILL);
+  const bool detaches = detaches_children_ && !late_ && has_succeeded(process_->pid);
+  if (late_ || !(keeps_children_ || detaches)) ::kill(-process_->pid, SIGKILL);
   int how = 0;
   ::waitpid(std::exchange(process_->pid, 0), &how, 0);
   deadline_.cancel();
@@ -290,6 +318,7 @@ void Program::on_end() {
   // A process that left the group may still hold the pipes open, so we only read what is there now.
   for (Pipe* pipe : {&out_, &err_}) {
     for (int i = 0; i < kLastPieces && take(*pipe); ++i) continue;
+    if (detaches && take(*pipe)) discard_from(pipe->end.native_handle());
     pipe->pause.cancel();
     pipe->end.close();
   }

@@ -31,6 +31,7 @@ struct Job {
   Duration timeout{};                        // after this, its group gets SIGTERM
   Duration mercy = std::chrono::seconds(5);  // after this, SIGKILL
   bool keeps_children = false;               // if it ends in time, the rest of its group may go on
+  bool detaches_children = false;            // the same if it succeeds, and they may go on writing to its output
 };
 
 struct Ended {
@@ -85,6 +86,7 @@ class Program : public std::enable_shared_from_this<Program> {
   Duration timeout_;
   Duration mercy_;
   const bool keeps_children_;
+  const bool detaches_children_;
   std::shared_ptr<Process> process_;           // null: not started yet, or ended
   boost::asio::posix::stream_descriptor end_;  // readable once it has ended
   Pipe out_;
