@@ -154,7 +154,7 @@ class Files {
   // Waits until enough members have the latest file of this name. Errors: not_found; timed_out, with the status.
   Result<FileStatus> wait(const std::string& name, Holders wanted, Duration patience);
   // Announces the newest earlier version again that differs from the present one, and that a member still has.
-  // Errors: not_found, and those of WriteKv.
+  // Under a rollout, only versions that have passed it count. Errors: not_found, and those of WriteKv.
   Result<FileInfo> rollback(const std::string& name, const std::string& key_file = {});
   // Deletes the file on all members. Errors: not_found, and those of WriteKv.
   Result<void> remove(const std::string& name, const std::string& key_file = {});

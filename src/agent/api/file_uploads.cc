@@ -196,7 +196,7 @@ class Uploads {
                               reply](const services::files::View& view) mutable {
       record.mode = plan.mode;
       record.where = plan.where;
-      transfer::set_origin(record, view);
+      set_origin(record, view);
       const std::string key = std::string(kFileKeyPrefix) + plan.name;
       if (plan.is_signed) return reply.send({.key = key, .value = encode(record)});
       cluster.ask(WriteKv{{KvChange{key, encode(record)}}}, [plan, record,

@@ -112,11 +112,10 @@ class FileRoutes {
     if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
     with_file_view(cluster_, [this, request, reply](const services::files::View& view) {
       const std::string name = request.name, key = std::string(kFileKeyPrefix) + name;
-      auto record = rollback_target(reader_of(cluster_), view, name, own());
+      auto record = rollback_target(reader_of(cluster_), view, name, own(), request.to);
       if (!record) return reply.fail(record.error());
       if (const auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
         return reply.fail(*fault);
-      transfer::set_origin(*record, view);
       if (request.signed_) return reply.send({.key = key, .value = encode(*record)});
       if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
       const auto file = file_view(as_here(info_of({name, *record, {}}, own(), view.self().member.tags)));

@@ -42,7 +42,8 @@ HEARSAY_STRUCT(FileHistory, "The versions of a file that this agent has seen.",
 
 HEARSAY_STRUCT(FileRollback, "Selects the file to roll back.",
   (Text, name, "Its name, such as `web/app`.", kSubject),
-  (bool, signed_, "The caller signs and writes its announcement.", kOmitEmpty));
+  (bool, signed_, "The caller signs and writes its announcement.", kOmitEmpty),
+  (Optional<Text>, to, "The version's SHA-256, or at least its first four digits. Default: the last good version of its rollout, or the previous one.", kOmitEmpty));
 
 HEARSAY_STRUCT(Lacking, "A member that lacks a file.",
   (Text, member, "Its name."),

@@ -103,7 +103,7 @@ Result<FileInfo> Files::put(const std::string& name, const std::string& path, co
   if (!record) return Failure(record.error());
   record->mode = mode;
   record->where = options.where;
-  transfer::set_origin(*record, view);
+  set_origin(*record, view);
   const auto version = announce(host_, name, encode(*record), options.key_file);
   engine_->on_put(record->contents);
   if (!version) return Failure(version.error());
@@ -154,7 +154,6 @@ Result<FileInfo> Files::rollback(const std::string& name, const std::string& key
   if (!record) return Failure(record.error());
   if (auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
     return Failure(*std::move(fault));
-  transfer::set_origin(*record, view);
   return announce(host_, name, encode(*record), key_file).map([&](const KvVersion& version) {
     return services::files::info_of({name, *record, version}, engine_->progress(), view.self().member.tags);
   });

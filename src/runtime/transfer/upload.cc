@@ -82,9 +82,4 @@ std::optional<Error> fault_of_put(const files::View& view, const std::string& na
                "delete some, or put many small files into one archive"};
 }
 
-void set_origin(files::Record& record, const files::View& view) {
-  record.origin = view.self().member.name;
-  record.zone = view.self().zone;
-}
-
 }  // namespace hearsay::transfer

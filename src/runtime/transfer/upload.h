@@ -39,7 +39,5 @@ class Upload {
 // Why this file cannot be announced beside the others; none: it can.
 std::optional<Error> fault_of_put(const files::View& view, const std::string& name, std::uint32_t mode,
                                   const Tags& where);
-// Adds who has put it.
-void set_origin(files::Record& record, const files::View& view);
 
 }  // namespace hearsay::transfer

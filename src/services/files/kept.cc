@@ -1,11 +1,60 @@
 #include "services/files/kept.h"
 
+#include <algorithm>
+
 #include "hearsay/kv_signed.h"
+#include "hearsay/rollouts.h"
 
 namespace hearsay::services::files {
+namespace {
+
+constexpr std::string_view kCopyMark = "///good/";  // docs/protocol/rollouts.md
+
+std::optional<Record> record_in_copy(std::string_view value) {
+  if (value.starts_with('=')) value.remove_prefix(1);
+  const auto parts = read_signed(value);
+  return decode_record(parts ? parts->value : value);
+}
+
+// The value of the first line of a record.
+std::string first_field(const std::string& text) {
+  const std::string line = text.substr(0, text.find('\n'));
+  return line.substr(line.find(' ') + 1);
+}
+
+}  // namespace
+
+bool GoodVersions::contains(const Announced& version) const {
+  return version.record == last || version.version < first_rollout ||
+         std::ranges::count(earlier, version.record) > 0;
+}
+
+std::optional<GoodVersions> read_good_versions(const Reader& read, const std::string& name) {
+  const std::string key = std::string(kFileKeyPrefix) + name;
+  // The longest prefix comes first.
+  for (std::size_t slash = key.rfind('/'); slash != std::string::npos; slash = key.rfind('/', slash - 1)) {
+    const std::string prefix = key.substr(0, slash + 1);
+    const std::string rest = key.substr(slash + 1);
+    const std::string records = std::string(kRolloutKeyPrefix) + prefix + "//";
+    const auto last = answer_in<ReadKv>(read(ReadKv{records + "last"}));
+    if (!last) continue;
+    const auto values = answer_in<ReadRolloutVersion>(read(ReadRolloutVersion{prefix, first_field(last->value)}));
+    if (!values) continue;
+    GoodVersions good{.first_rollout = last->version};
+    if (values->contains(rest)) good.last = decode_record(values->at(rest));
+    for (const KvUpdate& past : answer_in<ReadKvHistory>(read(ReadKvHistory{records + "good/" + rest}))) {
+      if (auto record = record_in_copy(past.value.value_or(""))) good.earlier.push_back(*std::move(record));
+    }
+    for (const KvEntry& plan : answer_in<ListKv>(read(ListKv{.prefix = records + "plan/", .values = false})))
+      good.first_rollout = std::min(good.first_rollout, plan.version);
+    for (const KvUpdate& past : answer_in<ReadKvHistory>(read(ReadKvHistory{last->key})))
+      good.first_rollout = std::min(good.first_rollout, past.version);
+    return good;
+  }
+  return std::nullopt;
+}
 
 std::vector<Announced> read_kept(const Reader& read) {
-  constexpr std::string_view kCopyMark = "///good/";  // docs/protocol/rollouts.md
   std::vector<Announced> all;
   for (ListKv list{.prefix = std::string(kKeepKeyPrefix), .values = false};;) {
     const auto page = answer_in<ListKv>(read(list));
@@ -15,10 +64,7 @@ std::vector<Announced> read_kept(const Reader& read) {
       if (mark == std::string::npos) continue;
       const std::string name =
           (entry.key.substr(0, mark + 1) + entry.key.substr(mark + kCopyMark.size())).substr(kKeepKeyPrefix.size());
-      std::string value = answer_in<ReadKv>(read(ReadKv{entry.key})).value_or(KvEntry{}).value;
-      if (value.starts_with('=')) value.erase(0, 1);
-      const auto parts = read_signed(value);
-      auto record = decode_record(parts ? parts->value : value);
+      auto record = record_in_copy(answer_in<ReadKv>(read(ReadKv{entry.key})).value_or(KvEntry{}).value);
       if (record && !fault_of_file_name(name)) all.push_back({name, *std::move(record), {}});
       if (all.size() == kKeptMax) return all;
     }

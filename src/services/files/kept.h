@@ -14,4 +14,14 @@ inline constexpr std::size_t kKeptMax = 4 * kFileNamesMax;
 
 std::vector<Announced> read_kept(const Reader& read);
 
+// The versions of one file that have passed their rollout.
+struct GoodVersions {
+  std::optional<Record> last{};  // its signature is checked
+  std::vector<Record> earlier{};
+  KvVersion first_rollout{};  // versions from before it count, too
+  bool contains(const Announced& version) const;
+};
+// None: no member applies this file in stages.
+std::optional<GoodVersions> read_good_versions(const Reader& read, const std::string& name);
+
 }  // namespace hearsay::services::files

@@ -2,7 +2,38 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
+#include "base/utf8.h"
+#include "services/files/kept.h"
+
 namespace hearsay::services::files {
+namespace {
+
+bool is_same_version(const Record& left, const Record& right) {
+  return left.contents == right.contents && left.mode == right.mode && left.where == right.where;
+}
+
+// Leaves those whose SHA-256 begins with these digits.
+std::optional<Error> select_by_hash(std::vector<Announced>& versions, const std::string& name,
+                                    const std::string& given) {
+  const std::string digits = base::lower_case(given);
+  const std::string cure = "`hearsay file history " + name + "` lists the versions with their SHA-256";
+  if (digits.size() < 4 || digits.find_first_not_of("0123456789abcdef") != std::string::npos)
+    return Error{Errc::invalid_argument,
+                 base::in_quotes(given) + " is not the first four or more digits of a SHA-256", cure};
+  std::erase_if(versions,
+                [&](const Announced& version) { return !to_hex(version.record.sha256).starts_with(digits); });
+  if (versions.empty())
+    return Error{Errc::not_found, "this member knows no version " + digits + " of " + name, cure};
+  const auto is_another = [&](const Announced& version) {
+    return version.record.sha256 != versions[0].record.sha256;
+  };
+  if (std::ranges::any_of(versions, is_another))
+    return Error{Errc::invalid_argument, "several versions of " + name + " begin with " + digits, cure};
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::vector<Announced> read_versions(const Reader& read, const std::string& name) {
   std::vector<Announced> versions;
@@ -40,22 +71,40 @@ Result<std::vector<FileVersion>> history_of(const Reader& read, const View& view
 }
 
 Result<Record> rollback_target(const Reader& read, const View& view, const std::string& name,
-                               const OwnProgress& own) {
+                               const OwnProgress& own, const std::optional<std::string>& to) {
   auto versions = read_versions(read, name);
+  const auto present = versions.empty() ? std::nullopt : std::optional(versions.front().record);
+  const auto good = read_good_versions(read, name);
+  // Every member knows that one, also one that has joined since, or after the name was deleted.
+  if (good && good->last) versions.insert(versions.begin(), {name, *good->last, {}});
   if (versions.empty()) return Failure(no_such_file(name));
-  std::erase_if(versions, [present = versions.front().record](const Announced& version) {
-    const Record& past = version.record;
-    return past.contents == present.contents && past.mode == present.mode && past.where == present.where;
-  });
+  if (to) {
+    if (auto error = select_by_hash(versions, name, *to)) return Failure(*std::move(error));
+  } else {
+    std::erase_if(versions, [&](const Announced& version) {
+      return (present && is_same_version(version.record, *present)) || (good && !good->contains(version));
+    });
+  }
+  if (versions.empty() && good && !good->last)
+    return fail(Errc::not_found, "the last good version of its rollout has no " + name,
+                "to return to that version: hearsay file delete " + name);
   if (versions.empty()) {
-    return fail(Errc::not_found, "this member knows no earlier version of " + name,
+    return fail(Errc::not_found,
+                "this member knows no earlier version of " + name + (good ? " that has passed its rollout" : ""),
                 "ask a member that has been in the cluster for longer, or put the old file again");
   }
-  for (const Announced& version : versions) {
-    if (count_holders(view, version.record.contents, own) > 0) return version.record;
+  for (Announced& version : versions) {
+    if (count_holders(view, version.record.contents, own) == 0) continue;
+    // With another origin, the last good version would be a new one, and go through all stages.
+    if (!good || version.record != good->last) set_origin(version.record, view);
+    return version.record;
   }
-  return fail(Errc::not_found, "no member that is up still has an earlier version of " + name,
-              "put the old file again; members keep it only while they have room (files.bytes_max)");
+  const bool is_good_now = !to && good && present == good->last;
+  return fail(
+      Errc::not_found,
+      (is_good_now ? "the last good version is in place, and " : "") +
+          ("no member that is up still has an earlier version of " + name),
+      "put the old file again; members keep only the last one before, while they have room (files.bytes_max)");
 }
 
 }  // namespace hearsay::services::files

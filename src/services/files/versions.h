@@ -17,8 +17,10 @@ void add_earlier(const Reader& read, std::vector<Announced>& files, const std::v
 // Errors: not_found.
 Result<std::vector<FileVersion>> history_of(const Reader& read, const View& view, const std::string& name,
                                             const OwnProgress& own);
-// The newest earlier version that differs from the present one, and that a member has. Errors: not_found.
+// The announcement to write again: of the newest earlier version that differs from the present one, and that a
+// member has. Under a rollout, only versions that have passed it count. `to` names any version instead, by the
+// beginning of its SHA-256. Errors: invalid_argument, not_found.
 Result<Record> rollback_target(const Reader& read, const View& view, const std::string& name,
-                               const OwnProgress& own);
+                               const OwnProgress& own, const std::optional<std::string>& to = {});
 
 }  // namespace hearsay::services::files

@@ -86,4 +86,10 @@ FileInfo info_of(const Announced& file, const OwnProgress& own, const Tags& own_
 Result<FileStatus> status_of(const View& view, std::string_view name, const OwnProgress& own);
 Error no_such_file(std::string_view name);
 
+// This member announces the file.
+inline void set_origin(Record& record, const View& view) {
+  record.origin = view.self().member.name;
+  record.zone = view.self().zone;
+}
+
 }  // namespace hearsay::services::files
