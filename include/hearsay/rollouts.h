@@ -29,6 +29,10 @@ inline constexpr std::string_view kRolloutKeyPrefix = "_rollouts/";
 inline bool is_rollout_key(std::string_view key) {
   return key.starts_with(kRolloutKeyPrefix) && key.find("///") != std::string_view::npos;
 }
+// Lists for people leave them out, unless their prefix asks for them.
+inline bool is_hidden_rollout_key(std::string_view key, std::string_view prefix) {
+  return prefix.empty() && is_rollout_key(key);
+}
 inline constexpr std::size_t kRolloutsMax = 256;
 // For the keys under one prefix.
 inline constexpr std::size_t kRolloutKeysMax = 20'000;

@@ -11,6 +11,7 @@
 #include "agent/api/waiting.h"
 #include "api/bytes.h"
 #include "hearsay/kv.h"
+#include "hearsay/rollouts.h"
 #include "hearsay/state_values.h"
 
 namespace hearsay::agent {
@@ -26,14 +27,32 @@ std::string tag_of(std::string_view field) {
   return std::string(field);
 }
 
+// Fills the page with other keys, if `hides` leaves some out.
+std::vector<KvEntry> read_kv_list(Cluster& cluster, ListKv list, bool hides) {
+  std::vector<KvEntry> entries = cluster.read(list);
+  const auto is_hidden = [&](const KvEntry& entry) {
+    return hides && is_hidden_rollout_key(entry.key, list.prefix);
+  };
+  const auto first_hidden = std::ranges::find_if(entries, is_hidden);
+  if (first_hidden == entries.end()) return entries;
+  entries.erase(first_hidden, entries.end());
+  list.after = std::string(kRolloutKeyPrefix) + '\xff';  // no key has this byte
+  list.most -= static_cast<std::uint32_t>(entries.size());
+  std::ranges::move(cluster.read(list), std::back_inserter(entries));
+  return entries;
+}
+
 void list_kv(Cluster& cluster, const api::KvQuery& request, const ReplyWith<api::KvEntries>& reply) {
+  if (request.watch && request.hide_rollouts)
+    return reply.reject("a stream cannot hide the records of rollouts", "leave out hide_rollouts");
   if (request.watch) return KvStream::start(cluster, request.prefix, request.raw, reply);
   if (request.raw) return reply.reject("a list has no raw values", "add watch=true to raw=true");
   ListKv list{.prefix = request.prefix, .after = request.after, .values = request.values.value_or(true)};
   if (request.most != 0) list.most = static_cast<std::uint32_t>(std::min(request.most, kListedMax));
-  reply.send_slices([&cluster, list] {
-    auto entries = cluster.read(list);
-    const bool more = !entries.empty() && !cluster.read(ListKv{list.prefix, entries.back().key, 1, false}).empty();
+  reply.send_slices([&cluster, list, hides = request.hide_rollouts] {
+    auto entries = read_kv_list(cluster, list, hides);
+    const bool more =
+        !entries.empty() && !read_kv_list(cluster, {list.prefix, entries.back().key, 1, false}, hides).empty();
     const auto view = [values = list.values](const KvEntry& entry) { return entry_view(entry, values); };
     return sliced({.more = more}, &api::KvEntries::entries, std::move(entries), view);
   });

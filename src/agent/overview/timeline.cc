@@ -16,6 +16,7 @@
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
+#include "hearsay/rollouts.h"
 #include "hearsay/zones.h"
 #include "http/json.h"
 
@@ -100,6 +101,10 @@ std::optional<Timeline::Entry> Timeline::add(const Notice& notice, std::optional
   const std::string_view kind = kind_of(notice);
   const auto group = group_of(kind);
   if (!group || notice.as<KeyAnswer>() != nullptr) return std::nullopt;
+  // Rollouts have notices of their own.
+  const auto* kv = notice.as<KvChanged>();
+  if (kv != nullptr && kv->count == kv->keys.size() && std::ranges::all_of(kv->keys, is_rollout_key))
+    return std::nullopt;
   const auto index = static_cast<std::size_t>(*group);
   ++counted_[index];
   const std::string id = id_of(++last_);

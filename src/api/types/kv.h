@@ -70,7 +70,8 @@ HEARSAY_STRUCT(KvQuery, "Selects keys.",
   (Count, most, "At most this many. An answer never has more than 10,000.", kOmitEmpty, range(1, UINT32_MAX)),
   (Optional<bool>, values, "`false` leaves out the values.", kOmitEmpty),
   (bool, watch, "Answer with a stream. `after`, `most` and `values` have no effect on it.", kOmitEmpty),
-  (bool, raw, "With `watch`: send siblings and signatures, too.", kOmitEmpty));
+  (bool, raw, "With `watch`: send siblings and signatures, too.", kOmitEmpty),
+  (bool, hide_rollouts, "In a list without a prefix: leave out the records of rollouts.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvEntry, "A key with its value.",
   (Text, key, "The key."),

@@ -17,6 +17,8 @@
 #include "cli/options.h"
 #include "cli/rollout/follow.h"
 #include "hearsay/kv.h"
+#include "hearsay/kv_signed.h"
+#include "hearsay/rollouts.h"
 #include "http/message.h"
 #include "runtime/disk/file.h"
 
@@ -311,6 +313,7 @@ int run_kv_list(const ApiClient& client, const KvOptions& options, Terminal& ter
   if (options.json) return print_json(terminal, json::object{{"entries", api::to_json(all)}});
   Table table({"Key", "Value", "Written (UTC)", "Writer"});
   for (const auto& entry : all) {
+    if (is_hidden_rollout_key(entry.key, options.prefix)) continue;
     const std::string key = printable(entry.key);
     if (options.only_keys) {
       terminal.out(key + "\n");
@@ -334,6 +337,7 @@ int run_kv_watch(const KvOptions& options, Terminal& terminal) {
   KvCopy copy;
   const auto show = [&](const api::KvEntry& change) {
     if (options.json) return terminal.out(api::serialize(change) + "\n");
+    if (is_hidden_rollout_key(change.key, options.prefix)) return;
     const std::string key = printable(change.key);
     std::string line =
         change.deleted ? key + terminal.paint(Style::dim, "  deleted") : key + " = " + short_value(change.content);

@@ -11,6 +11,7 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/options.h"
+#include "hearsay/rollouts.h"
 #include "http/message.h"
 
 namespace hearsay::cli {
@@ -96,6 +97,7 @@ int print_changes(const ApiClient& client, const KvValuesOptions& options, Termi
   if (options.json) return print_json(terminal, api::to_json(api::KvHistories{since, keys}));
   std::multimap<std::string, std::vector<Cell>, std::greater<>> changes;
   for (const auto& key : keys) {
+    if (is_hidden_rollout_key(key.key, options.prefix)) continue;
     const std::vector<api::KvPastValue>& values = key.values;
     for (std::size_t i = 0; i < values.size(); ++i) {
       const std::string when = time_of(values[i]);

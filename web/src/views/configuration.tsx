@@ -104,7 +104,7 @@ function Key({ name }: { name: string }) {
 export function ConfigurationView() {
   const [prefix, key] = [chosen("search"), chosen("key")];
   const answer = useAnswer<KvEntries>(
-    path`/v1/kv?values=false&most=${String(KEYS_MAX)}&prefix=${prefix}`, { on: [changed.kv], pauseMs: 1000 });
+    path`/v1/kv?values=false&hide_rollouts=true&most=${String(KEYS_MAX)}&prefix=${prefix}`, { on: [changed.kv], pauseMs: 1000 });
   const latest = [...(answer.data?.entries ?? [])].sort((a, b) => Date.parse(b.written) - Date.parse(a.written));
   return (
     <>

@@ -98,7 +98,7 @@ function Followed({ of, name }: { of: string; name: string }) {
 
 export function SpreadView() {
   const events = useAnswer<EventList>("/v1/events", { on: [changed.event] }).data?.events ?? [];
-  const entries = useAnswer<KvEntries>("/v1/kv?values=false", { on: [changed.kv], pauseMs: 2000 }).data?.entries ?? [];
+  const entries = useAnswer<KvEntries>("/v1/kv?values=false&hide_rollouts=true", { on: [changed.kv], pauseMs: 2000 }).data?.entries ?? [];
   const [of, name] = [chosen("of"), chosen("name")];
   return (
     <div class="pair picker">
