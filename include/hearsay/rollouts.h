@@ -11,6 +11,9 @@
 //     step.fault = apply(*values);
 //     step.done = task.id;
 //   }
+//
+// Before the program ends, it takes one more step with `is_stopping`, and handles that answer like any other: its
+// task may be to go back.
 #pragma once
 
 #include <map>
@@ -48,12 +51,25 @@ struct Rollout {
     done,
     replaced,  // only in the history
   };
+  // Why a rollout is blocked.
+  enum class Cause : std::uint8_t {
+    none,
+    incomplete,       // this node does not have all keys yet
+    too_large,        // the prefix is beyond a limit
+    too_few_members,  // fewer than `needed` are up
+    member_silent,    // nobody knows whether a member has applied the version
+    member_stuck,     // a member cannot begin, for example because its disk is full
+    records,          // no member can write the records
+  };
+  enum class MemberState : std::uint8_t { waiting, applying, soaking, passed, failed, down, skipped };
   struct Member {
     std::string name;
-    std::uint32_t stage = 0;  // from 1; 0: it gets the version when that is done
-    std::string state{};      // "waiting", "applying", "soaking", "passed", "failed", "down" or "skipped"
+    std::uint32_t stage = 0;  // from 1; 0: it has its turn after the last stage
+    std::string state{};      // the name of `status`
     std::string version{};    // that it has; empty: not known
     std::string note{};
+    MemberState status = MemberState::waiting;
+    bool has_tried = false;  // it has begun to apply the present version
   };
   struct Past {
     std::string version;
@@ -75,8 +91,12 @@ struct Rollout {
   std::vector<std::string> other_stages{};     // members that ask for other stages than those in use
   std::vector<std::string> not_taking_part{};  // the other members that are up
   std::vector<Past> history{};                 // the latest first
+  Cause cause = Cause::none;
+  std::uint32_t needed = 0;  // how many members must have the version for a success
 };
 const char* name_of(Rollout::State state);
+const char* name_of(Rollout::Cause cause);
+const char* name_of(Rollout::MemberState state);
 
 struct ListRollouts {
   using Answer = std::vector<Rollout>;
@@ -89,6 +109,11 @@ struct RolloutTask {
   std::string version{};  // empty: there is no good one
   bool is_trial = false;  // a failure halts the rollout, so do not try again
   std::string memory{};   // save it before you act, so that a crash counts as a failure
+  std::string next{};     // the version that this member will try next; empty: none
+  std::string good{};     // the last version that has passed all stages
+  // Only with StepRollout::keeps_fallback: go back to your own copy of `version`, which the cluster has no more.
+  bool is_own_copy = false;
+  std::string fallback{};  // whenever this is the version that you have, make it your own copy
 };
 
 // Takes part, and says how this member is. Errors: invalid_argument, too_large, wrong_state (another holder takes
@@ -105,11 +130,22 @@ struct StepRollout {
   std::string unhealthy{};  // what is wrong now; empty: nothing
   std::string not_ready{};  // why it cannot begin with the present version yet
   Duration task_max = std::chrono::minutes(5);  // without a task, the next step must come within 10 s
+  bool is_stopping = false;                     // this is the last step before an orderly end, which is no failure
+  bool is_stuck = false;                        // `not_ready` needs an operator
+  // How long ago the check began that `unhealthy` rests on. One from before the task's end does not count.
+  Duration health_age{};
+  // The version (RolloutTask::next) that `not_ready` and `is_excluded` are about. None: the present one.
+  std::optional<std::string> prepared{};
+  bool is_excluded = false;     // the changes of that version are only for other members
+  bool is_unchanged = false;    // the last task had nothing to change
+  bool keeps_fallback = false;  // see RolloutTask::fallback; without it, a late member cannot go back
 };
 std::optional<Error> fault_of(const StepRollout& step);
 
 // The values of the present or the last good version, by key without the prefix. None: this node lacks that
-// version.
+// version. kLastGoodVersion names the last good one, even while no member takes part; before the first rollout,
+// that is the present one.
+inline constexpr std::string_view kLastGoodVersion = "good";
 struct ReadRolloutVersion {
   static constexpr bool kIsQuestion = true;
   using Answer = std::optional<std::map<std::string, std::string>>;
@@ -146,6 +182,7 @@ struct RolloutFigures {
   std::uint32_t running = 0;
   std::uint32_t blocked = 0;
   std::uint32_t halted = 0;
+  std::map<Rollout::Cause, std::uint32_t> blocked_by{};
 };
 
 }  // namespace hearsay

@@ -29,6 +29,8 @@ class Agents final : public SimulatedCluster::Driver {
   std::function<void(Place, const std::string& promise, const std::string& how)> found;
   // Adds a line about this node to the trace.
   std::function<void(Place, const std::string&)> say;
+  // Switches off a machine, until the end of a Fault::What::deadly_rollout.
+  std::function<void(Place)> kill_machine;
 
   // ---- for features ----
 

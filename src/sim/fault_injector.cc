@@ -45,6 +45,10 @@ FaultInjector::FaultInjector(const ClusterPlan& plan, Measurements& measurements
   if (has_data_dirs(plan)) {
     agents_ = std::make_unique<Agents>(plan, cluster_, [this](Place place) { return runs(place); });
     agents_->say = [this](Place place, const std::string& what) { say(place, what.c_str()); };
+    agents_->kill_machine = [this](Place place) {
+      if (!agents_->is_visitor(place) && runs(place)) killed_.push_back(place);
+      crash(place, {.power = true});
+    };
   }
   base::Rng rng = base::Rng(plan.seed).fork("faults");
   for (const Fault& fault : plan.faults) {
@@ -134,6 +138,11 @@ void FaultInjector::plan_fault(const Fault& fault, const base::Rng& rng) {
       return plan_at(fault.at, [this, place] { leave(place); });
     case Fault::What::tags:
       return plan_at(fault.at, [this, place] { change_tags(place); });
+    case Fault::What::deadly_rollout:
+      plan_at(end, [this] {
+        for (const Place killed : std::exchange(killed_, {})) restart(killed, Disk::kept);
+      });
+      [[fallthrough]];
     case Fault::What::write:
     case Fault::What::kv:
     case Fault::What::event:

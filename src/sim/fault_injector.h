@@ -139,6 +139,7 @@ class FaultInjector {
   std::map<std::uint64_t, Place> joins_;         // requested since the clock's zero, by command
   std::map<Place, Duration> join_again_;         // when
   std::vector<Place> departed_;                  // visitors whose addresses have not been given to another
+  std::vector<Place> killed_;                    // by a deadly version
   Duration zero_{};
 };
 

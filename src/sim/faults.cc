@@ -51,6 +51,7 @@ constexpr std::array<FaultKind, kFaultKinds> kKinds{{
     {"keys", Subject::node, Lasts::no},
     {"file", Subject::node, Lasts::no},
     {"rollout", Subject::node, Lasts::no},
+    {"deadly-rollout", Subject::node, Lasts::must},
     {"churn", Subject::count, Lasts::must},
 }};
 

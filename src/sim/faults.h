@@ -56,7 +56,8 @@ struct Fault {
     keys,         // it is given a command that changes the keys of the cluster
     file,         // it announces a file, or deletes one
     rollout,      // it writes a version that all apply in stages, and that may be bad
-    churn,        // `count` short-lived nodes come and go within `lasts`, some with the name or address of another
+    deadly_rollout,  // the same with one that switches off the machines that apply it; they are back after `lasts`
+    churn,  // `count` short-lived nodes come and go within `lasts`, some with the name or address of another
   };
   What what = What::crash;
   Duration at{};

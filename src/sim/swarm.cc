@@ -357,6 +357,21 @@ void add_churn(base::Rng rng, ClusterPlan& plan, Duration at) {
     plan.config.serf.forget_after = plan.config.serf.tombstone_timeout = std::chrono::minutes(2);
 }
 
+// Versions are written at the moments of other faults, or so that those meet a later stage.
+void add_rollouts(base::Rng rng, ClusterPlan& plan, Moments& moments, Duration chaos) {
+  if (!rng.chance(0.25)) return;
+  for (auto left = 1 + rng.bounded(4); left > 0; --left) {
+    Fault fault{.what = Fault::What::rollout, .at = std::min(moments.pick(), chaos)};
+    fault.place = rng.bounded(plan.nodes);
+    if (rng.chance(0.5)) fault.at -= any_of(rng, Duration{}, std::min<Duration>(fault.at, seconds(12)));
+    if (rng.chance(0.2)) {
+      fault.what = Fault::What::deadly_rollout;
+      fault.lasts = any_of(rng, seconds(5), seconds(60));
+    }
+    plan.faults.push_back(fault);
+  }
+}
+
 }  // namespace
 
 ClusterPlan all_swarm_plan(std::uint64_t seed) {
@@ -403,13 +418,9 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
     std::erase_if(plan.faults, [](const Fault& fault) { return fault.what == Fault::What::corrupt; });
   plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
   plan.limited_roles = plan.identities && base::Rng(seed).fork("roles").chance(0.6);
-  base::Rng versions = base::Rng(seed).fork("rollouts");
-  // A rollout waits for members that are gone for good (docs/rollouts.md).
-  const bool rolls_out = versions.chance(0.25) && !has_fault(plan, Fault::What::churn);
-  for (auto left = rolls_out ? 1 + versions.bounded(4) : 0; left > 0; --left)
-    plan.faults.push_back({.what = Fault::What::rollout,
-                           .at = std::min(moments.pick(), chaos),
-                           .place = versions.bounded(plan.nodes)});
+  add_rollouts(base::Rng(seed).fork("rollouts"), plan, moments, chaos);
+  for (const Fault& fault : plan.faults)
+    chaos = std::max(chaos, fault.what == Fault::What::deadly_rollout ? end_of(fault) : chaos);
   // The run ends as soon as all agree, which takes a fraction of the time that they may need.
   plan.duration = std::chrono::ceil<seconds>(chaos) + seconds(40);
   plan.patience = quiet_time(plan.config, nodes_in_all(plan));

@@ -186,6 +186,33 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
   }
 }
 
+// No operator helps in these plans, and the checker allows no halt of a good version.
+TEST(Swarm, machines_that_come_leave_and_shut_down_neither_halt_nor_block_a_rollout) {
+  using std::chrono::seconds;
+  const char* wanted = std::getenv("HEARSAY_SEEDS");
+  const std::uint64_t seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 30;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    base::Rng rng(seed);
+    ClusterPlan plan;
+    plan.seed = seed;
+    plan.nodes = 6;
+    plan.data_dirs = true;
+    plan.duration = plan.patience = seconds(100);
+    plan.identities = plan.limited_roles = seed % 3 == 0;
+    if (seed % 3 == 1) plan.config.family = Family::heartbeat;
+    plan.faults = {{.what = Fault::What::rollout, .at = seconds(20), .place = rng.bounded(plan.nodes)}};
+    for (const Fault::What what : {Fault::What::stop, Fault::What::leave, Fault::What::join_storm}) {
+      if (what == Fault::What::join_storm && plan.identities) continue;  // they would have no invitation
+      Fault fault{.what = what, .at = seconds(18) + rng.within(seconds(16))};
+      if (what == Fault::What::stop) fault.lasts = seconds(5) + rng.within(seconds(50));
+      if (what == Fault::What::join_storm) fault.count = 2;
+      fault.place = 1 + rng.bounded(plan.nodes - 1);
+      plan.faults.push_back(fault);
+    }
+    for (const auto& what : judge(plan).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
 TEST(Swarm, seeds_that_once_lost_shared_configuration_do_so_no_more) {
   static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
       {5008, "a write was older than an entry that its member had fetched, because another clock was ahead"},

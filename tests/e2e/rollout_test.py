@@ -1,9 +1,12 @@
 """`kv sync --stages` and `file sync --stages` on real agents, with real nginx under load."""
+import hashlib
 import http.client
 import os
 import shlex
+import signal
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 
 import pytest
@@ -49,9 +52,10 @@ class Fleet:
         return one
 
     def sync(self, one, *flags, kind="kv", then=FAILS_IF_BAD, soak="1s", stages="1,50%"):
-        self.processes.append(subprocess.Popen(
+        one.sync = subprocess.Popen(
             [*one.prefix, HEARSAY, kind, "sync", one.home / "web", "--prefix", "web/", "--stages", stages, "--soak", soak, "--then", then,
-             *flags], env=one.environment()))
+             *flags], env=one.environment())
+        self.processes.append(one.sync)
 
     def settle(self):
         def is_done(now):
@@ -67,7 +71,7 @@ class Fleet:
         self.settle()
         run(agents["n1"], "kv put web/conf 2")
         plan = wait_until("there is a plan", lambda: [row["name"] for row in rollout(agents["n1"])["members"] if row["stage"]])
-        assert f"done: {count} members" in run(agents["n1"], "rollout resume web --all --wait")
+        assert f"done: {count} member" in run(agents["n1"], "rollout resume web --all --wait")
         return [agents[name] for name in plan]
 
 
@@ -159,11 +163,13 @@ def test_a_member_that_dies_halts_it_and_one_that_was_down_is_skipped(fleet):
     wait_until("the first has it", lambda: has(first) == "3")
     first.kill()
     assert f"{first.name} went down after" in run(second, "rollout status web --wait", 1)
+    run(second, f"force-leave {first.name}")
+    assert rollout(second)["state"] == "halted"
     run(second, f"rollout skip web {first.name}")
     wait_until("the second takes its place", lambda: has(second) == "3")
     run(second, "rollout abort web")
     wait_until("it goes back", lambda: has(second) == "2")
-    assert f"skipped or down: {first.name}" in run(second, "kv put web/conf 4 --wait applied")
+    assert "done: 3 members" in run(second, "kv put web/conf 4 --wait applied")
     assert [seen(one) for one in others] == ["124"] * 2
     first.start()
     wait_until("the first catches up", lambda: has(first) == "4")
@@ -171,15 +177,20 @@ def test_a_member_that_dies_halts_it_and_one_that_was_down_is_skipped(fleet):
 
 @pytest.mark.long
 @pytest.mark.parametrize("fleet", ["network_cluster"], indirect=True)
-def test_the_far_side_of_a_partition_waits_and_continues_after_it(fleet):
+def test_a_rack_that_is_cut_off_reports_no_success_and_the_halt_outlasts_the_partition(fleet):
     agents = fleet.in_order(5, soak="3s")
     near, far = [agents[0], agents[4]], agents[1:4]
     run(far[0], "kv put web/conf 3 --wait all")
     wait_until("the first has it", lambda: has(near[0]) == "3")
     fleet.cluster.part(near, far)
     wait_until("the far side has lost it", lambda: far[0].status_of(near[0].name) == "failed", 60)
-    assert [seen(one) for one in far] == ["12"] * 3
+    wait_until("the rack is blocked", lambda: rollout(near[1]).get("cause") in ("too_few_members", "member_silent"), 60)
+    wait_until("the others have halted it", lambda: rollout(far[0])["state"] == "halted", 60)
     fleet.cluster.heal()
+    wait_until("all have gone back", lambda: [has(one) for one in agents] == ["2"] * 5, 120)
+    assert [seen(one) for one in far] == ["12"] * 3
+    wait_until("all have met", lambda: all(row["state"] != "down" for one in agents for row in rollout(one)["members"]), 120)
+    run(far[0], "rollout resume web")
     wait_until("all have it", lambda: [has(one) for one in agents] == ["3"] * 5, 120)
 
 
@@ -213,9 +224,8 @@ def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_ba
     for one in (n1, n2):
         fleet.sync(one, kind="file")
     fleet.settle()
-    put("2", "--where r=1")
-    wait_until("it is named", lambda: "n2: it cannot try web/conf" in rollout(n1)["reason"])
-    run(n1, "rollout skip web n2 --wait")
+    put("2", "--where r=1 --wait applied")
+    assert (seen(n1), seen(n2)) == ("12", "1")
     put("bad", "")
     run(n1, "rollout skip web n1")
     n1.ask("rollout", "resume", "web", check=False)  # in case n1 was quicker

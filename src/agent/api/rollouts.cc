@@ -12,7 +12,7 @@ namespace {
 
 api::Rollout rollout_view(const Rollout& one) {
   const auto member = [](const Rollout::Member& row) {
-    return api::RolloutMember{row.name, row.stage, row.state, row.version, row.note};
+    return api::RolloutMember{row.name, row.stage, row.state, row.version, row.note, row.has_tried};
   };
   const auto past = [](const Rollout::Past& row) {
     return api::PastRollout{row.version, time_text(row.began), name_of(row.state), row.reason};
@@ -23,7 +23,9 @@ api::Rollout rollout_view(const Rollout& one) {
           list_view(one.members, member),
           one.other_stages,
           one.not_taking_part,
-          list_view(one.history, past)};
+          list_view(one.history, past),
+          name_of(one.cause),
+          one.needed};
 }
 
 void list_rollouts(Cluster& cluster, const api::RolloutQuery& query, const ReplyWith<api::RolloutList>& reply) {
@@ -46,18 +48,35 @@ void control_rollout(Cluster& cluster, const api::RolloutOrder& order, const Rep
 }
 
 void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWith<api::RolloutTask>& reply) {
-  StepRollout step{given.prefix, given.stages,    std::chrono::milliseconds(given.soak_ms),
-                   given.holder, given.memory,    given.done,
-                   given.fault,  given.unhealthy, given.not_ready};
+  StepRollout step{.prefix = given.prefix,
+                   .stages = given.stages,
+                   .soak = std::chrono::milliseconds(given.soak_ms),
+                   .holder = given.holder,
+                   .memory = given.memory,
+                   .done = given.done,
+                   .fault = given.fault,
+                   .unhealthy = given.unhealthy,
+                   .not_ready = given.not_ready,
+                   .is_stopping = given.stopping,
+                   .is_stuck = given.stuck,
+                   .health_age = std::chrono::milliseconds(given.health_age_ms),
+                   .prepared = given.prepared,
+                   .is_excluded = given.excluded,
+                   .is_unchanged = given.unchanged,
+                   .keeps_fallback = given.keeps_fallback};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([](const RolloutTask& task) {
-    return api::RolloutTask{task.id, task.version, task.is_trial, task.memory};
+    return api::RolloutTask{task.id,   task.version, task.is_trial,    task.memory,
+                            task.next, task.good,    task.is_own_copy, task.fallback};
   }));
 }
 
 void get_rollout_values(Cluster& cluster, const api::RolloutVersion& wanted,
                         const ReplyWith<api::RolloutValues>& reply) {
   const auto values = cluster.read(ReadRolloutVersion{wanted.prefix, wanted.version});
+  if (!values && wanted.version == kLastGoodVersion)
+    return reply.fail({Errc::not_found, "this agent knows no good version of " + in_quotes(wanted.prefix),
+                       "give exactly the prefix that `hearsay rollout status` lists, once a version has passed"});
   if (!values)
     return reply.fail(
         {Errc::not_found,

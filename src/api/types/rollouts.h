@@ -11,10 +11,11 @@ HEARSAY_STRUCT(RolloutQuery, "Selects rollouts.",
 
 HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (Text, name, "Its name."),
-  (Count, stage, "Its stage. 0: it gets the version when that is done."),
-  (Text, state, "`waiting`, `applying`, `soaking`, `passed`, `failed`, `down` or `skipped`."),
-  (Text, version, "The version that it has. Empty: its last change has failed."),
-  (Text, note, "What is wrong there, or empty."));
+  (Count, stage, "Its stage. 0: it has none, and gets its turn after the last one."),
+  (Text, state, "How far it is.", one_of("waiting applying soaking passed failed down skipped")),
+  (Text, version, "The version that it has. Empty: it is changing, or that has failed. `local`: files from before it took part. `partial`: it lacks a file that its new tags call for."),
+  (Text, note, "What is wrong there, or empty."),
+  (bool, tried, "It has begun to apply the present version.", kOmitEmpty));
 
 HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
   (Text, version, "The version."),
@@ -25,7 +26,7 @@ HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
 HEARSAY_STRUCT(RolloutState, "How far the present version of a prefix is.",
   (Text, prefix, "The prefix. That of files begins with `_files/`."),
   (Text, version, "A hash of its keys and values."),
-  (Text, state, "`running`, `blocked`, `halted`, `aborted` or `done`."),
+  (Text, state, "How far it is.", one_of("running blocked halted aborted done")),
   (Count, stage, "The present stage, or the one that has failed. 0: none."),
   (Count, stages, "How many there are."),
   (Text, reason, "Why it is halted, or what it waits for."));
@@ -37,7 +38,9 @@ HEARSAY_STRUCT(Rollout, "The rollouts of one prefix.",
   (List<RolloutMember>, members, "In the order of the stages."),
   (List<Text>, other_stages, "Members that ask for other stages than those in use."),
   (List<Text>, not_taking_part, "The other members that are up."),
-  (List<PastRollout>, history, "The last 20 versions, the latest first."));
+  (List<PastRollout>, history, "The last 20 versions, the latest first."),
+  (Text, cause, "Why it is blocked.", kOmitEmpty, one_of("incomplete too_large too_few_members member_silent member_stuck records")),
+  (Count, needed, "How many members must have the version for a success.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutList, "The prefixes that members apply in stages.",
   (List<Rollout>, rollouts, "By prefix."));
@@ -57,17 +60,28 @@ HEARSAY_STRUCT(RolloutStep, "How this member is. Send it twice a second.",
   (Text, fault, "Why that task has failed.", kOmitEmpty),
   (Text, unhealthy, "What is wrong now.", kOmitEmpty),
   (Text, not_ready, "Why this member cannot begin with the present version yet.", kOmitEmpty),
-  (Int, task_max_ms, "How long a task may take. Default: 5 minutes.", kOmitEmpty, range(1, UINT32_MAX)));
+  (Int, task_max_ms, "How long a task may take. Default: 5 minutes.", kOmitEmpty, range(1, UINT32_MAX)),
+  (bool, stopping, "This is the last step before an orderly end, which is no failure. Its task may be to go back.", kOmitEmpty),
+  (bool, stuck, "`not_ready` needs an operator, so the rollout is blocked.", kOmitEmpty),
+  (Int, health_age_ms, "How long ago the check began that `unhealthy` rests on. One from before the task's end does not count.", kOmitEmpty, range(0, UINT32_MAX)),
+  (Optional<Text>, prepared, "The version (`next`) that `not_ready` and `excluded` are about. Default: the present one.", kOmitEmpty),
+  (bool, excluded, "The changes of that version are only for other members.", kOmitEmpty),
+  (bool, unchanged, "The last task had nothing to change.", kOmitEmpty),
+  (bool, keeps_fallback, "The program keeps a copy of the answer's `fallback`. Without one, a late member cannot go back.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutTask, "What this member should have.",
   (Text, id, "Apply `version` unless this is empty, or the same as `done`."),
   (Text, version, "The version."),
   (bool, trial, "Whether a failure halts the rollout. Do not try again then."),
-  (Text, memory, "Save it before you act, so that a crash counts as a failure."));
+  (Text, memory, "Save it before you act, so that a crash counts as a failure."),
+  (Text, next, "The version that this member will try next.", kOmitEmpty),
+  (Text, good, "The last version that has passed all stages.", kOmitEmpty),
+  (bool, own_copy, "Only with `keeps_fallback`: go back to your own copy of `version`, which the cluster has no more.", kOmitEmpty),
+  (Text, fallback, "Whenever this is the version that you have, make it your own copy, before you act.", kOmitEmpty));
 
 HEARSAY_STRUCT(RolloutVersion, "Selects the present or the last good version.",
   (Text, prefix, "The prefix.", kSubject),
-  (Text, version, "The version."));
+  (Text, version, "The version, or `good` for the last good one."));
 
 HEARSAY_STRUCT(RolloutValues, "One version.",
   (Map<KvValue>, values, "By key, without the prefix."));

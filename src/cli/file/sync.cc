@@ -32,7 +32,8 @@ void declare_file_sync(CLI::App& app, FileSyncOptions& options) {
   app.add_option("--spread", options.spread,
                  "wait a random time up to this before a change, so that not all machines restart at once")
       ->type_name("TIME")
-      ->excludes("--stages");
+      ->excludes("--stages")
+      ->excludes("--last-good");
 }
 
 // A value is the JSON that describes a file.
@@ -95,7 +96,6 @@ struct Wanted {
   std::string trouble{};
   std::uint64_t bytes_here = 0;
   bool is_refused = false;
-  std::string unwanted{};  // a file that is for other members
 };
 
 Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
@@ -108,7 +108,6 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   Wanted wanted;
   for (const auto& file : answer->files) {
     const std::string name = file.name, state = file.state;
-    if (state == "unwanted" && file.trouble.empty()) wanted.unwanted = name;
     if (!name.starts_with(prefix) || (state == "unwanted" && file.trouble.empty())) continue;
     wanted.bytes_here += file.bytes_here;
     if (state != "held" && wanted.trouble.empty()) {
@@ -121,6 +120,11 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   return wanted;
 }
 
+api::FileInfo announced_file(const std::string& name, const services::files::Record& record) {
+  return {name, record.contents.size, fmt::format("{:03o}", record.mode), services::files::to_hex(record.sha256),
+          services::files::to_hex(record.contents.id)};
+}
+
 // The files for this member among these announcements, once the agent has them all.
 Result<Files> held_files(const ApiClient& client, const std::string& prefix, const Files& announcements) {
   const auto own = client.call(api::kGetTags);
@@ -129,8 +133,7 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
   for (const auto& [name, value] : announcements) {
     const auto record = services::files::decode_record(value);
     if (!record || !is_wanted(*record, own->tags)) continue;
-    const api::FileInfo file{prefix + name, record->contents.size, fmt::format("{:03o}", record->mode),
-                             services::files::to_hex(record->sha256), services::files::to_hex(record->contents.id)};
+    const api::FileInfo file = announced_file(prefix + name, *record);
     if (const auto first = client.fetch(api::call_of(api::kGetFileContents, {file.id})); !first)
       return fail(first.error().code, file.name + ": " + first.error().cause);
     files[name] = api::serialize(file);
@@ -138,17 +141,43 @@ Result<Files> held_files(const ApiClient& client, const std::string& prefix, con
   return files;
 }
 
-StagedSource staged_files(const ApiClient& client, const std::string& prefix) {
-  const auto not_ready = [&] {
-    const Wanted wanted = read_wanted(client, prefix);
-    // A stage must not pass without the file.
-    if (!wanted.unwanted.empty())
-      return "it cannot try " + wanted.unwanted +
-             ", which is for other members (--where); skip it, or give each group a prefix";
-    return wanted.waits_for.empty() ? "" : "it is waiting for " + wanted.waits_for;
+// Whether the files that differ between two versions are all for other members. Deletions count only if nothing
+// else has changed, because a stage must not pass without the new file.
+bool is_for_others(const Files& next, const Files& good, const Tags& tags) {
+  std::vector<Files::value_type> changed;
+  std::ranges::set_difference(next, good, std::back_inserter(changed));
+  if (changed.empty()) std::ranges::set_difference(good, next, std::back_inserter(changed));
+  return !changed.empty() && std::ranges::all_of(changed, [&](const auto& file) {
+    const auto record = services::files::decode_record(file.second);
+    return record && !is_wanted(*record, tags);
+  });
+}
+
+Readiness readiness_for(const ApiClient& client, const std::string& prefix, const Files& next, const Files& good) {
+  const auto own = client.call(api::kGetTags);
+  if (own && is_for_others(next, good, own->tags)) return {.is_excluded = true};
+  const auto held = held_files(client, prefix, next);
+  if (held) return {};
+  if (held.error().code == Errc::refused) return {held.error().cause, true};
+  const Wanted wanted = read_wanted(client, prefix);
+  if (wanted.waits_for.empty()) return {"it is waiting for " + held.error().cause};
+  if (wanted.trouble.empty()) return {"it is waiting for " + wanted.waits_for};
+  return {"it cannot get " + wanted.waits_for + ": " + wanted.trouble, true};
+}
+
+StagedSource staged_files(const ApiClient& client, const std::string& prefix, const DirSync& sync,
+                          FileContents& contents) {
+  const auto lacks_part = [&](const Files& announcements, const Tags& tags) {
+    return std::ranges::any_of(announcements, [&](const auto& file) {
+      const auto record = services::files::decode_record(file.second);
+      return record && !record->where.empty() && is_wanted(*record, tags) &&
+             !contents.is_in(sync.path() + "/" + file.first,
+                             api::serialize(announced_file(prefix + file.first, *record)));
+    });
   };
-  return {"file sync", std::string(kFileKeyPrefix) + prefix, not_ready,
-          [&](const Files& values) { return held_files(client, prefix, values); }};
+  return {"file sync", std::string(kFileKeyPrefix) + prefix,
+          [&](const Files& next, const Files& good) { return readiness_for(client, prefix, next, good); },
+          [&](const Files& values) { return held_files(client, prefix, values); }, lacks_part};
 }
 
 int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Terminal& terminal) {
@@ -163,7 +192,9 @@ int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Termi
       options, {"file sync", "file", "files " + (options.prefix.empty() ? "/" : options.prefix), contents},
       interrupts, terminal);
   if (!sync) return sync.error();
-  if (options.stages) return run_staged(options, staged_files(client, options.prefix), *sync, interrupts, terminal);
+  const StagedSource source = staged_files(client, options.prefix, *sync, contents);
+  if (options.stages) return run_staged(options, source, *sync, interrupts, terminal);
+  if (options.last_good) return fetch_last_good(options, source, *sync, interrupts, terminal);
   const auto say = [&](const std::string& text) { terminal.err("hearsay file sync: " + printable(text) + "\n"); };
   base::Rng rng(net::random_seed());
   TransferPatience patience(std::nullopt);

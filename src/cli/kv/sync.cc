@@ -155,6 +155,10 @@ int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
                             interrupts, terminal);
   if (!sync) return sync.error();
   if (options.stages) return run_staged(options, {"kv sync", options.prefix}, *sync, interrupts, terminal);
+  if (options.last_good) {
+    if (!wait_until_complete(options, interrupts, terminal)) return kFailed;
+    return fetch_last_good(options, {"kv sync", options.prefix}, *sync, interrupts, terminal);
+  }
   News news(options, interrupts, terminal);
   std::uint64_t stream = 0;
   for (;;) {

@@ -32,6 +32,9 @@ void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_he
                  "how long either command may take; newer changes wait for it (default 1m)")
       ->type_name("TIME");
   auto* once = app.add_flag("--once", options.once, "exit when the directory is up to date");
+  app.add_flag("--last-good", options.last_good,
+               "with --once: the last version that has passed its rollout, for a boot script")
+      ->needs(once);
   auto* stages = app.add_option("--stages", options.stages,
                                 "members take turns, and a failure is taken back: 1,10%,50%, then the rest")
                      ->type_name("STAGES")
@@ -72,11 +75,13 @@ bool DirSync::report_faults(FileFaults faults) {
   return told_.empty();
 }
 
-std::optional<DirSync::Failed> DirSync::run(const std::string& command, const std::string& dir) const {
+std::optional<DirSync::Failed> DirSync::run(const std::string& command, const std::string& dir,
+                                            Purpose purpose) const {
   agent::Environment environment{{"HEARSAY_DIR", dir}, {"HEARSAY_HTTP_ADDR", options_.http}};
   // The shell waits for the command, which may clean up after SIGTERM.
   agent::Job job{
       {"/bin/sh", "-c", "exec 2>&1; trap 'exit 143' TERM\n" + command}, std::move(environment), "", timeout_};
+  job.detaches_children = purpose != Purpose::check;
   agent::Ended ended;
   asio::io_context loop;
   asio::thread_pool starter(1);
@@ -86,7 +91,8 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   });
   asio::posix::stream_descriptor signals(loop, ::dup(interrupts_.fd()));
   signals.async_wait(asio::posix::descriptor_base::wait_read, [&](const boost::system::error_code& error) {
-    if (!error) program->hurry({}, std::chrono::seconds(5));
+    if (!error)
+      program->hurry(purpose == Purpose::going_back ? kGoingBackAtEnd : Duration{}, std::chrono::seconds(5));
   });
   loop.run();
   starter.join();
@@ -116,8 +122,8 @@ bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pa
   return false;
 }
 
-bool DirSync::run_then() {
-  if (auto failure = options_.then.empty() ? std::nullopt : run(options_.then, dir_.path()))
+bool DirSync::run_then(Purpose purpose) {
+  if (auto failure = options_.then.empty() ? std::nullopt : run(options_.then, dir_.path(), purpose))
     return fail_for_now(*std::move(failure), "it runs again");
   if (!options_.then.empty()) dir_.set_told();
   done_well();
@@ -176,10 +182,27 @@ void DirSync::replace_now(const Files& files, bool will_retry) {
   replace(files);
 }
 
+void DirSync::go_back() {
+  will_retry_ = false;
+  told_.clear();
+  again_.reset();
+  failed_.reset();
+  if (const auto switched = dir_.switch_to_fallback(); !switched) {
+    fail_for_now(switched.error());
+  } else if (dir_.is_told()) {
+    done_well();
+  } else {
+    run_then(Purpose::going_back);
+  }
+}
+
 std::string DirSync::fault() const {
   if (!failed_) return told_.empty() ? "" : told_.begin()->first + " is left out: " + told_.begin()->second;
-  const std::string first_line = failed_->output.substr(0, std::min<std::size_t>(failed_->output.find('\n'), 200));
-  return failed_->why + (first_line.empty() ? "" : " (" + first_line + ")");
+  // The first line is often only a notice.
+  std::string output =
+      failed_->output.substr(0, std::min<std::size_t>(failed_->output.find_last_not_of('\n') + 1, 300));
+  std::ranges::replace(output, '\n', ' ');
+  return failed_->why + (output.empty() ? "" : " (" + output + ")");
 }
 
 std::optional<std::chrono::steady_clock::time_point> DirSync::again() const {
@@ -198,11 +221,12 @@ void DirSync::try_again() {
 bool DirSync::write() {
   const auto version = dir_.write(wanted_, kind_.contents);
   if (!version) return fail_for_now(version.error());
-  if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version)) {
+  if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version, Purpose::check)) {
     dir_.refuse();
     publish_refusal(failure->why);
     return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
   }
+  if (!options_.stages) dir_.drop_fallback();  // a later sync with --stages begins from this version
   if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
   terminal_.out(printable(dir_.path()) + " is up to date: " + counted(wanted_.files().size(), "file", "files") +
                 "\n");
@@ -211,13 +235,17 @@ bool DirSync::write() {
   return run_then();
 }
 
+Result<void> DirSync::reopen_if_lost() {
+  if (!dir_.is_lost()) return {};
+  auto made = LinkedDir::open(options_.dir, kind_.spares_above);
+  if (!made) return Failure(made.error());
+  dir_.forget(wanted_);
+  dir_ = *std::move(made);
+  return {};
+}
+
 bool DirSync::update(bool is_due) {
-  if (dir_.is_lost()) {
-    auto made = LinkedDir::open(options_.dir, kind_.spares_above);
-    if (!made) return fail_for_now(made.error());
-    dir_.forget(wanted_);
-    dir_ = *std::move(made);
-  }
+  if (const auto opened = reopen_if_lost(); !opened) return fail_for_now(opened.error());
   bool is_blocked = false;
   const bool is_whole = report_faults(wanted_.admit([&](const std::string& name) {
     std::string obstacle = dir_.obstacle(name);

@@ -23,6 +23,7 @@ struct SyncOptions : ClientOptions {
   std::string then;
   std::string timeout = "1m";
   bool once = false;
+  bool last_good = false;
   std::optional<std::string> stages;
   std::vector<std::string> healthy;
   std::string soak = "30s";
@@ -55,6 +56,11 @@ class DirSync {
 
   // As replace(), but it does not wait for the retry of an earlier failure.
   void replace_now(const Files& files, bool will_retry);
+  // Switches to the fallback without `--check`, and runs `--then`, even if this process was told to end.
+  void go_back();
+  // Makes the directory again if somebody has removed it.
+  Result<void> reopen_if_lost();
+  const LinkedDir& dir() const { return dir_; }
   // What is wrong with the directory, in one line; empty: nothing.
   std::string fault() const;
   const std::string& path() const { return dir_.path(); }
@@ -80,6 +86,8 @@ class DirSync {
   static constexpr std::chrono::seconds kDiskAgainMax{30};  // checking for free space costs next to nothing
 
   static constexpr std::chrono::seconds kComparePause{1};
+  // After a signal, a command that goes back still has this long.
+  static constexpr std::chrono::seconds kGoingBackAtEnd{10};
 
   // The reason of a failure, and the output of the command.
   struct Failed {
@@ -89,12 +97,13 @@ class DirSync {
   };
   bool update(bool is_due);
   bool write();
-  bool run_then();
+  enum class Purpose : std::uint8_t { check, then, going_back };
+  bool run_then(Purpose purpose = Purpose::then);
   bool report_faults(FileFaults faults);
   // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
   // it does not any more.
   void publish_refusal(const std::optional<std::string>& why);
-  std::optional<Failed> run(const std::string& command, const std::string& dir) const;
+  std::optional<Failed> run(const std::string& command, const std::string& dir, Purpose purpose) const;
   // Reports a failure, with `again` and the time until the retry.
   bool fail_for_now(Failed failure, const std::string& again, Duration pause_max = kAgainMax);
   bool fail_for_now(const Error& error) {

@@ -21,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kData = "..data";
+constexpr std::string_view kFallback = "..fallback";
 constexpr std::string_view kTold = "..told";
 constexpr std::string_view kVersion = "..hearsay-";
 constexpr std::string_view kSpare = "..hearsay-spare-";
@@ -268,6 +269,7 @@ std::string LinkedDir::new_path(std::string_view prefix) {
 void LinkedDir::sweep(std::string_view prefix, FilePaths kept, bool in_background) {
   for (const DirVersion& spare : spares_) kept.insert(spare.path);
   kept.insert(path_ + "/" + link_at(present_.path));
+  kept.insert(path_ + "/" + link_at(fs::path(path_) / kFallback));
   kept.insert(path_ + "/" + std::string(kNewLink));
   std::error_code error;
   std::vector<std::string> old;
@@ -327,6 +329,38 @@ Result<void> LinkedDir::link_names() const {
     if (auto done = put_link(std::string(kData) + "/" + name, name); !done) return done;
   }
   return {};
+}
+
+std::string LinkedDir::present() const { return link_at(present_.path); }
+
+bool LinkedDir::has_fallback() const {
+  std::error_code error;
+  return fs::is_directory(fs::path(path_) / kFallback, error);
+}
+
+void LinkedDir::keep_as_fallback() const {
+  if (present().empty() || link_at(fs::path(path_) / kFallback) == present()) return;
+  // An outdated fallback is worse than none, and removing it makes room for the link.
+  if (put_link(present(), kFallback)) return;
+  drop_fallback();
+  (void)put_link(present(), kFallback);
+}
+
+void LinkedDir::drop_fallback() const { ::unlink((fs::path(path_) / kFallback).c_str()); }
+
+Result<void> LinkedDir::switch_to_fallback() {
+  const fs::path fallback = fs::path(path_) / kFallback;
+  if (link_at(fallback) != present()) {
+    // The command after the other version may have run in part, so it must run again for this one.
+    ::unlink((fs::path(path_) / kTold).c_str());
+    // Even a link needs an inode. Without one, the link that exists takes the place.
+    if (!put_link(link_at(fallback), kData) && ::rename(fallback.c_str(), present_.path.c_str()) != 0)
+      return io_fault("switch " + present_.path, errno);
+    // The room of the other versions is enough for the links, and may be what the programs need to start.
+    sweep(kVersion, {}, false);
+    keep_as_fallback();
+  }
+  return link_names();
 }
 
 bool LinkedDir::is_lost() const {

@@ -4,6 +4,7 @@
 //   DIR/nginx.conf -> ..data/nginx.conf       what readers open
 //   DIR/..data -> ..hearsay-1766208941123     one link, which is replaced: this is the switch
 //   DIR/..hearsay-1766208941123/nginx.conf    a version; the previous one stays for programs that still read it
+//   DIR/..fallback -> ..hearsay-1766200000000 with --stages: the version to go back to, which stays, too
 //
 // Kubernetes uses the same layout for ConfigMap volumes. Other files in the directory are left alone.
 //
@@ -55,6 +56,15 @@ class LinkedDir {
   Result<void> switch_to(WantedFiles& wanted, FileContents& contents);
   // From now on everything is compared and written, until there are new spare versions.
   void forget(WantedFiles& wanted);
+
+  // Names the present version; empty: there is none.
+  std::string present() const;
+  bool has_fallback() const;
+  void keep_as_fallback() const;
+  void drop_fallback() const;
+  // Makes readers see the fallback. It needs no room on the disk. Errors: io. REQUIRES: there are no spare
+  // versions.
+  Result<void> switch_to_fallback();
 
   // Whether set_told() was called for the present version: the command after an update has run.
   bool is_told() const;

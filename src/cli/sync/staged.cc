@@ -5,130 +5,170 @@
 #include "agent/handlers/orphans.h"
 #include "agent/text.h"
 #include "cli/kv/copy.h"
-#include "hearsay/catalogue.h"
-#include "hearsay/rollouts.h"
+#include "cli/sync/health.h"
 #include "runtime/disk/file.h"
+#include "runtime/net/clock.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
 
+using services::rollout::Follower;
+
 constexpr int kStepPauseMs = 500;
 constexpr std::chrono::minutes kWritingMax{10};
+constexpr std::chrono::seconds kLastStepMax{2};
+constexpr std::chrono::seconds kStuckPause{5};
+// For --last-good.
+constexpr std::chrono::seconds kStuckMax{30};
+constexpr std::chrono::minutes kDownloadMax{30};
 
-class StagedSync {
+std::string memory_path(const DirSync& sync) { return sync.path() + "/..rollout"; }
+
+Result<Files> values_of_version(const ApiClient& client, const StagedSource& source, const std::string& version) {
+  const auto answer = client.call(api::kGetRolloutValues, {source.prefix, version}, kLong);
+  if (!answer) return Failure(answer.error());
+  Files values;
+  for (const auto& [name, value] : answer->values) values[name] = value_of(value);
+  return values;
+}
+
+class SyncedMachine final : public services::rollout::Machine {
  public:
-  StagedSync(const ApiClient& client, const SyncOptions& options, const StagedSource& source, DirSync& sync,
-             Duration soak)
-      : client_(client),
-        options_(options),
-        source_(source),
-        sync_(sync),
-        step_{source.prefix, *options.stages, soak / std::chrono::milliseconds(1), sync.path()} {
-    step_.task_max_ms = (2 * sync.command_timeout() + kWritingMax) / std::chrono::milliseconds(1);
-    if (const auto saved = disk::read_file(memory_path())) step_.memory = *saved;
+  SyncedMachine(const ApiClient& client, const StagedSource& source, DirSync& sync,
+                const console::Interrupts& interrupts)
+      : client_(client), source_(source), sync_(sync), interrupts_(interrupts) {}
+
+  bool has_files() const override { return !sync_.dir().present().empty(); }
+  Result<void> save_memory(const std::string& memory) override {
+    if (auto opened = sync_.reopen_if_lost(); !opened) return opened;
+    return disk::replace_file(memory_path(sync_), memory, "directory");
+  }
+  void log(const std::string& line) override { sync_.complain(line); }
+
+  Readiness prepare(const std::string& version, const std::string& good) override {
+    if (!source_.readiness || version == ready_) return {};
+    // The cause has numbers that change all the time, and each new text is gossiped.
+    const auto now = std::chrono::steady_clock::now();
+    if (last_.is_stuck && now - looked_at_ < kStuckPause) return last_;
+    looked_at_ = now;
+    const auto next = values_of_version(client_, source_, version);
+    if (!next) return {next.error().cause};
+    const auto before = values_of_version(client_, source_, good);
+    last_ = source_.readiness(*next, before ? *before : Files{});
+    ready_ = last_.waits_for.empty() && !last_.is_excluded ? version : "";
+    return last_;
   }
 
-  bool has_begun() const { return has_begun_; }
-  // The agent does not answer, perhaps because of the version.
-  void on_no_answer() {
-    if (!step_.fault.empty()) go_back_alone();
-  }
-
-  // True: it has applied a version, so the next step should follow at once.
-  Result<bool> step() {
-    if (auto read = read_health(); !read) return Failure(read.error());
-    if (tried_.empty()) step_.fault = sync_.fault();
-    step_.not_ready = source_.not_ready();
-    const auto task = client_.call(api::kStepRollout, step_);
-    if (!task) return Failure(task.error());
-    has_begun_ = true;
-    if (std::exchange(step_.memory, task->memory) != task->memory || !saved_)
-      saved_ = disk::replace_file(memory_path(), step_.memory, "directory");
-    if (task->version.empty()) go_back_alone();
-    if (task->id.empty()) return false;
-    if (task->id == step_.done) {
-      if (!task->trial && on_trial_) {
-        good_ = *std::exchange(on_trial_, std::nullopt);
-        tried_.clear();
-      }
-      if (!task->trial && sync_.again() && *sync_.again() <= std::chrono::steady_clock::now()) sync_.try_again();
-      return false;
+  bool lacks_part_of(const std::string& version) override {
+    if (!source_.lacks_part) return false;
+    const auto own = client_.call(api::kGetTags);
+    if (!own || compared_ == std::pair(version, own->tags)) return false;
+    const auto values = values_of_version(client_, source_, version);
+    if (!values) return false;
+    if (source_.lacks_part(*values, own->tags)) {
+      ready_.clear();
+      return true;
     }
-    const auto version = client_.call(api::kGetRolloutValues, {step_.prefix, task->version}, kLong);
-    if (!version && !task->trial && task->version != tried_) go_back_alone();
-    if (!version) return Failure(version.error());
-    Files values;
-    for (const auto& [name, value] : version->values) values[name] = value_of(value);
-    const auto files = source_.prepare(std::move(values));
+    compared_ = {version, own->tags};
+    return false;
+  }
+
+  Result<Applied> apply(const std::string& version, bool is_trial) override {
+    auto values = values_of_version(client_, source_, version);
+    if (!values) return Failure(values.error());
+    const auto files = source_.prepare(*std::move(values));
     if (!files) return Failure(files.error());
-    if (files->empty() && !task->trial) {  // a directory is never emptied
-      go_back_alone();
-      if (on_trial_)
-        return fail(Errc::not_found, "the last good version has no file for this member, so it cannot go back");
-    }
-    if (!saved_) sync_.complain(describe(saved_.error()));
-    if (task->trial) sync_.complain("it is this member's turn to try version " + task->version);
-    if (!task->trial && !tried_.empty() && tried_ != task->version)
-      sync_.complain("going back to version " + task->version);
-    tried_ = task->trial ? task->version : "";
-    sync_.replace_now(*files, !task->trial);
-    step_.done = task->id;
-    step_.fault = sync_.fault();
-    on_trial_ = task->trial ? std::optional(*files) : std::nullopt;
-    if (!task->trial && !files->empty()) good_ = *files;
-    return true;
+    if (is_trial) log("it is this member's turn to try version " + version);
+    const std::string before = sync_.dir().present();
+    sync_.replace_now(*files, !is_trial);
+    if (interrupts_.wait(0)) return Applied::interrupted;
+    return sync_.dir().present() == before ? Applied::unchanged : Applied::changed;
   }
+  void maybe_retry() override {
+    if (const auto due = sync_.again(); due && *due <= std::chrono::steady_clock::now()) sync_.try_again();
+  }
+  std::string error() const override { return sync_.fault(); }
+
+  bool has_fallback() const override { return sync_.dir().has_fallback(); }
+  void keep_as_fallback() override { sync_.dir().keep_as_fallback(); }
+  void go_back() override { sync_.go_back(); }
 
  private:
-  std::string memory_path() const { return sync_.path() + "/..rollout"; }
-
-  // For when the agent cannot give the last good version.
-  void go_back_alone() {
-    if (good_.empty() || !std::exchange(on_trial_, std::nullopt)) return;
-    sync_.complain("going back to the files from before version " + tried_);
-    sync_.replace_now(good_, false);
-    if (step_.fault.empty()) step_.done.clear();
-  }
-
-  Result<void> read_health() {
-    step_.unhealthy.clear();
-    if (options_.healthy.empty()) return {};
-    const auto local = client_.call(api::kListInstances);
-    if (!local) return Failure(local.error());
-    for (const std::string& service : options_.healthy) {
-      bool is_checked = false;
-      for (const api::LocalInstance& one : local->instances) {
-        if (service_key(one.service) != service_key(service)) continue;
-        for (const api::LocalCheck& check : one.checks) {
-          if (check.kind == "maintenance") continue;
-          is_checked = true;
-          if (check.health != "passing")
-            step_.unhealthy = service + " is " + check.health + " (" +
-                              check.output.substr(0, std::min<std::size_t>(check.output.find('\n'), 200)) + ")";
-        }
-      }
-      if (is_checked) continue;
-      // After a restart, the service may be missing because of the version, which must then be taken back.
-      if (step_.memory.empty())
-        return fail(Errc::not_found, "this agent has no service \"" + service + "\" with a check",
-                    "`hearsay service list` shows its services; register it first");
-      step_.unhealthy = service + " is not registered with a check";
-      if (!has_begun_) sync_.complain(step_.unhealthy + ", so no new version can pass here");
-    }
-    return {};
-  }
-
   const ApiClient& client_;
-  const SyncOptions& options_;
   const StagedSource& source_;
   DirSync& sync_;
-  api::RolloutStep step_;
-  Result<void> saved_;
-  std::string tried_;              // the version of the last task, if that was a trial
-  std::optional<Files> on_trial_;  // its files, while the directory may have them
-  Files good_;
-  bool has_begun_ = false;
+  const console::Interrupts& interrupts_;
+  std::string ready_;                      // a version whose files have all arrived
+  std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
+  Readiness last_;
+  std::chrono::steady_clock::time_point looked_at_{};
 };
+
+Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, Duration patience) {
+  constexpr std::chrono::milliseconds kMs{1};
+  const api::RolloutStep plain{.prefix = step.prefix,
+                               .stages = step.stages,
+                               .soak_ms = step.soak / kMs,
+                               .holder = step.holder,
+                               .memory = step.memory,
+                               .done = step.done,
+                               .fault = step.fault,
+                               .unhealthy = step.unhealthy,
+                               .not_ready = step.not_ready,
+                               .task_max_ms = step.task_max / kMs};
+  api::RolloutStep full = plain;
+  full.stopping = step.is_stopping;
+  full.stuck = step.is_stuck;
+  full.health_age_ms = step.health_age / kMs;
+  full.prepared = step.prepared;
+  full.excluded = step.is_excluded;
+  full.unchanged = step.is_unchanged;
+  full.keeps_fallback = step.keeps_fallback;
+  auto task = client.call(api::kStepRollout, full, patience);
+  // During an upgrade, the agent may still be of release 0.4, which refuses the further fields.
+  if (!task && task.error().code == Errc::invalid_argument && !step.is_stopping)
+    task = client.call(api::kStepRollout, plain, patience);
+  if (!task) return Failure(task.error());
+  return RolloutTask{task->id,   task->version, task->trial,    task->memory,
+                     task->next, task->good,    task->own_copy, task->fallback};
+}
+
+// `is_first_run`: a service that is missing is a typing error. Later it may be missing because of the version.
+Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, const SyncOptions& options,
+                                 bool is_first_run) {
+  if (!options.healthy.empty()) {
+    const auto local = client.call(api::kListInstances);
+    if (!local) return Failure(local.error());
+    const ServicesHealth health = health_of_services(options.healthy, local->instances);
+    if (is_first_run && !health.unchecked.empty())
+      return fail(Errc::not_found, "this agent has no service \"" + health.unchecked + "\" with a check",
+                  "`hearsay service list` shows its services; register it first");
+    step.unhealthy = health.unhealthy;
+    step.health_age = health.age;
+  }
+  return send_step(client, step, std::chrono::seconds(5));
+}
+
+// Waits for the agent to be complete, and for the contents of files.
+Result<Files> await_last_good(const ApiClient& client, const StagedSource& source, DirSync& sync,
+                              const console::Interrupts& interrupts) {
+  const auto began = std::chrono::steady_clock::now();
+  std::string told;
+  do {
+    const auto ready = client.call(api::kGetReadiness);
+    auto values = values_of_version(client, source, std::string(kLastGoodVersion));
+    if (!values) return values;
+    Readiness readiness = source.readiness ? source.readiness(*values, *values) : Readiness{};
+    if (ready && !ready->incomplete.empty()) readiness = {ready->incomplete, true};
+    if (readiness.waits_for.empty()) return values;
+    if (std::chrono::steady_clock::now() - began > (readiness.is_stuck ? kStuckMax : kDownloadMax))
+      return fail(Errc::timed_out, readiness.waits_for, "try again later");
+    if (told != readiness.waits_for) sync.complain(readiness.waits_for);
+    told = readiness.waits_for;
+  } while (!interrupts.wait(kStepPauseMs));
+  return fail(Errc::wrong_state, "interrupted; the directory stays as it is");
+}
 
 }  // namespace
 
@@ -138,22 +178,61 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
   if (!soak)
     return wrong_usage(terminal, source.command, "\"" + options.soak + "\" is not a duration",
                        "write for example --soak 30s");
-  if (const auto fault = fault_of(StepRollout{source.prefix, *options.stages, *soak}))
-    return wrong_usage(terminal, source.command, *fault);
+  StepRollout first{.prefix = source.prefix,
+                    .stages = options.stages.value_or(""),
+                    .soak = *soak,
+                    .holder = sync.path(),
+                    .task_max = 2 * sync.command_timeout() + kWritingMax};
+  if (const auto error = fault_of(first)) return wrong_usage(terminal, source.command, *error);
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
-  StagedSync staged(*client, options, source, sync, *soak);
+  if (const auto saved = disk::read_file(memory_path(sync))) first.memory = *saved;
+  const bool has_run_before = !services::rollout::decode<services::rollout::Report>(first.memory).stages.empty();
+
+  SyncedMachine machine(*client, source, sync, interrupts);
+  Follower follower(machine, first);
+  net::SystemClock clock;
+  bool has_begun = false;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
-    const auto has_applied = staged.step();
-    const std::string trouble = has_applied ? "" : describe(has_applied.error());
-    const bool may_pass =
-        has_applied || has_applied.error().code == Errc::unreachable || has_applied.error().code == Errc::timed_out;
-    if (!may_pass && !staged.has_begun()) return report(terminal, source.command, has_applied.error());
-    if (std::exchange(told, trouble) != trouble && !trouble.empty()) sync.complain("waiting: " + trouble);
-    if (!has_applied) staged.on_no_answer();
-    if (interrupts.wait(has_applied && *has_applied ? 0 : kStepPauseMs)) return kDone;
+    const auto task = ask_for_task(*client, follower.next_step(), options, !has_run_before && !has_begun);
+    if (!task) {
+      follower.on_no_answer(clock.now().steady);
+      const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
+      if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
+    }
+    has_begun = has_begun || task;
+    const Result<bool> has_worked = task ? follower.on_task(clock.now().steady, *task) : Failure(task.error());
+    const std::string error = has_worked ? "" : describe(has_worked.error());
+    if (!error.empty() && error != told) sync.complain("waiting: " + error);
+    told = error;
+    if (interrupts.wait(has_worked && *has_worked ? 0 : kStepPauseMs)) break;
   }
+  if (!has_begun) return kDone;
+  static_cast<void>(send_step(*client, follower.last_step(), kLastStepMax));
+  follower.finish();
+  return kDone;
+}
+
+int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirSync& sync,
+                    const console::Interrupts& interrupts, Terminal& terminal) {
+  if (const auto error = fault_of(StepRollout{source.prefix, "1"}))
+    return wrong_usage(terminal, source.command, *error);
+  const auto client = ApiClient::create(options);
+  if (!client) return report(terminal, source.command, client.error());
+  const auto values = await_last_good(*client, source, sync, interrupts);
+  const auto files = values ? source.prepare(*values) : values;
+  if (!files) return report(terminal, source.command, files.error());
+  if (!sync.replace(*files)) return kFailed;
+  // A sync with --stages continues from here.
+  sync.dir().keep_as_fallback();
+  const auto saved = disk::read_file(memory_path(sync));
+  const std::string memory = services::rollout::memory_after_fetch(
+      saved ? *saved : "", source.prefix, services::rollout::version_of({values->begin(), values->end()}));
+  if (saved && *saved == memory) return kDone;
+  if (const auto written = disk::replace_file(memory_path(sync), memory, "directory"); !written)
+    sync.complain(describe(written.error()));
+  return kDone;
 }
 
 }  // namespace hearsay::cli

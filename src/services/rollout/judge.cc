@@ -1,244 +1,315 @@
 #include "services/rollout/judge.h"
 
 #include <algorithm>
-#include <set>
 
-#include "services/rollout/stages.h"
+#include "base/check.h"
+#include "base/listed.h"
+#include "services/rollout/member_rows.h"
+#include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
 namespace {
 
 using State = Rollout::State;
+using Cause = Rollout::Cause;
+using Course = Verdict::Course;
+using Due = Verdict::Due;
+
+// After this time, a member that holds up its stage without a reason blocks the rollout.
+constexpr Duration kSilenceMax = std::chrono::seconds(20);
 
 // "n1", "n1 and n2", or "n1 and 7 others", with the verb that fits.
-std::string some_of(const std::vector<std::string>& names, const char* one, const char* many) {
-  if (names.size() == 1) return names[0] + one;
-  return names[0] + " and " + (names.size() == 2 ? names[1] : std::to_string(names.size() - 1) + " others") + many;
+std::string some_of(const std::vector<std::string>& names, const char* singular, const char* plural) {
+  if (names.size() == 1) return names[0] + singular;
+  return names[0] + " and " + (names.size() == 2 ? names[1] : std::to_string(names.size() - 1) + " others") +
+         plural;
 }
 
-// Those that most members ask for; of two, those with the smaller first stage.
-std::string common_stages(const Facts& facts) {
-  std::map<std::string, std::ptrdiff_t> votes;
-  for (const auto& [name, one] : facts.members) votes[one.report.stages] += one.is_up() ? 1 : 0;
-  const auto best = std::ranges::min_element(votes, {}, [&](const auto& vote) {
-    return std::pair(-vote.second, stage_ends(vote.first, facts.members.size()));
-  });
-  return best == votes.end() ? "" : best->first;
+// No member has seen another version, so there is nothing to protect.
+bool is_first_version(const Facts& facts) {
+  return facts.good.version.empty() && !facts.present.plan &&
+         std::ranges::all_of(facts.members, [&](const auto& member) {
+           const Report& report = member.second.report;
+           return report.trial.empty() &&
+                  (report.has.empty() || report.has == kLocalVersion || report.has == facts.present.version);
+         });
 }
 
 class Judge {
  public:
-  explicit Judge(const Facts& facts) : facts_(facts) {}
+  Judge(const Facts& facts, const Run& run) : facts_(facts), run_(run) {}
 
   Verdict decide() {
-    const bool is_good = facts_.version == facts_.good.version;
-    if (facts_.plan && !is_good) assign_stages();
-    list_members();
-    if (!facts_.obstacle.empty()) return say(State::blocked, facts_.obstacle);
-    if (facts_.version.empty()) return say(State::done, "there is nothing under this prefix");
-    if (is_good || is_first_version()) return give_to_all();
-    if (facts_.orders.is_aborted) return say(State::aborted, "an operator has stopped it");
-    if (!facts_.plan) {
-      if (std::ranges::none_of(facts_.members, [](const auto& one) { return one.second.is_up(); }))
-        return say(State::blocked, "no member that takes part is up");
-      verdict_.due = Verdict::Due::plan;
-      return say(State::running, "it begins in a moment");
-    }
-    if (std::string failure = find_failure(); !failure.empty()) return say(State::halted, std::move(failure));
-    return find_stage();
+    if (is_late_) queue_ = late_queue(facts_);
+    if (!is_late_ && run_.plan) queue_ = planned_queue(facts_);
+    out_.needed = static_cast<std::uint32_t>(queue_.needed());
+    if (!queue_.order.empty()) out_.stages = static_cast<std::uint32_t>(queue_.ends.size());
+    find_state();
+    CHECK(verdict_.may_begin.empty() || verdict_.course == Course::take_turns);
+    CHECK((out_.state == State::blocked) == (out_.cause != Cause::none));
+    if (&run_ == &facts_.shown()) add_member_rows(facts_, queue_, verdict_);
+    return std::move(verdict_);
   }
 
  private:
-  const Participant& member(const std::string& name) const {
-    const auto found = facts_.members.find(name);
-    return found == facts_.members.end() ? unknown_ : found->second;
-  }
-  Phase phase_of(const Participant& one) const {
-    return one.report.trial == trial_ ? one.report.phase : Phase::waiting;
-  }
-  Verdict say(State state, std::string reason) {
+  void say(State state, std::string reason) {
     out_.state = state;
     out_.reason = std::move(reason);
-    return verdict_;
+  }
+  void block(Cause cause, std::string reason) {
+    out_.cause = cause;
+    say(State::blocked, std::move(reason));
   }
 
-  // No member has seen another one, so there is nothing to protect.
-  bool is_first_version() const {
-    return facts_.good.version.empty() && !facts_.plan &&
-           std::ranges::all_of(facts_.members, [this](const auto& one) {
-             const Report& report = one.second.report;
-             return report.trial.empty() && (report.has.empty() || report.has == facts_.version);
-           });
+  // The first rule that fits decides.
+  void find_state() {
+    if (run_.halt || run_.orders.is_aborted) return show_halt();
+    if (facts_.blocked_by != Cause::none) return block(facts_.blocked_by, facts_.blocked_reason);
+    verdict_.course = Course::take_turns;
+    if (run_.version.empty()) return say(State::done, "there is nothing under this prefix");
+    if (!is_late_ && facts_.is_present_good()) return say(State::done, "");
+    if (!is_late_ && is_first_version(facts_)) return give_first_version();
+    if (const auto failure = find_reported_failure()) return halt(*failure);
+    if (const auto failure = find_lost_member()) return halt_unless_cut_off(*failure);
+    if (is_late_) return follow_late_members();
+    if (is_isolated()) return describe_isolation();
+    if (!run_.plan) return ask_for_plan();
+    if (const auto failure = find_repeated_shutdown()) return halt(*failure);
+    follow_plan();
   }
 
-  Verdict give_to_all() {
-    verdict_.is_for_all = true;
-    for (Rollout::Member& one : out_.members) {
-      if (one.state == "down") continue;
-      one.state = one.version == facts_.version ? "passed" : one.note.empty() ? "applying" : "failed";
-      if (one.state == "passed" && facts_.good.version.empty()) verdict_.due = Verdict::Due::good;
-    }
-    return facts_.good.version.empty() ? say(State::running, "all members take the first version at once")
-                                       : say(State::done, "");
+  void show_halt() {
+    verdict_.course = Course::go_back;
+    if (!run_.halt || run_.orders.is_aborted) return say(State::aborted, "an operator has stopped it");
+    if (!is_late_) out_.stage = run_.halt->stage;
+    out_.stages = std::max(out_.stages, out_.stage);
+    say(State::halted, run_.halt->failure);
   }
 
-  void assign_stages() {
-    std::set<std::string> placed = skipped_;
-    for (const std::string& name : facts_.plan->order) {
-      const Participant& one = member(name);
-      // If it had left before the version came, the plan's author may know that it is back. Two members would then
-      // take the same turn.
-      const bool may_be_back = one.down_for > facts_.version_age && facts_.version_age < kAbsentWait;
-      const bool has_left = one.presence == Presence::left && phase_of(one) == Phase::waiting && !may_be_back;
-      if (placed.insert(name).second && !has_left) out_.members.push_back({name});
-    }
-    const auto ends = stage_ends(facts_.orders.is_at_once ? "100%" : facts_.plan->stages, out_.members.size());
-    for (std::size_t place = 0; place < out_.members.size(); ++place)
-      out_.members[place].stage =
-          static_cast<std::uint32_t>(std::ranges::upper_bound(ends, place) - ends.begin() + 1);
-    out_.stages = static_cast<std::uint32_t>(ends.size());
-    // Those that have come since the plan are in the last stage, but not in the first.
-    for (const auto& [name, one] : facts_.members) {
-      if (placed.contains(name) || (!one.is_up() && phase_of(one) == Phase::waiting)) continue;
-      if (!facts_.orders.is_at_once) out_.stages = std::max(out_.stages, 2u);
-      out_.members.push_back({name, out_.stages});
-    }
+  void give_first_version() {
+    verdict_.course = Course::take_now;
+    const auto has_it = [this](const auto& member) {
+      return member.second.is_up() && member.second.report.has == run_.version;
+    };
+    if (std::ranges::any_of(facts_.members, has_it)) verdict_.due = Due::good;
+    say(State::running, "all members take the first version at once");
   }
 
-  void list_members() {
-    std::set<std::string> listed;
-    for (const Rollout::Member& one : out_.members) listed.insert(one.name);
-    const std::string stages = out_.stages > 0 ? facts_.plan->stages : common_stages(facts_);
-    for (const auto& [name, one] : facts_.members) {
-      if (!listed.contains(name) && one.presence != Presence::left) out_.members.push_back({name});
-      if (one.is_up() && one.report.stages != stages) out_.other_stages.push_back(name);
-    }
-    for (Rollout::Member& row : out_.members) {
-      const Participant& one = member(row.name);
-      const bool is_outdated = one.report.trial != trial_ && one.report.phase == Phase::failed;
-      row.state = skipped_.contains(row.name) ? "skipped" : one.is_up() ? name_of(phase_of(one)) : "down";
-      row.version = one.report.has;
-      row.note = one.report.is_stopped ? "its sync does not run" : is_outdated ? "" : one.report.note;
-    }
+  void ask_for_plan() {
+    if (std::ranges::none_of(facts_.members, [](const auto& member) { return member.second.is_up(); }))
+      return block(Cause::too_few_members, "no member that takes part is up");
+    verdict_.due = Due::plan;
+    say(State::running, "it begins in a moment");
   }
 
-  // A node that has started since a member went down never gets that member's report.
-  bool is_said_to_be_lost(const Rollout::Member& row) const {
-    if (row.stage == 0 || facts_.members.contains(row.name)) return false;
-    return std::ranges::any_of(facts_.members, [&](const auto& witness) {
-      const Report& report = witness.second.report;
-      return witness.second.is_up() && report.trial == trial_ && report.lost == row.name;
-    });
+  // ---- failures ----
+
+  bool is_skipped(const std::string& name) const {
+    return (is_late_ ? run_.orders.left_out : run_.orders.skipped).contains(name);
   }
 
-  std::string find_failure() {
-    if (facts_.end && facts_.end->attempt == facts_.orders.attempt && !facts_.end->failure.empty()) {
-      out_.stage = facts_.end->stage;
-      return facts_.end->failure;
-    }
-    // A member that seems dead may only be cut off. So that is not recorded, and counts only as long as it lasts.
-    // A leave is certain, and is recorded: the member may return without its disk, and without its report.
-    std::string death;
-    for (const Rollout::Member& row : out_.members) {
-      const Participant& one = member(row.name);
-      const Phase phase = row.stage == 0 ? Phase::waiting : phase_of(one);
-      if (phase == Phase::failed) {
-        out_.stage = row.stage;
-        verdict_.due = Verdict::Due::halt;
-        return row.name + ": " + one.report.note;
-      }
-      const bool is_gone =
-          one.presence == Presence::down || (one.presence == Presence::left && phase != Phase::passed);
-      const bool is_lost = is_trying(phase) && is_gone;
-      if (!death.empty() || !(is_lost || is_said_to_be_lost(row))) continue;
-      if (is_lost) verdict_.lost = row.name;
-      if (is_lost && one.presence == Presence::left) verdict_.due = Verdict::Due::halt;
-      out_.stage = row.stage;
-      death = row.name + " went down after it had applied the version";
-    }
-    return death;
+  End failure_of(const std::string& name, std::string text) const {
+    const auto place = static_cast<std::size_t>(std::ranges::find(queue_.order, name) - queue_.order.begin());
+    const std::uint32_t stage = is_late_ ? 0 : std::min(queue_.stage_at(place), queue_.stage());
+    return {.attempt = run_.orders.attempt,
+            .stage = stage,
+            .failure = std::move(text),
+            .version = run_.version,
+            .member = name};
   }
 
-  // Whether this member cannot have applied the version, because it was down before its stage began.
-  bool has_missed_its_turn(const Rollout::Member& row, Duration stage_age) const {
-    const Participant& one = member(row.name);
-    if (one.presence != Presence::down) return false;
-    if (facts_.orders.is_at_once || row.stage < latest_stage_) return row.stage > 1 || facts_.orders.is_at_once;
-    return row.stage > 1 && one.down_for > stage_age && stage_age >= kAbsentWait;
+  std::optional<End> find_reported_failure() const {
+    for (const auto& [name, member] : facts_.members) {
+      if (member.phase_in(trial_) == Phase::failed && !is_skipped(name))
+        return failure_of(name, name + ": " + member.report.note);
+      const Report& report = member.report;
+      if (report.trial == trial_ && !report.failure.empty() && !is_skipped(report.lost))
+        return failure_of(report.lost, report.failure);
+      if (member.wiped_in == trial_ && !is_skipped(name) && !is_late_)
+        return failure_of(
+            name, name + " crashed after it had begun to apply the version, and came back without its files");
+    }
+    return std::nullopt;
   }
 
-  Verdict find_stage() {
-    for (const Rollout::Member& row : out_.members) {
-      if (is_trying(phase_of(member(row.name)))) latest_stage_ = std::max(latest_stage_, row.stage);
+  // Whether the version is to blame if this member falls silent.
+  bool is_watched(const Participant& member) const {
+    const Phase phase = member.phase_in(trial_);
+    return has_begun(phase) && (!is_late_ || (member.report.is_late && phase != Phase::passed));
+  }
+
+  std::optional<End> find_lost_member() {
+    std::set<std::string> named_by_others;
+    for (const auto& [name, witness] : facts_.members) {
+      if (!is_late_ && witness.is_up() && witness.report.trial == trial_)
+        named_by_others.insert(witness.report.lost);
     }
-    Duration last_pass = Duration::max();
-    for (out_.stage = 1; out_.stage <= out_.stages; ++out_.stage) {
-      const Duration stage_age = last_pass;
-      std::vector<std::string> absent, applying, soaking;
-      for (const Rollout::Member& row : out_.members) {
-        if (row.stage != out_.stage || has_missed_its_turn(row, stage_age)) continue;
-        const Participant& one = member(row.name);
-        if (phase_of(one) == Phase::passed && one.presence != Presence::suspect) {
-          last_pass = std::min(last_pass, one.report_age);
-        } else {
-          (!one.is_up() ? absent : phase_of(one) == Phase::soaking ? soaking : applying).push_back(row.name);
-        }
-      }
-      if (!applying.empty()) {
-        const Report& first = member(applying[0]).report;
-        if (first.phase == Phase::waiting && !first.note.empty())
-          return say(State::running, applying[0] + ": " + first.note);
-        return say(State::running, some_of(applying, " is applying it", " are applying it"));
-      }
-      if (!soaking.empty())
-        return say(State::running, some_of(soaking, " has applied it, and is being watched",
-                                           " have applied it, and are being watched"));
-      if (!absent.empty()) return say(State::blocked, some_of(absent, " does not report", " do not report"));
-      if (last_pass == Duration::max()) return say(State::blocked, "no member of the plan is left to try it");
+    for (const auto& [name, member] : facts_.members) {
+      // This node may have missed a farewell that the plan's author has heard.
+      const bool has_departed = !is_late_ && run_.plan && run_.plan->gone.contains(name);
+      if (!member.is_silent() || is_skipped(name) || has_departed) continue;
+      if (!is_watched(member) && !named_by_others.contains(name)) continue;
+      // Only its own observation, or two members would tell each other for ever.
+      if (is_watched(member)) verdict_.lost = name;
+      End failure = failure_of(name, name + " went down after it had begun to apply the version");
+      failure.is_by_silence = true;
+      return failure;
     }
+    return std::nullopt;
+  }
+
+  // A version that shuts its machine down in order would otherwise pass for a scale-in, on one member after
+  // another.
+  std::optional<End> find_repeated_shutdown() const {
+    const std::uint32_t count = run_.plan.value().interrupted;
+    if (queue_.passed > 0 || count <= 2 * std::max<std::size_t>(queue_.open(), 1)) return std::nullopt;
+    return failure_of(
+        "", std::to_string(count) + " members have shut down while they tried the version, and none has passed");
+  }
+
+  void halt(const End& failure) {
+    verdict_.course = Course::go_back;
+    verdict_.due = Due::halt;
+    verdict_.failure = failure;
+    out_.stage = failure.stage;
+    say(State::running, "stopping: " + failure.failure);
+  }
+
+  // To a node that is cut off, everybody seems dead. It must not halt a rollout that goes well without it.
+  void halt_unless_cut_off(const End& failure) {
+    if (!facts_.is_in_minority) return halt(failure);
+    out_.stage = failure.stage;
+    block(Cause::member_silent, failure.failure + ", or this agent is cut off: it has lost most members");
+  }
+
+  // ---- turns ----
+
+  void follow_late_members() {
+    if (queue_.passed == queue_.order.size()) {
+      out_.stages = 0;
+      return say(State::done, "");
+    }
+    is_isolated() ? describe_isolation() : give_turns();
+    out_.reason = "late members catch up; " + out_.reason;
+  }
+
+  void follow_plan() {
+    if (revise_plan(facts_) != run_.plan) verdict_.due = Due::plan;
+    const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
+    const bool have_all_passed = queue_.passed == queue_.order.size() && std::ranges::all_of(queue_.order, is_up);
+    if (!have_all_passed || queue_.passed < queue_.needed()) return give_turns();
     out_.stage = out_.stages;
-    verdict_.due = Verdict::Due::good;
-    return say(State::running, "all have passed, and the result is being recorded");
+    verdict_.due = Due::good;
+    say(State::running, "all have passed, and the result is being recorded");
+  }
+
+  void give_turns() {
+    out_.stage = std::min(queue_.stage(), out_.stages);
+    const auto open_end = queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open());
+    const bool has_share = queue_.has_share;
+    // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
+    // of it.
+    const bool is_in_doubt = std::ranges::any_of(queue_.order, [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return !member.is_known() || (member.presence == Presence::unsure && is_watched(member));
+    });
+    if (run_.orders.is_at_once || (has_share && !is_in_doubt))
+      verdict_.may_begin = {queue_.order.begin(), open_end};
+    if (has_share && queue_.begun > 0) name_stage();
+    const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
+    verdict_.is_confirmed =
+        run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
+    has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
+  }
+
+  void name_stage() {
+    const std::size_t count = is_late_ ? queue_.open() : queue_.ends.front();
+    const std::set<std::string> names(queue_.order.begin(),
+                                      queue_.order.begin() + static_cast<std::ptrdiff_t>(count));
+    verdict_.stage_id = trial_;
+    // An announcement that was withdrawn and made again needs new confirmations.
+    if (count == 1) verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);
+    for (const std::string& name : names) verdict_.stage_id = id_of({verdict_.stage_id, name});
+  }
+
+  // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must
+  // agree.
+  bool is_stage_confirmed() const {
+    const auto confirms = [this](const std::string& name) {
+      const Participant& member = facts_.member(name);
+      return member.is_up() && (member.report.format < kReportFormat ||
+                                std::ranges::count(member.report.confirms, verdict_.stage_id) > 0);
+    };
+    const auto count = static_cast<std::size_t>(std::ranges::count_if(queue_.counted, confirms));
+    return 2 * count > queue_.counted.size() || count == queue_.reachable;
+  }
+
+  // ---- what it waits for ----
+
+  bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
+  void describe_isolation() {
+    block(Cause::too_few_members,
+          "since its restart, this agent misses half of its cluster or more; `hearsay force-leave` removes members "
+          "that are gone");
+  }
+
+  void describe_missing_share() {
+    if (queue_.counted.empty())
+      return block(Cause::too_few_members, "no member is left that could try the version");
+    std::vector<std::string> missing = queue_.counted;
+    std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
+    block(Cause::too_few_members, "it needs " + std::to_string(std::max(queue_.needed(), queue_.reachable + 1)) +
+                                      " of " + std::to_string(queue_.counted.size()) +
+                                      " members, but these are down or cut off: " + base::listed(missing));
+  }
+
+  void describe_stage(const std::vector<std::string>& open) {
+    std::map<Phase, std::vector<std::string>> by_phase;
+    std::vector<std::string> away;
+    Duration quiet_for = queue_.stage_age;
+    for (const std::string& name : open) {
+      const Participant& member = facts_.member(name);
+      if (member.is_up() && member.report.is_stuck)
+        return block(Cause::member_stuck, name + ": " + member.report.note);
+      const Phase phase = member.phase_in(trial_);
+      (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : away).push_back(name);
+      quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);
+    }
+    if (const auto& names = by_phase[Phase::applying]; !names.empty())
+      return say(State::running, some_of(names, " is applying it", " are applying it"));
+    if (const auto& names = by_phase[Phase::soaking]; !names.empty())
+      return say(State::running, some_of(names, " has applied it, and is being watched",
+                                         " have applied it, and are being watched"));
+    const auto& waiting = by_phase[Phase::waiting];
+    for (const std::string& name : waiting) {
+      const Report& report = facts_.member(name).report;
+      if (report.phase == Phase::waiting && !report.note.empty() &&
+          (report.is_held_up || report.format < kReportFormat))
+        return say(State::running, name + ": " + report.note);
+    }
+    for (std::size_t place = open.size(); place < queue_.order.size(); ++place) {
+      if (!facts_.member(queue_.order[place]).is_known()) away.push_back(queue_.order[place]);
+    }
+    if (away.empty() && waiting.empty()) return say(State::running, "further members are being added to the plan");
+    const std::string reason = away.empty() ? some_of(waiting, " has not begun yet", " have not begun yet")
+                                            : some_of(away, " does not report", " do not report");
+    const bool is_overdue = std::min(quiet_for, facts_.records_age) >= kSilenceMax && verdict_.due == Due::nothing;
+    is_overdue ? block(Cause::member_silent, reason) : say(State::running, reason);
   }
 
   const Facts& facts_;
-  const std::string trial_ = facts_.trial();
-  const std::set<std::string> skipped_{facts_.orders.skipped.begin(), facts_.orders.skipped.end()};
-  const Participant unknown_{.report = {.note = "it has no sync, is down, or was removed or revoked"}};
-  Verdict verdict_{{facts_.prefix, facts_.version, facts_.good.version}};
+  const Run& run_;
+  const bool is_late_ = &run_ == &facts_.good;
+  const std::string trial_ = run_.trial();
+  Queue queue_;
+  Verdict verdict_{{facts_.prefix, run_.version, facts_.good.version}};
   Rollout& out_ = verdict_.rollout;
-  std::uint32_t latest_stage_ = 0;  // in which a member has begun
 };
 
 }  // namespace
 
-Verdict judge(const Facts& facts) { return Judge(facts).decide(); }
-
-std::uint32_t Verdict::stage_of(const std::string& member) const {
-  const auto found = std::ranges::find(rollout.members, member, &Rollout::Member::name);
-  return found == rollout.members.end() ? 0 : found->stage;
-}
-
-bool Verdict::may_apply(const std::string& member) const {
-  const std::uint32_t stage = stage_of(member);
-  return !is_taken_back() && stage != 0 && stage <= rollout.stage;
-}
-
-Plan make_plan(const Facts& facts) {
-  std::map<std::string, std::set<std::pair<std::string, std::string>>> zones;
-  for (const auto& [name, one] : facts.members) {
-    const bool was_down = one.presence == Presence::down && one.down_for >= facts.version_age;
-    if (!was_down && one.presence != Presence::left) zones[one.zone].emplace(id_of({facts.prefix, name}), name);
-  }
-  std::set<std::tuple<bool, std::size_t, std::string, std::string>> places;
-  for (const auto& [zone, members] : zones) {
-    std::size_t before = 0;
-    for (const auto& [hash, name] : members)
-      places.emplace(!facts.members.at(name).is_up(), (before++ << 20) / members.size(), hash, name);
-  }
-  Plan plan{facts.version, common_stages(facts)};
-  for (const auto& place : places) plan.order.push_back(std::get<3>(place));
-  return plan;
+Verdicts judge(const Facts& facts) {
+  return {Judge(facts, facts.present).decide(), Judge(facts, facts.good).decide()};
 }
 
 }  // namespace hearsay::services::rollout

@@ -1,53 +1,11 @@
-#include "services/rollout/judge.h"
-
-#include <gtest/gtest.h>
-
-#include "services/rollout/session.h"
+#include "services/rollout/fleet_test.h"
+#include "services/rollout/orders.h"
+#include "services/rollout/plan.h"
 #include "services/rollout/stages.h"
 
-namespace hearsay::services::rollout::judge_test {
+namespace hearsay::services::rollout::test {
 
-using namespace std::chrono_literals;
-
-// The stages are a, bc and def.
-class RolloutJudge : public testing::Test {
- protected:
-  RolloutJudge() {
-    facts.plan = Plan{"new", "1,50%", {"a", "b", "c", "d", "e", "f"}};
-    for (const std::string& name : facts.plan->order)
-      facts.members[name] = {.presence = Presence::up, .report = {"web/", "1,50%", "old", facts.trial()}};
-  }
-  void set(const std::string& names, Phase phase, Duration age = {}) {
-    for (const char name : names) {
-      facts.members.at({name}).report.phase = phase;
-      facts.members.at({name}).report_age = age;
-    }
-  }
-  void lose(const std::string& name, Duration ago) {
-    facts.members.at(name).presence = Presence::down;
-    facts.members.at(name).down_for = ago;
-  }
-  std::string allowed() const {
-    std::string names;
-    for (const auto& one : facts.members) names += judge(facts).may_apply(one.first) ? one.first : "";
-    return names;
-  }
-  // Steps of member a, each a second after the last. Returns the version that it should have.
-  std::string run(Session& session, int steps) {
-    RolloutTask task;
-    for (; steps > 0; --steps) {
-      task = session.step(now += 1s, step, facts, judge(facts), false);
-      facts.members.at("a").report = session.report();
-      step.done = task.id;
-      step.memory = task.memory;
-    }
-    return task.version;
-  }
-
-  Facts facts{.prefix = "web/", .version = "new", .version_age = 1min, .good = {"old", "1"}};
-  StepRollout step{"web/", "1,50%", 30s};
-  Time now{};
-};
+using RolloutJudge = RolloutFleet;
 
 TEST(RolloutStages, they_count_all_members_so_far) {
   EXPECT_EQ(stage_ends("1,10%,50%", 200), (std::vector<std::size_t>{1, 20, 100, 200}));
@@ -57,34 +15,6 @@ TEST(RolloutStages, they_count_all_members_so_far) {
     EXPECT_FALSE(parse_stages(text)) << text;
 }
 
-TEST_F(RolloutJudge, nobody_takes_the_turn_of_a_member_that_may_have_returned_just_before_the_plan) {
-  facts.members.at("a").presence = Presence::left;
-  facts.members.at("a").down_for = 1min;
-  facts.version_age = 1s;
-  EXPECT_FALSE(judge(facts).may_apply("b"));
-  facts.version_age = kAbsentWait;
-  EXPECT_TRUE(judge(facts).may_apply("b"));
-}
-
-TEST_F(RolloutJudge, a_member_that_has_missed_a_death_hears_of_it_from_those_that_saw_it) {
-  set("b", Phase::soaking);
-  lose("b", 1s);
-  Session witness("c", step);
-  witness.step(now, step, facts, judge(facts), false);
-  facts.members.erase("b");
-  EXPECT_EQ(allowed(), "a");
-  facts.members.at("c").report = witness.report();
-  EXPECT_EQ(allowed(), "");
-  EXPECT_EQ(judge(facts).rollout.reason, "b went down after it had applied the version");
-  EXPECT_EQ(judge(facts).lost, "") << "two members would tell each other for ever";
-}
-
-TEST_F(RolloutJudge, the_halt_by_a_member_that_has_left_during_its_trial_is_recorded) {
-  set("a", Phase::soaking);
-  facts.members.at("a").presence = Presence::left;
-  EXPECT_EQ(judge(facts).due, Verdict::Due::halt);
-}
-
 TEST_F(RolloutJudge, a_stage_waits_for_all_of_the_one_before) {
   EXPECT_EQ(allowed(), "a");
   set("ab", Phase::passed);
@@ -92,91 +22,142 @@ TEST_F(RolloutJudge, a_stage_waits_for_all_of_the_one_before) {
   set("c", Phase::passed);
   EXPECT_EQ(allowed(), "abcdef");
   set("def", Phase::passed);
-  EXPECT_EQ(judge(facts).due, Verdict::Due::good);
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
   set("a", Phase::failed);
   EXPECT_EQ(allowed(), "");
 }
 
-TEST_F(RolloutJudge, a_member_that_may_have_applied_it_is_waited_for) {
-  lose("a", 50s);
-  EXPECT_EQ(judge(facts).rollout.line(), "blocked in stage 1 of 3: a does not report");
-  facts.orders.skipped = {"a"};
-  EXPECT_EQ(allowed(), "b");
-  set("bc", Phase::passed, 20s);
-  lose("d", 15s);
-  EXPECT_EQ(allowed(), "bcd");
-  lose("d", 25s);
-  EXPECT_EQ(allowed(), "bcdef") << "it was down before its turn";
-  lose("b", 1s);
+TEST_F(RolloutJudge, the_first_stage_waits_until_most_members_have_confirmed_it) {
+  set("a", Phase::announced);
+  confirm("abc");
+  EXPECT_FALSE(verdict().is_confirmed);
+  confirm("d");
+  EXPECT_TRUE(verdict().is_confirmed);
+}
+
+TEST_F(RolloutJudge, a_halt_is_shown_only_once_it_is_recorded_and_then_only_an_order_ends_it) {
+  set("a", Phase::passed);
+  for (const Presence presence : {Presence::down, Presence::removed}) {
+    set("a", presence);
+    EXPECT_EQ(verdict().due, Verdict::Due::halt);
+    EXPECT_NE(verdict().rollout.state, Rollout::State::halted);
+    EXPECT_EQ(allowed(), "");
+  }
+  facts.present.halt = verdict().failure;
+  facts.members.erase("a");
+  facts.present = run_after({"web/", ControlRollout::Action::skip, "b"}, facts, verdict()).value();
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::halted);
+  facts.present = run_after({"web/", ControlRollout::Action::skip, "a"}, facts, verdict()).value();
+  EXPECT_EQ(allowed().size(), 1u);
+}
+
+TEST_F(RolloutJudge, a_member_that_has_failed_keeps_its_stage_and_is_spared_once_it_is_skipped) {
+  set("f", Phase::failed);
+  facts.present.halt = verdict().failure;
+  EXPECT_EQ(verdict().rollout.members.back().name, "f");
+  facts.present = run_after({"web/", ControlRollout::Action::skip, "f"}, facts, verdict()).value();
+  facts.present = run_after({"web/", ControlRollout::Action::resume}, facts, verdict()).value();
+  finish("abcde");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+}
+
+TEST_F(RolloutJudge, a_member_that_had_its_turn_in_a_later_stage_is_waited_for_in_the_first_one) {
+  set("a", Phase::passed);
+  set("a", Presence::departed);
+  facts.present.plan = revise_plan(facts);
+  set("b", Presence::down, 1min);
+  EXPECT_EQ(verdict().rollout.line(), "blocked in stage 1 of 3: b does not report");
+}
+
+TEST_F(RolloutJudge, a_node_that_is_cut_off_halts_nothing) {
+  set("a", Phase::soaking);
+  set("abcde", Presence::down);
+  facts.is_in_minority = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_silent);
+}
+
+TEST_F(RolloutJudge, a_member_that_has_missed_a_death_waits_and_hears_of_it_from_those_that_saw_it) {
+  facts.members.at("b") = {};
   EXPECT_EQ(allowed(), "");
-  EXPECT_EQ(judge(facts).due, Verdict::Due::nothing) << "it may only be cut off";
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  facts.members.at("c").report.lost = "b";
+  EXPECT_EQ(verdict().failure.member, "b");
+  EXPECT_EQ(verdict().lost, "") << "two members would tell each other for ever";
+}
+
+TEST_F(RolloutJudge, the_next_member_moves_up_only_by_a_revised_plan) {
+  set("a", Phase::soaking);
+  set("a", Presence::departed);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing) << "it may only be restarting its agent";
+  set("a", Presence::departed, kAbsentWait);
+  EXPECT_EQ(verdict().due, Verdict::Due::plan);
+  EXPECT_EQ(allowed(), "a");
+  facts.present.plan = decode<Plan>(encode(revise_plan(facts)));
+  EXPECT_EQ(allowed(), "b");
+  set("a", Presence::down);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing) << "this node has only missed the farewell";
+}
+
+TEST_F(RolloutJudge, a_version_that_shuts_down_one_machine_after_another_is_halted) {
+  for (const char* name : {"a", "b", "c"}) {
+    EXPECT_EQ(allowed(), name);
+    set(name, Phase::applying);
+    set(name, Presence::departed, kAbsentWait);
+    facts.present.plan = revise_plan(facts);
+  }
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutJudge, a_member_that_may_have_applied_it_is_waited_for) {
+  set("a", Phase::passed, 50s);
+  set("b", Phase::passed, 30s);
+  set("c", Presence::down, 45s);
+  EXPECT_EQ(verdict().rollout.line(), "blocked in stage 2 of 3: c does not report");
+  set("c", Presence::down, 55s);
+  EXPECT_TRUE(revise_plan(facts).absent.contains("c")) << "it was down before its turn";
+}
+
+TEST_F(RolloutJudge, it_needs_half_of_those_that_have_not_ended_in_order) {
+  set("a", Phase::passed);
+  set("def", Presence::down);
+  EXPECT_EQ(allowed(), "abc");
+  facts.sees_writer = false;
+  EXPECT_EQ(allowed(), "") << "the other half continues";
+  facts.sees_writer = true;
+  set("c", Presence::down);
+  EXPECT_EQ(verdict().rollout.line(),
+            "blocked in stage 2 of 3: it needs 3 of 6 members, but these are down or cut off: c, d, e, f");
+  set("bcdef", Presence::departed);
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().due, Verdict::Due::good);
 }
 
 TEST_F(RolloutJudge, nothing_is_done_unless_somebody_has_passed) {
-  facts.orders.skipped = facts.plan->order;
-  EXPECT_EQ(judge(facts).rollout.state, Rollout::State::blocked);
+  for (auto& [name, member] : facts.members) member.report.excluded = "new";
+  facts.present.plan = revise_plan(facts);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+}
+
+TEST_F(RolloutJudge, late_members_take_turns_and_can_halt_it) {
+  finish("abc");
+  EXPECT_EQ(allowed(), "d");
+  set("d", Phase::passed);
+  EXPECT_EQ(allowed(), "de");
+  set("e", Phase::failed);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
 TEST_F(RolloutJudge, a_plan_spreads_over_zones_and_leaves_out_those_that_were_down) {
   facts.members.at("a").zone = "1";
   facts.members.at("b").zone = "2";
-  lose("e", 1s);
-  lose("f", 2min);
-  const auto order = decode<Plan>(encode(make_plan(facts))).order;
-  ASSERT_EQ(order.size(), 5u);
-  EXPECT_EQ(std::count_if(order.begin(), order.begin() + 3, [](const auto& name) { return name < "c"; }), 2);
-  EXPECT_EQ(order.back(), "e");
+  set("d", Presence::down, 1s);
+  set("e", Presence::down, 2min);
+  set("f", Presence::down, 2h);
+  const Plan plan = make_plan(facts);
+  ASSERT_EQ(plan.order.size(), 4u);
+  EXPECT_GE(plan.order.back(), "c");
+  EXPECT_EQ(plan.absent, std::set<std::string>{"e"});
 }
 
-TEST_F(RolloutJudge, a_fix_has_the_soak_time_to_make_a_member_healthy) {
-  Session session("a", step);
-  step.unhealthy = "web is critical";
-  EXPECT_EQ(run(session, 25), "new");
-  step.unhealthy.clear();
-  run(session, 30);
-  EXPECT_EQ(allowed(), "a");
-  run(session, 1);
-  EXPECT_EQ(allowed(), "abc");
-  step.unhealthy = "web is critical";
-  EXPECT_EQ(run(session, 1), "old");
-}
-
-TEST_F(RolloutJudge, a_member_that_is_alone_does_not_begin_its_trial) {
-  Session session("a", step);
-  for (int steps = 0; steps < 5; ++steps)
-    EXPECT_EQ(session.step(now += 1s, step, facts, judge(facts), true).version, "old");
-  EXPECT_NE(session.report().note.find("it reaches no other member"), std::string::npos);
-  EXPECT_EQ(run(session, 5), "new");
-}
-
-TEST_F(RolloutJudge, a_good_version_is_applied_once) {
-  Session session("a", step);
-  run(session, 40);
-  const std::string trial = step.done;
-  facts.good = {"new", "2"};
-  EXPECT_EQ(run(session, 3), "new");
-  Session restarted("a", step);
-  run(restarted, 3);
-  EXPECT_EQ(step.done, trial);
-}
-
-TEST_F(RolloutJudge, a_member_has_no_version_while_it_changes_or_if_that_fails) {
-  Session session("a", step);
-  while (run(session, 1) != "new") continue;
-  EXPECT_EQ(session.report().has, "");
-  step.fault = "no reload";
-  run(session, 3);
-  EXPECT_EQ(session.report().has, "");
-  EXPECT_EQ(session.report().note, "going back has failed, too; no reload");
-}
-
-TEST_F(RolloutJudge, a_restart_during_a_trial_is_a_failure_until_it_is_resumed) {
-  Session before("a", step);
-  EXPECT_EQ(run(before, 5), "new");
-  Session after("a", step);
-  EXPECT_EQ(run(after, 60), "old");
-  ++facts.orders.attempt;
-  EXPECT_EQ(run(after, 5), "new");
-}
-
-}  // namespace hearsay::services::rollout::judge_test
+}  // namespace hearsay::services::rollout::test

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/hash.h"
 #include "hearsay/kv_signed.h"
 #include "services/kv/questions.h"
+#include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -12,16 +12,35 @@ namespace {
 // It stands before a signed value in the copy, where the signature does not fit the key.
 constexpr char kEscape = '=';
 
-}  // namespace
-
-std::string Ledger::Values::version() const {
-  base::Hasher hasher;
-  for (const auto& [name, value] : all) {
-    hasher.add(name);
-    hasher.add(value);
-  }
-  return all.empty() ? "" : digits_of(hasher.value());
+// Without its members, which may be many.
+Plan head_of_plan(const KvEntry& plan) {
+  const std::size_t members = plan.value.find("\nmember");
+  return decode<Plan>(members == std::string::npos ? plan.value : plan.value.substr(0, members + 1));
 }
+
+std::uint64_t began_ms_of(const KvEntry& plan) {
+  const auto written =
+      static_cast<std::uint64_t>(plan.version.written().time_since_epoch() / std::chrono::milliseconds(1));
+  const std::uint64_t began = head_of_plan(plan).began_ms;
+  return began == 0 ? written : std::min(began, written);
+}
+
+std::vector<WriteKv> split_into_writes(std::vector<KvChange> changes) {
+  std::vector<WriteKv> writes;
+  std::size_t bytes = 0;
+  for (KvChange& change : changes) {
+    const std::size_t size = change.key.size() + (change.value ? change.value->size() : 0);
+    if (writes.empty() || writes.back().changes.size() == kKvChangesMax || bytes + size > kKvWriteBytesMax) {
+      writes.emplace_back();
+      bytes = 0;
+    }
+    bytes += size;
+    writes.back().changes.push_back(std::move(change));
+  }
+  return writes;
+}
+
+}  // namespace
 
 template <class Record>
 std::optional<Record> Ledger::record(const std::string& rest) const {
@@ -61,36 +80,113 @@ Ledger::Values Ledger::good() const {
   return values;
 }
 
-void Ledger::read_records(Facts& facts) const {
-  facts.good = record<Good>("last").value_or(Good{});
-  const std::string run = facts.run();
-  facts.plan = record<Plan>("plan/" + run);
-  facts.orders = record<Orders>("orders/" + run).value_or(Orders{});
-  facts.end = record<End>("end/" + run);
+bool Ledger::overlaps_any_rollout() const {
+  const auto has_records = [this](const std::string& below) {
+    return !read(ListKv{.prefix = std::string(kRolloutKeyPrefix) + below, .most = 1, .values = false}).empty();
+  };
+  for (std::size_t slash = prefix_.find('/'); slash != std::string::npos; slash = prefix_.find('/', slash + 1)) {
+    if (has_records(prefix_.substr(0, slash + 1) + "//")) return true;
+  }
+  return has_records(prefix_);
+}
+
+ReadRolloutVersion::Answer Ledger::last_good() const {
+  const auto last = record<Good>("last");
+  for (const auto source : {&Ledger::present, &Ledger::good}) {
+    Values values = (this->*source)();
+    const bool is_good = last ? values.version() == last->version : !overlaps_any_rollout();
+    if (is_good && !values.all.empty() && values.fault.empty()) return std::move(values.all);
+  }
+  return std::nullopt;
+}
+
+void Ledger::read_run(Run& run) const {
+  run.orders = record<Orders>("orders/" + run.id).value_or(Orders{});
+  // Each halt has a key of its own, so that no concurrent write replaces it. Release 0.4 only has "end/".
+  std::vector<End> ends{record<End>("end/" + run.id).value_or(End{})};
+  for (const KvEntry& entry : read(ListKv{key("halt/" + run.id + ".")})) ends.push_back(decode<End>(entry.value));
+  // The orders may arrive later than the end of their attempt, or lose to a concurrent write.
+  for (const End& end : ends) run.orders.attempt = std::max(run.orders.attempt, end.attempt);
+  run.halt.reset();
+  for (const End& end : ends) {
+    if (end.attempt == run.orders.attempt && !end.failure.empty()) run.halt = end;
+  }
+}
+
+// A version gets another run if news of a good version arrives late, for example after a partition. That is neither
+// an order nor a new version, so its halt stands.
+std::optional<End> Ledger::halt_of_other_run(const Run& run, const KvVersion& written) const {
+  if (run.orders.attempt > 0) return std::nullopt;
+  const std::string folder = key("halt/");
+  for (const KvEntry& entry : read(ListKv{folder})) {
+    if (entry.version < written || decode<End>(entry.value).version != run.version) continue;
+    Run other{.id = entry.key.substr(folder.size(), entry.key.rfind('.') - folder.size())};
+    read_run(other);
+    if (other.halt) return other.halt;
+  }
+  return std::nullopt;
+}
+
+void Ledger::read_records(Facts& facts, const KvVersion& written) const {
+  const Good good = record<Good>("last").value_or(Good{});
+  facts.good = {good.version, good.run};
+  facts.present.id = id_of({facts.present.version, good.run});
+  facts.once_good.clear();
+  for (const KvEntry& entry : read(ListKv{key("end/")})) {
+    if (const End end = decode<End>(entry.value); end.failure.empty()) facts.once_good.insert(end.version);
+  }
+  for (Run* run : {&facts.good, &facts.present}) {
+    run->plan = record<Plan>("plan/" + run->id);
+    read_run(*run);
+    if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
+  }
 }
 
 std::vector<KvEntry> Ledger::plans() const {
   std::vector<KvEntry> all = read(ListKv{key("plan/")});
-  for (KvEntry& one : all) one.key.erase(0, key("plan/").size());
+  for (KvEntry& plan : all) plan.key.erase(0, key("plan/").size());
   std::ranges::sort(all, std::greater(), &KvEntry::version);
   return all;
 }
 
 std::vector<Rollout::Past> Ledger::history(const Facts& facts, const Rollout& present) const {
   std::vector<Rollout::Past> history;
-  for (const KvEntry& plan : plans()) {
-    Rollout::Past past{decode<Plan>(plan.value.substr(0, plan.value.find("\nmember") + 1)).version,
-                       plan.version.written()};
-    if (const auto end = record<End>("end/" + plan.key)) {
+  for (const KvEntry& entry : plans()) {
+    Run run{.id = entry.key};
+    read_run(run);
+    Rollout::Past past{head_of_plan(entry).version, WallTime(std::chrono::milliseconds(began_ms_of(entry)))};
+    if (const auto end = run.halt ? run.halt : record<End>("end/" + run.id)) {
       past.state = end->failure.empty() ? Rollout::State::done : Rollout::State::halted;
       past.reason = end->failure;
     }
-    if (record<Orders>("orders/" + plan.key).value_or(Orders{}).is_aborted) past.state = Rollout::State::aborted;
-    if (plan.key == facts.run() && past.state != present.state)
-      past = {past.version, past.began, present.state, present.reason};
+    if (run.orders.is_aborted) past.state = Rollout::State::aborted;
+    if (run.id == facts.present.id) past = {past.version, past.began, present.state, present.reason};
     history.push_back(std::move(past));
   }
   return history;
+}
+
+KvChange Ledger::plan_change(const Run& run, Plan plan) const {
+  const auto before = read(ReadKv{key("plan/" + run.id)});
+  if (before) plan.began_ms = began_ms_of(*before);
+  return {key("plan/" + run.id), encode(std::move(plan))};
+}
+
+KvChange Ledger::halt_change(const Run& run, const End& halt) const {
+  return {key("halt/" + run.trial()), encode(halt)};
+}
+
+std::vector<KvChange> Ledger::delete_old_runs(const Facts& facts) const {
+  std::vector<KvChange> changes;
+  const auto all = plans();
+  for (std::size_t place = kRunsKept - 1; place < all.size(); ++place) {
+    if (all[place].key == facts.good.id) continue;  // late members still follow it
+    for (const char* kind : {"plan/", "orders/", "end/", "halt/"}) {
+      for (const KvEntry& entry : read(ListKv{.prefix = key(kind + all[place].key), .values = false}))
+        changes.push_back({entry.key});
+    }
+  }
+  return changes;
 }
 
 std::vector<KvChange> Ledger::copy_present() const {
@@ -106,38 +202,35 @@ std::vector<KvChange> Ledger::copy_present() const {
   return changes;
 }
 
-std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Verdict& verdict) const {
-  const std::string run = facts.run();
-  End end{facts.orders.attempt, verdict.rollout.stage};
+std::vector<WriteKv> Ledger::writes_for(const Facts& facts, const Run& run, const Verdict& verdict) const {
   std::vector<KvChange> changes;
-  if (verdict.due == Verdict::Due::plan) {
-    changes.push_back({.key = key("plan/" + run), .value = encode(make_plan(facts)), .if_version = ""});
-    const auto old = plans();
-    for (std::size_t place = kRunsKept - 1; place < old.size(); ++place) {
-      for (const char* kind : {"plan/", "orders/", "end/"}) {
-        if (const auto entry = read(ReadKv{key(kind + old[place].key)})) changes.push_back({entry->key});
-      }
-    }
-  } else if (verdict.due == Verdict::Due::halt) {
-    end.failure = verdict.rollout.reason;
-    changes.push_back({key("end/" + run), encode(end)});
-  } else {
-    changes = copy_present();
-    if (facts.plan) changes.push_back({key("end/" + run), encode(end)});
-    if (facts.good.version != facts.version) changes.push_back({key("last"), encode(Good{facts.version, run})});
+  switch (verdict.due) {
+    case Verdict::Due::nothing:
+      break;
+    case Verdict::Due::plan:
+      if (!run.plan) changes = delete_old_runs(facts);
+      changes.push_back(plan_change(run, run.plan ? revise_plan(facts) : make_plan(facts)));
+      break;
+    case Verdict::Due::halt:
+      changes = {halt_change(run, verdict.failure), {key("end/" + run.id), encode(verdict.failure)}};
+      break;
+    case Verdict::Due::good:
+      changes = copy_present();
+      if (facts.good.version == run.version) break;  // only the copy needs a repair
+      if (run.plan)
+        changes.push_back(
+            {key("end/" + run.id), encode(End{run.orders.attempt, verdict.rollout.stage, "", run.version})});
+      changes.push_back({key("last"), encode(Good{run.version, run.id})});
+      break;
   }
-  std::vector<WriteKv> writes;
-  std::size_t bytes = 0;
-  for (KvChange& change : changes) {
-    const std::size_t size = change.key.size() + (change.value ? change.value->size() : 0);
-    if (writes.empty() || writes.back().changes.size() == kKvChangesMax || bytes + size > kKvWriteBytesMax) {
-      writes.emplace_back();
-      bytes = 0;
-    }
-    bytes += size;
-    writes.back().changes.push_back(std::move(change));
-  }
-  return writes;
+  return split_into_writes(std::move(changes));
+}
+
+WriteKv Ledger::write_for(const Run& before, const Run& after) const {
+  std::vector<KvChange> changes{{key("orders/" + after.id), encode(after.orders)}};
+  if (after.plan && after.plan != before.plan) changes.push_back(plan_change(after, *after.plan));
+  if (after.halt && !before.halt) changes.push_back(halt_change(after, *after.halt));
+  return {std::move(changes)};
 }
 
 }  // namespace hearsay::services::rollout

@@ -19,16 +19,22 @@ class Ledger {
     std::map<std::string, std::string> all;  // by key without the prefix
     KvVersion latest;
     std::string fault;  // they are beyond a limit
-    std::string version() const;
+    std::string version() const { return version_of(all); }
   };
   Values present() const { return values_under(prefix_); }
   // Without those that lack a signature which they need.
   Values good() const;
-  // Fills in the records about Facts::version.
-  void read_records(Facts& facts) const;
+  // See kLastGoodVersion.
+  ReadRolloutVersion::Answer last_good() const;
+  // Fills in the records of both runs. `written`: the latest write of the present values.
+  void read_records(Facts& facts, const KvVersion& written) const;
+  // Fills in the orders and the halt.
+  void read_run(Run& run) const;
   std::vector<Rollout::Past> history(const Facts& facts, const Rollout& present) const;
-  // What records Verdict::due.
-  std::vector<WriteKv> writes_for(const Facts& facts, const Verdict& verdict) const;
+  // The writes for the record that is due.
+  std::vector<WriteKv> writes_for(const Facts& facts, const Run& run, const Verdict& verdict) const;
+  // The write that turns the records of a run into those of `after`.
+  WriteKv write_for(const Run& before, const Run& after) const;
 
  private:
   template <class Question>
@@ -40,6 +46,12 @@ class Ledger {
   Values values_under(const std::string& prefix) const;
   // The latest first. Each key is that of its run.
   std::vector<KvEntry> plans() const;
+  // Whether this prefix has records, or one above or below it.
+  bool overlaps_any_rollout() const;
+  std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
+  KvChange plan_change(const Run& run, Plan plan) const;
+  KvChange halt_change(const Run& run, const End& halt) const;
+  std::vector<KvChange> delete_old_runs(const Facts& facts) const;
   std::vector<KvChange> copy_present() const;
 
   const ServiceRegistry& services_;

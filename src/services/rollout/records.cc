@@ -9,16 +9,23 @@
 
 namespace hearsay::services::rollout {
 
-std::string digits_of(std::uint64_t hash) { return wire::id_text(hash); }
+std::string version_of(const std::map<std::string, std::string>& values) {
+  base::Hasher hasher;
+  for (const auto& [name, value] : values) {
+    hasher.add(name);
+    hasher.add(value);
+  }
+  return values.empty() ? "" : wire::id_text(hasher.value());
+}
 
 std::string id_of(std::initializer_list<std::string_view> texts) {
   base::Hasher hasher;
   for (const std::string_view text : texts) hasher.add(text);
-  return digits_of(hasher.value());
+  return wire::id_text(hasher.value());
 }
 
 const char* name_of(Phase phase) {
-  constexpr std::array kNames{"waiting", "applying", "soaking", "passed", "failed"};
+  constexpr std::array kNames{"waiting", "announced", "applying", "soaking", "passed", "failed"};
   return kNames[static_cast<std::size_t>(phase)];
 }
 
@@ -56,7 +63,7 @@ Record decode(std::string_view text) {
       if constexpr (std::is_same_v<T, std::string>) {
         value = given;
       } else if constexpr (std::is_same_v<T, Phase>) {
-        for (const Phase one : {Phase::applying, Phase::soaking, Phase::passed, Phase::failed}) {
+        for (const Phase one : {Phase::announced, Phase::applying, Phase::soaking, Phase::passed, Phase::failed}) {
           if (given == name_of(one)) value = one;
         }
       } else if constexpr (std::is_same_v<T, bool>) {
@@ -64,7 +71,7 @@ Record decode(std::string_view text) {
       } else if constexpr (std::is_integral_v<T>) {
         std::from_chars(given.data(), given.data() + given.size(), value);
       } else {
-        value.emplace_back(given);
+        value.insert(value.end(), std::string(given));
       }
     });
   }

@@ -1,10 +1,12 @@
 // What members write about a rollout, as lines of "field value" (docs/protocol/rollouts.md).
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
 #include "hearsay/rollouts.h"
+#include "services/rollout/phases.h"
 
 namespace hearsay::services::rollout {
 
@@ -13,22 +15,49 @@ inline constexpr std::size_t kReasonBytesMax = 400;
 
 // A hash of these texts, in 16 digits.
 std::string id_of(std::initializer_list<std::string_view> texts);
-std::string digits_of(std::uint64_t hash);
+// The same of keys and their values; empty: there are none.
+std::string version_of(const std::map<std::string, std::string>& values);
 
-enum class Phase : std::uint8_t { waiting, applying, soaking, passed, failed };
-const char* name_of(Phase phase);
-inline bool is_trying(Phase phase) { return phase != Phase::waiting && phase != Phase::failed; }
+// Release 0.4 writes no format. Its members neither confirm the first stage nor take turns after the last one.
+inline constexpr std::uint32_t kReportFormat = 2;
+// Stands for the files that a member had before it first took part.
+inline constexpr std::string_view kLocalVersion = "local";
+// Stands for the last good version without a file that has since become one for this member.
+inline constexpr std::string_view kPartialVersion = "partial";
 
-// What a member that takes part publishes.
+// What a member that takes part publishes, and what its sync saves.
 struct Report {
   std::string prefix{};
   std::string stages{};
-  std::string has{};    // a version
+  std::string has{};    // a version; empty while it changes, or if that has failed
   std::string trial{};  // what `phase` is about: a run, and an attempt
   Phase phase = Phase::waiting;
   std::string note{};
-  bool is_stopped = false;  // its program does not run
-  std::string lost{};       // a member that it has seen go down during this trial
+  std::uint32_t format = 0;
+  std::uint32_t turns = 0;  // that it has ever announced
+
+  // Further versions.
+  std::string fallback{};  // that it goes back to
+  std::string tried{};     // that it has last begun to try
+  std::string passed{};    // that it has passed with, and may keep until its next turn
+  std::string excluded{};  // whose changes are only for other members
+
+  bool is_late = false;             // its trial is of a version that has passed all stages
+  bool is_new = false;              // ... and needed no turn, because the member had nothing before
+  bool is_unproven = false;         // it has taken its fallback as a new member, and has not passed with it
+  bool is_held_up = false;          // it cannot begin yet, and `note` says why
+  bool is_stuck = false;            // ... and that needs an operator
+  bool is_stopped = false;          // its sync does not run
+  bool has_ended = false;           // ... because it was told to end
+  std::uint32_t interruptions = 0;  // of this trial, by an end or a restart
+  bool is_edited = false;           // only in the saved text: the sync has changed it without its agent
+
+  // What it has seen of the others.
+  bool is_isolated = false;             // see Facts::knows_fleet
+  std::string lost{};                   // a member that went down during this trial, or has failed
+  std::string failure{};                // what that one has reported, until the halt is recorded
+  std::vector<std::string> confirms{};  // stages that have begun (Verdict::stage_id)
+
   bool operator==(const Report&) const = default;
   void each(auto field) {
     field("prefix", prefix);
@@ -37,12 +66,29 @@ struct Report {
     field("trial", trial);
     field("phase", phase);
     field("note", note);
+    field("format", format);
+    field("turns", turns);
+    field("fallback", fallback);
+    field("tried", tried);
+    field("passed", passed);
+    field("excluded", excluded);
+    field("late", is_late);
+    field("new", is_new);
+    field("unproven", is_unproven);
+    field("held_up", is_held_up);
+    field("stuck", is_stuck);
     field("stopped", is_stopped);
+    field("ended", has_ended);
+    field("interruptions", interruptions);
+    field("edited", is_edited);
+    field("isolated", is_isolated);
     field("lost", lost);
+    field("failure", failure);
+    field("confirms", confirms);
   }
 };
 
-// The last version that has passed all stages. A run is the way of one version from a given good one.
+// The last version that has passed all stages, and the run in which it did.
 struct Good {
   std::string version{};
   std::string run{};
@@ -52,14 +98,26 @@ struct Good {
   }
 };
 
+// The order of the turns. It is written again when members come or go.
 struct Plan {
   std::string version{};
   std::string stages{};
   std::vector<std::string> order{};
+  std::set<std::string> absent{};  // they have lost their place, but still count towards the share
+  std::set<std::string> gone{};    // they have ended in order, or the version is not for them
+  std::uint32_t interrupted = 0;   // how many of those ended while they tried the version
+  std::uint32_t invited = 0;       // this many at its head had their turn before one that had passed was dropped
+  std::uint64_t began_ms = 0;      // when it was first written, if it was written again
+  bool operator==(const Plan&) const = default;
   void each(auto field) {
     field("version", version);
     field("stages", stages);
+    field("began", began_ms);
     field("member", order);
+    field("absent", absent);
+    field("gone", gone);
+    field("invited", invited);
+    field("interrupted", interrupted);
   }
 };
 
@@ -68,24 +126,32 @@ struct Orders {
   std::uint32_t attempt = 0;
   bool is_aborted = false;
   bool is_at_once = false;
-  std::vector<std::string> skipped{};
+  std::set<std::string> skipped{};   // they have their turn after the last stage
+  std::set<std::string> left_out{};  // they were skipped after a failure or after the last stage, and have no turn
   void each(auto field) {
     field("attempt", attempt);
     field("aborted", is_aborted);
     field("all", is_at_once);
     field("skip", skipped);
+    field("omit", left_out);
   }
 };
 
-// It outlasts the member that has failed.
+// How an attempt has ended.
 struct End {
   std::uint32_t attempt = 0;
   std::uint32_t stage = 0;
   std::string failure{};  // empty: it is done
+  std::string version{};
+  std::string member{};        // that has halted it
+  bool is_by_silence = false;  // that member went down, and has reported no failure
   void each(auto field) {
     field("attempt", attempt);
     field("stage", stage);
     field("failure", failure);
+    field("version", version);
+    field("member", member);
+    field("silent", is_by_silence);
   }
 };
 

@@ -5,7 +5,7 @@
 #include "base/utf8.h"
 #include "hearsay/state.h"
 #include "services/kv/questions.h"
-#include "services/rollout/stages.h"
+#include "services/rollout/orders.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -20,32 +20,6 @@ bool may_take_part(const component::Context& context, std::string_view member, c
   const MemberId id = context.members.find(member);
   const wire::Record* certificate = id.valid() ? context.keys->records.certificate(context.key_of(id)) : nullptr;
   return certificate != nullptr && context.keys->permits(*certificate, {trust::Resource::rollout, prefix});
-}
-
-Result<Orders> orders_after(const ControlRollout& control, const Facts& facts, const Verdict& verdict) {
-  using Action = ControlRollout::Action;
-  if (!facts.obstacle.empty()) return fail(Errc::wrong_state, facts.obstacle);
-  if (verdict.is_for_all || facts.version.empty())
-    return fail(Errc::wrong_state, "no version of " + facts.prefix + " is being rolled out",
-                "a write of other values begins a rollout");
-  Orders orders = facts.orders;
-  if (control.action == Action::abort) {
-    orders.is_aborted = true;
-  } else if (control.action == Action::skip) {
-    if (std::ranges::count(verdict.rollout.members, control.member, &Rollout::Member::name) == 0 &&
-        std::ranges::count(facts.plan.value_or(Plan{}).order, control.member) == 0)
-      return fail(Errc::not_found, base::in_quotes(control.member) + " does not take part",
-                  "`hearsay rollout status " + facts.prefix + "` lists the members");
-    if (std::ranges::count(orders.skipped, control.member) == 0) orders.skipped.push_back(control.member);
-  } else if (verdict.is_taken_back() || control.action == Action::resume_all) {
-    if (verdict.is_taken_back()) ++orders.attempt;
-    orders.is_aborted = false;
-    orders.is_at_once = control.action == Action::resume_all;
-  } else {
-    return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
-                "`hearsay rollout skip` continues without a member");
-  }
-  return orders;
 }
 
 }  // namespace
@@ -84,10 +58,10 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
                    "stop that, and wait 10 s"});
   if (is_new) tracker->on_report(context, self, session.report());
   tracker->refresh(context);
-  const RolloutTask task =
-      session.step(context.now.steady, step, tracker->facts(), tracker->verdict(), context.members.up() <= 1);
+  const RolloutTask task = session.step(context.now.steady, step, tracker->facts(), tracker->verdicts());
   const auto own = tracker->facts().members.find(self);
-  if (is_new || own == tracker->facts().members.end() || own->second.report != session.report())
+  if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
+      own->second.report != session.report())
     publish(context, session.report());
   done<StepRollout>(context, id, task);
 }
@@ -100,10 +74,10 @@ void Rollouts::on_command(Context& context, CommandId id, const ControlRollout& 
                    "`hearsay rollout status` lists the prefixes"});
   Tracker& tracker = found->second;
   tracker.refresh(context);
-  const auto orders = orders_after(control, tracker.facts(), tracker.verdict());
-  if (!orders) return refuse(context, id, orders.error());
-  registry_->on_command(context,
-                        Ask(id, WriteKv{{tracker.ledger.key("orders/" + tracker.facts().run()), encode(*orders)}}));
+  tracker.read_zones(context);
+  const auto run = run_after(control, tracker.facts(), tracker.shown());
+  if (!run) return refuse(context, id, run.error());
+  registry_->on_command(context, Ask(id, tracker.ledger.write_for(tracker.facts().shown(), *run)));
 }
 
 void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& list) {
@@ -111,11 +85,11 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
   for (auto& [key, tracker] : trackers_) {
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
-    Rollout& one = all.emplace_back(tracker.verdict().rollout);
+    Rollout& one = all.emplace_back(tracker.shown().rollout);
     one.history = tracker.ledger.history(tracker.facts(), one);
     for (const MemberId member : context.members.order()) {
       std::string name(context.members.name(member));
-      if (table::is_up(context.members.row(member).verdict) && !tracker.facts().members.contains(name))
+      if (table::is_up(context.members.row(member).verdict) && !tracker.facts().member(name).is_reporting)
         one.not_taking_part.push_back(std::move(name));
     }
   }
@@ -124,6 +98,8 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
 }
 
 ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Time /*now*/) const {
+  if (question.version == kLastGoodVersion && !fault_of(StepRollout{question.prefix, "1"}))
+    return Ledger(*registry_, question.prefix).last_good();
   const auto found = trackers_.find(report_key(question.prefix));
   if (found == trackers_.end()) return std::nullopt;
   for (const auto source : {&Ledger::present, &Ledger::good}) {
@@ -168,8 +144,13 @@ void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& k
   }
 }
 
+void Rollouts::on_outcome(Context& context, const component::Outcome& outcome) {
+  if (!outcome.accepted()) return;
+  for (auto& [name, tracker] : trackers_) tracker.on_member(context, outcome.member);
+}
+
 void Rollouts::on_zone_changed(Context& context) {
-  for (auto& [name, tracker] : trackers_) tracker.on_member(context);
+  for (auto& [name, tracker] : trackers_) tracker.note_change(context);
 }
 
 void Rollouts::on_time(Context& context) {
@@ -178,14 +159,14 @@ void Rollouts::on_time(Context& context) {
     if (context.now.steady - session.deadline() > context.config.contact.pause_min) {
       session.extend(context.now.steady);
     } else {
-      session.stop();
+      session.on_silence(trackers_.at(report_key(prefix)).facts().good.version);
       publish(context, session.report());
     }
   }
   for (auto& [name, tracker] : trackers_) tracker.on_time(context);
   std::erase_if(trackers_, [this](const auto& one) {
-    if (one.second.facts().members.empty()) sessions_.erase(one.second.facts().prefix);
-    return one.second.facts().members.empty();
+    if (one.second.is_deserted()) sessions_.erase(one.second.facts().prefix);
+    return one.second.is_deserted();
   });
 }
 
@@ -198,13 +179,17 @@ Time Rollouts::next_deadline() const {
 
 void Rollouts::fill(NodeInfo& info) const {
   if (trackers_.empty()) return;
-  const auto count = [this](Rollout::State state) {
-    return static_cast<std::uint32_t>(std::ranges::count_if(
-        trackers_, [&](const auto& one) { return one.second.verdict().rollout.state == state; }));
-  };
+  RolloutFigures figures;
+  for (const auto& [key, tracker] : trackers_) {
+    const Rollout& rollout = tracker.shown().rollout;
+    if (rollout.state == Rollout::State::running) ++figures.running;
+    if (rollout.state == Rollout::State::halted) ++figures.halted;
+    if (rollout.state != Rollout::State::blocked) continue;
+    ++figures.blocked;
+    ++figures.blocked_by[rollout.cause];
+  }
   info.limits.push_back({"rollouts", trackers_.size(), kRolloutsMax});
-  info.services.emplace_back(RolloutFigures{count(Rollout::State::running), count(Rollout::State::blocked),
-                                            count(Rollout::State::halted)});
+  info.services.emplace_back(std::move(figures));
 }
 
 // All else follows from the published values and the store.

@@ -20,9 +20,7 @@ class Rollouts final : public Service {
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   void on_published(Context& context, std::string_view member, const std::vector<std::string>& keys) override;
   void on_kv_changed(Context& context, const std::vector<std::string>& keys) override;
-  void on_outcome(Context& context, const component::Outcome& outcome) override {
-    if (outcome.accepted()) on_zone_changed(context);
-  }
+  void on_outcome(Context& context, const component::Outcome& outcome) override;
   void on_zone_changed(Context& context) override;
   void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;

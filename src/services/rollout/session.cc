@@ -3,121 +3,346 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/duration_text.h"
+#include "services/rollout/queue.h"
 #include "services/rollout/stages.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+// More restarts during one trial are no coincidence.
+constexpr std::uint32_t kInterruptionsMax = 2;
+
+// Without the output of the check, which may change with every run, and would be gossiped each time.
+constexpr const char* kStillUnhealthy = "it has gone back, but its service is not healthy";
+
+// The only place that changes a phase. False: the event means nothing in the present one.
+bool apply_event(Report& report, Event event) {
+  const auto phase = phase_after(report.phase, event);
+  if (!phase) return false;
+  report.phase = *phase;
+  if (event == Event::turn) ++report.turns;
+  if (report.phase == Phase::waiting) report.is_late = report.is_new = false;
+  return true;
+}
+
+void count_interruption(Report& report) {
+  if (is_trying(report.phase) && ++report.interruptions > kInterruptionsMax)
+    fail_trial(report, "its agent or sync has ended " + std::to_string(report.interruptions) +
+                           " times while it tried the version");
+}
+
+// Whether the program's word on its readiness is about this version.
+bool is_prepared_for(const StepRollout& step, const Facts& facts, const std::string& version) {
+  return !version.empty() && step.prepared.value_or(facts.present.version) == version;
+}
+
+}  // namespace
+
+void fail_trial(Report& report, const std::string& why) {
+  if (!apply_event(report, Event::failure)) return;
+  report.note = why.substr(0, kReasonBytesMax);
+  report.passed.clear();
+}
+
+void restart_trial(Report& report) {
+  count_interruption(report);
+  apply_event(report, Event::restart);
+}
+
+void interrupt_trial(Report& report) {
+  count_interruption(report);
+  if (is_trying(report.phase) && !report.is_new) report.has.clear();
+  apply_event(report, Event::withdrawal);
+}
+
+void end_in_order(Report& report) {
+  if (report.phase == Phase::passed) apply_event(report, Event::withdrawal);
+  interrupt_trial(report);
+  report.is_stopped = report.has_ended = true;
+}
 
 Session::Session(std::string self, const StepRollout& first)
     : self_(std::move(self)), report_(decode<Report>(first.memory)) {
   if (report_.prefix != first.prefix) report_ = {first.prefix};
-  if (is_trying(report_.phase)) fail("its agent or machine restarted after it had applied the version");
+  if (report_.format < kReportFormat) {  // release 0.4 saved neither of these
+    (is_trying(report_.phase) ? report_.tried : report_.fallback) = report_.has;
+    if (report_.phase == Phase::failed) report_.fallback.clear();
+    report_.format = kReportFormat;
+  }
+  // A sync that ends in order saves that. So one that starts in the middle of a trial has crashed.
+  const bool has_crashed = first.done.empty() || report_.tried.empty();
+  has_crashed_after_passing_ = has_crashed && report_.phase == Phase::passed && !report_.passed.empty();
+  if (has_crashed && !has_crashed_after_passing_) fail_trial(report_, kCrashed);
+  // If only the agent has restarted, the others know whether it had crashed. Here the soak begins again.
+  restart_trial(report_);
 }
 
-void Session::fail(const std::string& why) {
-  report_.phase = Phase::failed;
-  report_.note = why.substr(0, kReasonBytesMax);
+// The rollout may have ended a moment before the crash, when the sync had not yet saved that. Only the store can
+// tell.
+void Session::judge_crash(const Input& in) {
+  crash_judged_by_ = std::min(crash_judged_by_, later(in.now, kStepMax));
+  const bool had_ended = report_.passed == in.facts.good.version;
+  if (!had_ended && in.facts.blocked_by != Rollout::Cause::none && in.now < crash_judged_by_) return;
+  has_crashed_after_passing_ = false;
+  had_ended ? move(in, Event::withdrawal) : fail_trial(report_, kCrashed);
+  if (had_ended) report_.fallback = report_.passed;
 }
 
-void Session::stop() {
-  if (is_trying(report_.phase)) fail("its sync has stopped after it had applied the version");
+void Session::on_silence(const std::string& good) {
+  if (!has_finished(good)) fail_trial(report_, "its sync has stopped after it had applied the version");
+  apply_event(report_, Event::withdrawal);
   report_.is_stopped = true;
   deadline_ = kNever;
 }
 
-RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdict& verdict,
-                          bool is_alone) {
-  holder_ = step.holder;
-  report_.stages = normal_stages(step.stages);
-  report_.is_stopped = false;
-  report_.lost = verdict.lost;
-  const bool is_done = !task_.id.empty() && step.done == task_.id;
-  if (is_done) report_.has = step.fault.empty() ? task_.version : "";
-  constexpr const char* kNotBack = "going back has failed, too; ";
-  if (is_done && !task_.is_trial && !step.fault.empty() && report_.phase == Phase::failed &&
-      !report_.note.starts_with(kNotBack))
-    fail(kNotBack + report_.note);
-  if (is_trying(report_.phase)) watch(now, step, is_alone);
-  // Without a record of the good version, the one that passed here is the best guess. The sync's own fallback may
-  // be older, because it learns only at its next step that a version has become the good one.
-  const bool keeps_passed = facts.good.version.empty() && facts.version != passed_;
-  if (report_.phase == Phase::failed || (verdict.is_taken_back() && !keeps_passed) || verdict.is_for_all)
-    passed_.clear();
+void Session::move(const Input& in, Event event) {
+  if (!apply_event(report_, event)) return;
+  since_ = in.now;
+  if (event != Event::soaked) healthy_since_ = failing_since_ = kNever;
+}
 
-  // The others may have tried the version in its place, and halted it.
-  const bool lacks_witness =
-      is_alone && std::ranges::any_of(verdict.rollout.members, [&](const Rollout::Member& member) {
-        return member.stage > 0 && member.name != self_;
-      });
-  const bool is_its_turn = report_.phase == Phase::waiting && verdict.may_apply(self_);
-  if (facts.obstacle.empty()) {
-    const std::string trial = verdict.is_for_all && facts.good.version.empty() ? "" : facts.trial();
-    const bool is_withdrawn =
-        verdict.is_taken_back() || verdict.stage_of(self_) == 0 || (!task_.is_trial && !verdict.may_apply(self_));
-    if (std::exchange(report_.trial, trial) != trial || (is_trying(report_.phase) && is_withdrawn)) {
-      report_.phase = Phase::waiting;
-    } else if (is_its_turn && step.not_ready.empty() && !lacks_witness) {
-      report_.phase = Phase::applying;
-      since_ = now;
-      healthy_since_ = kNever;
-      was_healthy_ = step.unhealthy.empty();
-      was_alone_ = is_alone;
-    }
-    const bool knows_its_version = (is_done || task_.id.empty()) && !step.done.empty() && step.fault.empty();
-    task_ = choose_task(now, facts, verdict);
-    // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
-    if (knows_its_version && !task_.is_trial && !task_.id.empty() && task_.version == report_.has)
-      task_.id = step.done;
+RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts) {
+  const Input in{now, step, facts, verdicts};
+  take_result(step);
+  report_.is_isolated = !facts.knows_fleet;
+  if (has_crashed_after_passing_) {
+    judge_crash(in);
+  } else if (is_trying(report_.phase) && is_done(step) && !has_finished(facts.good.version)) {
+    watch(in);
   }
-  const bool is_busy = !task_.id.empty() && step.done != task_.id;
-  if (report_.phase != Phase::failed) {
-    const std::string& note = report_.phase == Phase::soaking                  ? step.unhealthy
-                              : !step.not_ready.empty() && !verdict.is_for_all ? step.not_ready
-                              : step.done == task_.id                          ? step.fault
-                                                                               : std::string();
-    report_.note = note.substr(0, kReasonBytesMax);
-    if (note.empty() && is_its_turn && lacks_witness)
-      report_.note = "it reaches no other member, which may have halted the version";
-    // Others may know that such a member has left, and wonder why this one does not begin.
-    const auto is_unknown = [&](const Rollout::Member& one) {
-      return one.stage == verdict.rollout.stage && !facts.members.contains(one.name);
-    };
-    if (note.empty() && verdict.rollout.state == Rollout::State::blocked &&
-        std::ranges::any_of(verdict.rollout.members, is_unknown))
-      report_.note = verdict.rollout.reason;
+  if (step.is_stopping) {
+    end_in_order(report_);
+  } else if (facts.blocked_by == Rollout::Cause::none) {
+    update_fallback(in);
+    follows_late_turns(in) ? follow(in, facts.good, verdicts.late) : follow(in, facts.present, verdicts.present);
+    bear_witness(in);
+  } else if (facts.present.halt && report_.trial == facts.present.trial()) {
+    move(in, Event::withdrawal);  // a record counts even if others are missing
+    report_.passed.clear();
   }
-  deadline_ = later(now, is_busy ? step.task_max : kStepMax);
+  task_ = choose_task(in);
+  CHECK(!task_.is_trial || is_trying(report_.phase));
+  write_note(in);
+
+  const bool is_busy = !task_.id.empty() && !is_done(step);
   if (is_busy) report_.has.clear();
+  deadline_ = step.is_stopping ? kNever : later(now, is_busy ? step.task_max : kStepMax);
+  task_.next = next_;
+  task_.fallback = report_.fallback;
+  task_.good = facts.good.version;
   task_.memory = encode(report_);
   return task_;
 }
 
-void Session::watch(Time now, const StepRollout& step, bool is_alone) {
-  if (!task_.is_trial || step.done != task_.id) return;
-  if (!step.fault.empty()) return fail(step.fault);
-  if (is_alone && !was_alone_) return fail("it lost all other members after it had applied the version");
-  if (report_.phase == Phase::applying) {
-    report_.phase = Phase::soaking;
-    since_ = now;
+void Session::take_result(const StepRollout& step) {
+  if (Report saved = decode<Report>(step.memory);
+      saved.is_edited && saved.prefix == step.prefix && report_.phase != Phase::failed) {
+    report_ = std::move(saved);
+    report_.format = kReportFormat;
+    task_ = {};
   }
-  if (step.unhealthy.empty()) {
-    healthy_since_ = std::min(healthy_since_, now);
-    if (now - healthy_since_ < step.soak) return;
-    report_.phase = Phase::passed;
-    passed_ = task_.version;
-  } else if (healthy_since_ != kNever ||
-             now - since_ >= (was_healthy_ ? std::min(step.soak, kRecoveryMax) : step.soak)) {
-    fail("after " + base::duration_text(std::chrono::ceil<std::chrono::seconds>(now - since_)) +
-         (was_healthy_ ? ", " : ", as before, ") + step.unhealthy);
+  holder_ = step.holder;
+  report_.stages = normal_stages(step.stages);
+  report_.is_edited = report_.is_stopped = report_.has_ended = false;
+  if (!is_done(step)) {
+    // The program has forgotten a task that it had done, so it is another process.
+    if (report_.phase == Phase::soaking || report_.phase == Phase::passed) restart_trial(report_);
+    return;
+  }
+  report_.has = step.fault.empty() ? task_.version : "";
+  constexpr const char* kNotBack = "going back has failed, too: ";
+  const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && !report_.is_new;
+  if (goes_back && !step.fault.empty() && !report_.note.starts_with(kNotBack))
+    report_.note = kNotBack + step.fault.substr(0, kReasonBytesMax / 2) + "; before: " + report_.note;
+}
+
+// ---- events that the program reports ----
+
+void Session::watch(const Input& in) {
+  const StepRollout& step = in.step;
+  if (!step.fault.empty()) {
+    // A machine that is still booting may need a second try.
+    failing_since_ = std::min(failing_since_, in.now);
+    if (!report_.is_new || in.now - failing_since_ >= recovery_time(step)) fail_trial(report_, step.fault);
+    return;
+  }
+  if (step.is_stopping) return;  // its services may have been stopped first
+  if (in.facts.is_cut_off && had_contact_)
+    return fail_trial(report_, "it lost all other members after it had applied the version");
+  had_contact_ = !in.facts.is_cut_off;
+  move(in, Event::applied);
+  const bool is_untouched = step.is_unchanged && report_.excluded == report_.tried;
+  is_untouched ? move(in, Event::soaked) : watch_health(in);
+  if (report_.phase == Phase::passed) report_.passed = report_.tried;
+}
+
+void Session::watch_health(const Input& in) {
+  const StepRollout& step = in.step;
+  if (healthy_since_ == kNever) {
+    // A check that began before the commands had ended says nothing about the version.
+    const Duration checked_after = in.now - since_ - step.health_age;
+    if (checked_after < (step.unhealthy.empty() ? Duration{} : recovery_time(step))) return;
+    if (step.unhealthy.empty()) healthy_since_ = in.now;
+  }
+  if (!step.unhealthy.empty()) {
+    const auto took = std::chrono::ceil<std::chrono::seconds>(in.now - std::min(since_, healthy_since_));
+    const bool is_as_before = !was_healthy_ && !report_.is_new && healthy_since_ == kNever;
+    return fail_trial(
+        report_, "after " + base::duration_text(took) + (is_as_before ? ", as before, " : ", ") + step.unhealthy);
+  }
+  if (in.now - healthy_since_ >= step.soak) move(in, Event::soaked);
+}
+
+Duration Session::recovery_time(const StepRollout& step) const {
+  if (report_.is_new) return step.soak + kRecoveryMax;
+  return was_healthy_ ? std::min(step.soak, kRecoveryMax) : step.soak;
+}
+
+// ---- events that follow from the verdicts ----
+
+void Session::update_fallback(const Input& in) {
+  const std::string& good = in.facts.good.version;
+  // It may have been away while its version became good, and was replaced.
+  const bool has_become_good =
+      report_.passed == good || (report_.has == report_.passed && report_.passed != in.facts.present.version &&
+                                 in.facts.once_good.contains(report_.passed));
+  // Without any fallback, a version that has passed here is better than none.
+  if (!report_.passed.empty() && (has_become_good || report_.fallback.empty())) {
+    report_.fallback = report_.passed;
+    report_.is_unproven = false;
+  }
+  const Verdict& present = in.verdicts.present;
+  const bool is_over = present.course == Verdict::Course::go_back || in.facts.is_present_good();
+  if (is_over && report_.passed != good) report_.passed.clear();
+
+  const bool has_own_files = report_.tried.empty() && !report_.has.empty() && report_.has != good;
+  if (report_.fallback.empty() && has_own_files) report_.fallback = report_.has;
+  if (good.empty()) return;
+  if (in.facts.is_good_initial() && (report_.fallback.empty() || report_.fallback == kLocalVersion))
+    report_.fallback = good;
+  if (report_.fallback.empty()) take_first_files(in);
+}
+
+// A member without files has nothing that a turn would protect, and an autoscaler is waiting for it. It is watched
+// like any other.
+void Session::take_first_files(const Input& in) {
+  report_.fallback = in.facts.good.version;
+  report_.is_unproven = true;
+  if (report_.phase != Phase::waiting) return;
+  move(in, Event::first_boot);
+  report_.trial = in.facts.good.trial();
+  report_.tried = in.facts.good.version;
+  report_.is_late = report_.is_new = true;
+  had_contact_ = false;
+}
+
+// A member tries one version at a time, and the newer one comes first.
+bool Session::follows_late_turns(const Input& in) const {
+  if (in.facts.is_present_good()) return true;
+  const bool is_engaged = report_.phase != Phase::waiting;
+  const Run& present = in.facts.present;
+  // It reports a failure until that is recorded.
+  if (is_engaged && report_.trial == present.trial() && !present.halt) return false;
+  if (in.verdicts.present.may_begin.contains(self_)) return false;
+  return is_behind(report_, in.facts) || (is_engaged && report_.trial == in.facts.good.trial());
+}
+
+void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
+  next_.clear();
+  if (verdict.course == Verdict::Course::take_now) return;
+  if (report_.trial != run.trial()) {
+    move(in, Event::new_trial);
+    report_.trial = run.trial();
+    report_.interruptions = 0;
+  }
+  const bool is_late = &run == &in.facts.good;
+  const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);
+  if (verdict.course == Verdict::Course::go_back || is_skipped) return move(in, Event::withdrawal);
+  if (is_late && !is_behind(report_, in.facts)) {
+    // The next late members count those that have passed before them.
+    const bool is_awaited = report_.is_late && !report_.is_new && verdict.rollout.state != Rollout::State::done;
+    if (!is_awaited || report_.phase != Phase::passed) move(in, Event::withdrawal);
+    return;
+  }
+  if (report_.phase == Phase::waiting || report_.phase == Phase::announced) take_turn(in, run, verdict);
+  report_.is_late = is_late && report_.phase != Phase::waiting;
+}
+
+void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict) {
+  const StepRollout& step = in.step;
+  next_ = run.version;
+  const bool is_prepared = is_prepared_for(step, in.facts, run.version);
+  const bool is_excluded = is_prepared && step.is_excluded;
+  if (is_excluded) report_.excluded = run.version;
+  if (is_prepared && !is_excluded && &run == &in.facts.present) report_.excluded.clear();
+  const bool is_ready = is_prepared ? step.not_ready.empty() : !step.prepared;
+  // It cannot speak for a change that it does not get. After the stages it catches up like any other.
+  const bool stands_aside = is_excluded && &run == &in.facts.present;
+  if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside) return move(in, Event::withdrawal);
+  if (report_.phase == Phase::waiting) return move(in, Event::turn);
+  if (!verdict.is_confirmed || in.now - since_ < kAnnouncement) return;
+  move(in, Event::confirmed);
+  report_.tried = run.version;
+  was_healthy_ = step.unhealthy.empty();
+  had_contact_ = !in.facts.is_cut_off;
+}
+
+void Session::bear_witness(const Input& in) {
+  // The member that has failed may be gone before one comes that may write the record.
+  const Verdict& present = in.verdicts.present;
+  const bool is_same_trial = report_.trial == in.facts.present.trial();
+  const bool is_unrecorded = is_same_trial && present.due == Verdict::Due::halt && !present.failure.is_by_silence;
+  report_.failure = is_unrecorded ? present.failure.failure : "";
+  report_.lost = is_unrecorded ? present.failure.member : present.lost;
+  report_.confirms.clear();
+  for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
+    if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
   }
 }
 
-RolloutTask Session::choose_task(Time now, const Facts& facts, const Verdict& verdict) const {
-  if (verdict.is_for_all) return {facts.version, facts.version};
-  if (is_trying(report_.phase) && (report_.phase != Phase::applying || now - since_ >= kAnnouncement))
-    return {report_.trial, facts.version, true};
-  if (!passed_.empty() && passed_ == report_.has && passed_ != facts.good.version) return {"", passed_};
-  return {facts.good.version, facts.good.version};
+// ---- the answer ----
+
+RolloutTask Session::choose_task(const Input& in) const {
+  if (is_trying(report_.phase)) return {.id = report_.trial, .version = report_.tried, .is_trial = !report_.is_new};
+  RolloutTask task = fallback_task(in);
+  // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
+  const StepRollout& step = in.step;
+  const bool knows_its_version = (is_done(step) || task_.id.empty()) && !step.done.empty() && step.fault.empty();
+  if (knows_its_version && !task.id.empty() && task.version == report_.has) task.id = step.done;
+  return task;
+}
+
+RolloutTask Session::fallback_task(const Input& in) const {
+  const auto take = [](const std::string& version) { return RolloutTask{version, version}; };
+  const auto stay_with = [](const std::string& version) { return RolloutTask{"", version}; };
+  const std::string& good = in.facts.good.version;
+  const std::string& fallback = report_.fallback;
+  if (in.verdicts.present.course == Verdict::Course::take_now) return take(in.facts.present.version);
+  if (!report_.has.empty() && report_.has == report_.passed && report_.has != fallback)
+    return stay_with(report_.has);
+  if (fallback.empty() || fallback == good) return take(fallback);
+  if (report_.has == fallback) return stay_with(fallback);
+  if (in.step.keeps_fallback) return {.id = fallback, .version = fallback, .is_own_copy = true};
+  // The cluster has only the last good version. If that is the one to leave, the program must help itself.
+  return take(report_.tried == good ? "" : good);
+}
+
+void Session::write_note(const Input& in) {
+  const StepRollout& step = in.step;
+  const bool is_held_up =
+      report_.phase == Phase::waiting && !step.not_ready.empty() && is_prepared_for(step, in.facts, next_);
+  report_.is_held_up = is_held_up || in.facts.lacks_room;
+  report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
+  if (report_.phase == Phase::failed) return;
+  report_.note = is_done(step) ? step.fault : "";
+  const bool has_gone_back = !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
+  if (has_gone_back && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
+  if (report_.phase == Phase::soaking) report_.note = step.unhealthy;
+  if (is_held_up) report_.note = step.not_ready;
+  if (in.facts.lacks_room) report_.note = "its agent has no room for all keys (kv.bytes_max)";
+  report_.note.resize(std::min(report_.note.size(), kReasonBytesMax));
 }
 
 }  // namespace hearsay::services::rollout

@@ -1,24 +1,37 @@
-// This member's own part in the rollouts of one prefix: what it is to apply, and whether it has passed.
+// This member's own part in the rollouts of one prefix. With each step of its program, it finds out which event of
+// phases.h has happened, and answers with the version that the new phase calls for.
+//
+// Invariant: a task names the version of a trial only while is_trying(phase), and otherwise the fallback.
 #pragma once
 
 #include "services/rollout/judge.h"
 
 namespace hearsay::services::rollout {
 
-// The others hear that a member will apply a version this long before it does, in case that kills it.
+// The others hear that a member will apply a version at least this long before it does.
 inline constexpr Duration kAnnouncement = std::chrono::milliseconds(500);
 inline constexpr Duration kStepMax = std::chrono::seconds(10);
 // A member that was healthy before has at most this long to be healthy again after it has applied a version.
 inline constexpr Duration kRecoveryMax = std::chrono::seconds(15);
 
+inline constexpr const char* kCrashed = "its agent or machine restarted after it had applied the version";
+
+// These change a report. A sync that has lost its agent applies them to its saved one.
+void fail_trial(Report& report, const std::string& why);
+// The soak begins again, unless that has happened too often.
+void restart_trial(Report& report);
+// The trial ends without a result, and the member goes back.
+void interrupt_trial(Report& report);
+// The sync was told to end. A version that has passed stays.
+void end_in_order(Report& report);
+
 class Session {
  public:
   Session(std::string self, const StepRollout& first);
 
-  // `is_alone`: no other member of the cluster is up.
-  RolloutTask step(Time now, const StepRollout& step, const Facts& facts, const Verdict& verdict, bool is_alone);
-  // The next step has not come by the deadline.
-  void stop();
+  RolloutTask step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);
+  // The next step has not come by the deadline. `good` is the last good version.
+  void on_silence(const std::string& good);
   Time deadline() const { return deadline_; }
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }
@@ -26,20 +39,48 @@ class Session {
   const std::string& holder() const { return holder_; }
 
  private:
-  void watch(Time now, const StepRollout& step, bool is_alone);
-  RolloutTask choose_task(Time now, const Facts& facts, const Verdict& verdict) const;
-  void fail(const std::string& why);
+  // The arguments of one step.
+  struct Input {
+    Time now;
+    const StepRollout& step;
+    const Facts& facts;
+    const Verdicts& verdicts;
+  };
+  void move(const Input& in, Event event);
+  bool is_done(const StepRollout& step) const { return !task_.id.empty() && step.done == task_.id; }
+  // What happens to it from now on is not blamed on the version.
+  bool has_finished(const std::string& good) const {
+    return report_.phase == Phase::passed && report_.passed == good;
+  }
+
+  void judge_crash(const Input& in);
+  void take_result(const StepRollout& step);
+  void watch(const Input& in);
+  void watch_health(const Input& in);
+  Duration recovery_time(const StepRollout& step) const;
+  void update_fallback(const Input& in);
+  void take_first_files(const Input& in);
+  bool follows_late_turns(const Input& in) const;
+  void follow(const Input& in, const Run& run, const Verdict& verdict);
+  void take_turn(const Input& in, const Run& run, const Verdict& verdict);
+  void bear_witness(const Input& in);
+  RolloutTask choose_task(const Input& in) const;
+  RolloutTask fallback_task(const Input& in) const;
+  void write_note(const Input& in);
 
   std::string self_;
   std::string holder_;
   Report report_;
   RolloutTask task_;
-  std::string passed_;  // a version that it has passed with, and may keep until its next turn
+  std::string next_;  // see RolloutTask::next
   Time deadline_ = kNever;
-  Time since_{};  // of the phase
+  Time since_{};                            // of the phase
+  bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
+  Time crash_judged_by_ = kNever;
   Time healthy_since_ = kNever;
-  bool was_healthy_ = false;  // before it applied the version
-  bool was_alone_ = false;
+  Time failing_since_ = kNever;  // a new member's commands
+  bool was_healthy_ = false;     // before it applied the version
+  bool had_contact_ = false;     // with another member, during this trial
 };
 
 }  // namespace hearsay::services::rollout

@@ -18,12 +18,24 @@ std::optional<Error> fault_of(const StepRollout& step) {
   if (step.soak < Duration{} || step.soak > std::chrono::hours(24 * 7))
     return wrong("the soak time is out of range", "use 0s to 7d");
   if (step.task_max <= Duration{}) return wrong("a task has no time", "allow some");
+  if (step.health_age < Duration{}) return wrong("the age of the health is negative", "give 0 or more");
   const auto stages = services::rollout::parse_stages(step.stages);
   return stages ? std::nullopt : std::optional(stages.error());
 }
 
 const char* name_of(Rollout::State state) {
   constexpr std::array kNames{"running", "blocked", "halted", "aborted", "done", "replaced"};
+  return kNames[static_cast<std::size_t>(state)];
+}
+
+const char* name_of(Rollout::Cause cause) {
+  constexpr std::array kNames{
+      "", "incomplete", "too_large", "too_few_members", "member_silent", "member_stuck", "records"};
+  return kNames[static_cast<std::size_t>(cause)];
+}
+
+const char* name_of(Rollout::MemberState state) {
+  constexpr std::array kNames{"waiting", "applying", "soaking", "passed", "failed", "down", "skipped"};
   return kNames[static_cast<std::size_t>(state)];
 }
 
@@ -49,6 +61,17 @@ void RolloutFigures::fields(Fields& to) const {
   to.number("running", running, "rollouts that are in one of their stages");
   to.number("blocked", blocked, "rollouts that cannot continue, for example because a member is down");
   to.number("halted", halted, "rollouts that a failure has stopped");
+  using enum Rollout::Cause;
+  const auto add = [&](Rollout::Cause cause, const char* help) {
+    to.number(std::string("blocked_") + name_of(cause), blocked_by.contains(cause) ? blocked_by.at(cause) : 0,
+              help);
+  };
+  add(incomplete, "rollouts that are blocked because this agent does not have all keys yet");
+  add(too_large, "rollouts that are blocked because their prefix is beyond a limit");
+  add(too_few_members, "rollouts that are blocked because fewer than half of their members are up");
+  add(member_silent, "rollouts that are blocked by a member that does not report during its turn");
+  add(member_stuck, "rollouts that are blocked by a member that cannot begin, for example on a full disk");
+  add(records, "rollouts that are blocked because no member can write their records");
 }
 std::string RolloutFigures::line() const { return std::to_string(halted) + " rollouts are halted"; }
 

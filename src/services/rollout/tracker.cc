@@ -1,8 +1,10 @@
 #include "services/rollout/tracker.h"
 
+#include <algorithm>
 #include <bit>
 #include <utility>
 
+#include "hearsay/readiness.h"
 #include "hearsay/state.h"
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
@@ -12,8 +14,10 @@ namespace {
 
 constexpr Duration kSettling = std::chrono::milliseconds(100);
 constexpr Duration kReview = std::chrono::seconds(1);
+// Even without news, members that are down stop counting as time passes.
+constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
-constexpr Duration kUnwrittenMax = std::chrono::seconds(30);
+constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -23,16 +27,21 @@ void Tracker::note_change(const Context& context) {
 }
 
 void Tracker::on_report(const Context& context, const std::string& member, std::optional<Report> report) {
-  if (report) {
-    // The halt must be in the history before a script writes the next version.
-    if (report->phase == Phase::failed) due_ = context.now.steady;
-    if (facts_.members[member].report != *report) reported_at_[member] = context.now.steady;
-    facts_.members[member].report = *std::move(report);
-  } else {
-    facts_.members.erase(member);
-    reported_at_.erase(member);
-  }
+  // The halt must be in the history before a script writes the next version.
+  if (report && report->phase == Phase::failed) due_ = context.now.steady;
+  roster_.on_report(context, facts_, member, std::move(report));
   note_change(context);
+}
+
+void Tracker::on_member(const Context& context, MemberId member) {
+  if (context.members.contains(member))
+    roster_.on_member(context, facts_, std::string(context.members.name(member)));
+  note_change(context);
+}
+
+bool Tracker::is_deserted() const {
+  const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
+  return !is_stale_ && shown().due != Verdict::Due::halt && std::ranges::none_of(facts_.members, is_reporting);
 }
 
 void Tracker::on_key(const Context& context, const std::string& key) {
@@ -40,64 +49,81 @@ void Tracker::on_key(const Context& context, const std::string& key) {
     has_new_values_ = true;
   } else if (is_rollout_key(key) && key.starts_with(ledger.key(""))) {
     has_new_copy_ = has_new_copy_ || key.starts_with(ledger.key("good/"));
+    records_since_ = context.now.steady;
   } else {
     return;
   }
+  has_new_records_ = true;
   note_change(context);
 }
 
-void Tracker::read_members(const Context& context) {
-  const table::MemberTable& members = context.members;
-  const auto is_forgotten = [&](const auto& one) { return !members.find(one.first).valid(); };
-  std::erase_if(facts_.members, is_forgotten);
-  std::erase_if(reported_at_, is_forgotten);
-  for (auto& [name, one] : facts_.members) {
-    const MemberId id = members.find(name);
-    const Status status = table::status_of(members.row(id));
-    one.report_age = context.now.steady - reported_at_[name];
-    const bool is_down = status == Status::failed || status == Status::left;
-    one.down_for = is_down ? context.now.steady - members.row(id).status_since : Duration{};
-    if (one.report.is_stopped) one.down_for = std::max(one.down_for, one.report_age);
-    if (members.is_unreachable(id))
-      one.down_for =
-          std::max(one.down_for, context.now.steady - members.zones().of(id)->cut_off_since.value_or(Time{}));
-    one.presence = status == Status::left ? Presence::left
-                   : status == Status::failed || one.report.is_stopped || members.is_unreachable(id)
-                       ? Presence::down
-                   : status == Status::alive ? Presence::up
-                                             : Presence::suspect;
-  }
-}
-
-void Tracker::refresh(const Context& context) {
-  if (!std::exchange(is_stale_, false)) return;
+void Tracker::read_values(const Context& context) {
   const Time now = context.now.steady;
   if (std::exchange(has_new_values_, false)) {
     const Ledger::Values values = ledger.present();
-    if (const std::string version = values.version(); std::exchange(facts_.version, version) != version)
-      version_since_ = now;
-    writer_ = values.latest.writer;
+    const std::string version = values.version();
+    if (facts_.present.version != version) version_since_ = now;
+    facts_.present.version = version;
+    written_ = values.latest;
     limit_fault_ = values.fault;
   }
+  facts_.lacks_room = answer_in<ReadKvOverflow>(services_.read(ReadKvOverflow{}, now));
+  facts_.writer = written_.writer;
   facts_.version_age = now - version_since_;
-  const bool is_complete = answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now));
-  facts_.obstacle = is_complete ? limit_fault_
-                                : context.config.name + " is still comparing its keys with those of another member";
-  ledger.read_records(facts_);
-  read_members(context);
-  verdict_ = judge(facts_);
+  facts_.records_age = now - records_since_;
+  facts_.blocked_by = limit_fault_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
+  facts_.blocked_reason = limit_fault_;
+  if (const std::string why = why_incomplete(context); !why.empty()) {
+    facts_.blocked_by = Rollout::Cause::incomplete;
+    facts_.blocked_reason = context.config.name + why;
+  }
+}
+
+// Such a node could take itself for the whole fleet, a part of the keys for a version, or any version for the
+// first.
+std::string Tracker::why_incomplete(const Context& context) const {
+  const Time now = context.now.steady;
+  const bool has_copy = answer_in<ReadCopyState>(services_.read(ReadCopyState{}, now)) == CopyState::complete;
+  if (!has_copy && is_still_joining(context)) return " has not joined its cluster yet";
+  const bool is_copying = !has_copy && context.members.up() > 1;
+  if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
+    return " is still comparing its keys with those of another member";
+  if (facts_.lacks_room) return " has no room for all keys (kv.bytes_max)";
+  return "";
+}
+
+void Tracker::refresh(const Context& context) {
+  if (!is_stale_ && context.now.steady - refreshed_at_ < kFactsAgeMax) return;
+  is_stale_ = false;
+  refreshed_at_ = context.now.steady;
+  read_values(context);
+  if (has_new_records_) ledger.read_records(facts_, written_);
+  has_new_records_ = false;
+  roster_.refresh(context, facts_);
+  verdicts_ = judge(facts_);
   // Two members that wrote the copy at once may have left a mixture.
-  if (verdict_.is_for_all && facts_.version == facts_.good.version) {
+  if (facts_.is_present_good() && facts_.blocked_by == Rollout::Cause::none) {
     if (std::exchange(has_new_copy_, false)) copy_version_ = ledger.good().version();
-    if (copy_version_ != facts_.version) verdict_.due = Verdict::Due::good;
+    if (copy_version_ != facts_.good.version) verdicts_.present.due = Verdict::Due::good;
   }
-  const std::string duty = facts_.trial() + std::to_string(static_cast<int>(verdict_.due));
-  if (std::exchange(duty_, duty) != duty) duty_since_ = next_write_ = now;
-  if (verdict_.due != Verdict::Due::nothing && !verdict_.is_taken_back() && now - duty_since_ > kUnwrittenMax) {
-    verdict_.rollout.state = Rollout::State::blocked;
-    verdict_.rollout.reason =
-        "no member can write its records: the store is full, or none that may write this prefix is up";
-  }
+  note_duty(context.now.steady);
+}
+
+void Tracker::note_duty(Time now) {
+  const auto number = [](const Verdict& verdict) { return std::to_string(static_cast<int>(verdict.due)); };
+  const bool is_revision = verdicts_.present.due == Verdict::Due::plan;
+  const std::string duty =
+      id_of({facts_.present.trial(), facts_.good.trial(), number(verdicts_.present), number(verdicts_.late),
+             is_revision ? encode(facts_.present.plan.value_or(Plan{})) : ""});
+  if (duty_ != duty) duty_since_ = next_write_ = now;
+  duty_ = duty;
+  if (!has_duty() || now - duty_since_ <= kUnwrittenMax || facts_.shown().halt) return;
+  Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
+  verdict.rollout.state = Rollout::State::blocked;
+  verdict.rollout.cause = Rollout::Cause::records;
+  verdict.rollout.reason =
+      (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
+      "no member can write its records: the store is full (kv.bytes_max), or none that may write this prefix is up";
 }
 
 std::optional<Duration> Tracker::delay(const Context& context) const {
@@ -108,7 +134,15 @@ std::optional<Duration> Tracker::delay(const Context& context) const {
     return certificate != nullptr && trust::allows(certificate->role, trust::kv_subject(key));
   };
   if (!may_write(context.members.self())) return std::nullopt;
-  if (writer_ == context.config.name) return verdict_.due == Verdict::Due::halt ? Duration{} : kSettling;
+  const std::string& self = context.config.name;
+  const Verdict& urgent = verdicts_.late.due == Verdict::Due::halt ? verdicts_.late : verdicts_.present;
+  const bool is_halt = urgent.due == Verdict::Due::halt;
+  // A node that is being cut off loses the others one by one, and needs a moment to see that it is the minority.
+  const bool is_certain = is_halt && !urgent.failure.is_by_silence;
+  if (is_certain && (written_.writer == self || urgent.failure.member == self)) return Duration{};
+  // Two nodes that disagree on a member would otherwise revise the plan in turn, as fast as they can.
+  const bool is_revision = urgent.due == Verdict::Due::plan && facts_.present.plan;
+  if (written_.writer == self) return is_halt || is_revision ? kReview : kSettling;
   unsigned before = 0;
   for (const MemberId id : context.members.order()) {
     if (context.members.is_self(id)) break;
@@ -125,32 +159,70 @@ void Tracker::write_records(Context& context) {
     return;
   }
   next_write_ = context.after(kWriteAgain);
-  for (auto& [name, one] : facts_.members) {
-    one.zone = context.members.describe(context.members.find(name)).zone;
+  read_zones(context);
+  for (const auto& writes : {ledger.writes_for(facts_, facts_.good, verdicts_.late),
+                             ledger.writes_for(facts_, facts_.present, verdicts_.present)}) {
+    for (const WriteKv& write : writes) services_.on_command(context, Ask(CommandId{}, write));
+  }
+}
+
+void Tracker::read_zones(const Context& context) {
+  for (auto& [name, member] : facts_.members) {
+    const MemberId id = context.members.find(name);
+    if (!id.valid()) continue;
+    member.zone = context.members.describe(id).zone;
     const ReadState question{name, {std::string(state_keys::kDc), std::string(state_keys::kZone)}};
     const auto state = answer_in<ReadState>(services_.read(question, context.now.steady));
-    if (one.zone.empty() && state && !state->items.empty()) one.zone = state->items.back().value;
+    if (member.zone.empty() && state && !state->items.empty()) member.zone = state->items.back().value;
   }
-  for (WriteKv& write : ledger.writes_for(facts_, verdict_))
-    services_.on_command(context, Ask(CommandId{}, std::move(write)));
+}
+
+// A script may write the next version as soon as it sees a halt, and that may arrive here first.
+void Tracker::announce_missed_halt(Context& context) {
+  if (running_ && running_->run.version != facts_.present.version) replaced_ = running_;
+  running_.reset();
+  if (!facts_.is_present_good() && !facts_.present.halt)
+    running_ = {{facts_.present.version, facts_.present.id}, shown().rollout.stages};
+  if (!replaced_) return;
+  Run& run = replaced_->run;
+  ledger.read_run(run);
+  if (!run.halt) return;
+  const auto state = run.orders.is_aborted ? Rollout::State::aborted : Rollout::State::halted;
+  context.out.notify({context.now, RolloutChanged{{facts_.prefix, run.version, facts_.good.version, state,
+                                                   run.halt->stage, replaced_->stages, run.halt->failure}}});
+  replaced_.reset();
+}
+
+// Reports each new stage and state.
+void Tracker::announce(Context& context) {
+  const Rollout& now = shown().rollout;
+  const bool is_starting =
+      now.cause == Rollout::Cause::incomplete || (now.state == Rollout::State::running && now.stage == 0);
+  const std::string news = now.version + name_of(now.state) + std::to_string(now.stage);
+  if (is_starting || news == told_) return;
+  const bool is_old = told_.empty() && now.state == Rollout::State::done;
+  told_ = news;
+  if (is_old) return;
+  Rollout summary{now.prefix, now.version, now.good, now.state, now.stage, now.stages, now.reason};
+  summary.cause = now.cause;
+  context.out.notify({context.now, RolloutChanged{std::move(summary)}});
 }
 
 void Tracker::on_time(Context& context) {
   if (context.now.steady < due_) return;
   is_stale_ = true;
   refresh(context);
-  const Rollout& now = verdict_.rollout;
-  const bool is_due = verdict_.due != Verdict::Due::nothing;
-  const bool is_over = now.state == Rollout::State::done || verdict_.is_taken_back();
-  due_ = is_over && !is_due ? kNever : context.after(kReview);
-  if (is_over || now.stage > 0 || !limit_fault_.empty()) {
-    const std::string news = now.version + name_of(now.state) + std::to_string(now.stage);
-    const bool is_old = told_.empty() && now.state == Rollout::State::done;
-    if (std::exchange(told_, news) != news && !is_old)
-      context.out.notify({context.now, RolloutChanged{{now.prefix, now.version, now.good, now.state, now.stage,
-                                                       now.stages, now.reason}}});
-  }
-  if (is_due && table::is_up(context.members.self_row().verdict)) write_records(context);
+  const auto is_over = [](const Verdict& verdict) {
+    return verdict.rollout.state != Rollout::State::running && verdict.rollout.state != Rollout::State::blocked;
+  };
+  const auto is_unsure = [](const auto& member) { return member.second.presence == Presence::unsure; };
+  const bool is_at_rest = is_over(verdicts_.present) && is_over(verdicts_.late) && !has_duty() &&
+                          facts_.blocked_by == Rollout::Cause::none &&
+                          std::ranges::none_of(facts_.members, is_unsure);
+  due_ = is_at_rest ? kNever : context.after(kReview);
+  announce_missed_halt(context);
+  announce(context);
+  if (has_duty() && table::is_up(context.members.self_row().verdict)) write_records(context);
 }
 
 }  // namespace hearsay::services::rollout

@@ -4,10 +4,9 @@
 #pragma once
 
 #include "services/rollout/ledger.h"
+#include "services/rollout/roster.h"
 
 namespace hearsay::services::rollout {
-
-using component::Context;
 
 class Tracker {
  public:
@@ -17,39 +16,61 @@ class Tracker {
   // None: the member has none any more.
   void on_report(const Context& context, const std::string& member, std::optional<Report> report);
   void on_key(const Context& context, const std::string& key);
-  void on_member(const Context& context) { note_change(context); }
+  void on_member(const Context& context, MemberId member);
+  void note_change(const Context& context);
   void on_time(Context& context);
   Time next_deadline() const { return due_; }
 
-  // Brings the two below up to date.
+  // Brings the facts and verdicts up to date.
   void refresh(const Context& context);
   const Facts& facts() const { return facts_; }
-  const Verdict& verdict() const { return verdict_; }
+  const Verdicts& verdicts() const { return verdicts_; }
+  const Verdict& shown() const { return verdicts_.shown(facts_); }
+  // Fills in Participant::zone, which only a new plan needs.
+  void read_zones(const Context& context);
+  // No member takes part any more.
+  bool is_deserted() const;
 
   const Ledger ledger;
 
  private:
-  void note_change(const Context& context);
-  void read_members(const Context& context);
+  void read_values(const Context& context);
+  std::string why_incomplete(const Context& context) const;
+  void note_duty(Time now);
+  bool has_duty() const {
+    return verdicts_.present.due != Verdict::Due::nothing || verdicts_.late.due != Verdict::Due::nothing;
+  }
+  void announce(Context& context);
+  void announce_missed_halt(Context& context);
   void write_records(Context& context);
   // How long this node leaves the records to others; none: its role does not allow them.
   std::optional<Duration> delay(const Context& context) const;
 
   ServiceRegistry& services_;
   Facts facts_;
-  Verdict verdict_{};
-  std::map<std::string, Time> reported_at_;
+  Verdicts verdicts_{};
+  Roster roster_;
   bool is_stale_ = true;
+  Time refreshed_at_{};
   bool has_new_values_ = true;
+  bool has_new_records_ = true;
   bool has_new_copy_ = true;
   std::string copy_version_;
   std::string limit_fault_;
-  std::string writer_;  // of the latest value
+  KvVersion written_;  // the latest value
   Time version_since_{};
+  Time records_since_{};
   std::string duty_;  // identifies the record that is due
   Time duty_since_{};
   Time next_write_{};
   std::string told_;
+  // A run whose end was not announced.
+  struct Unfinished {
+    Run run;
+    std::uint32_t stages = 0;
+  };
+  std::optional<Unfinished> running_;
+  std::optional<Unfinished> replaced_;
   Time due_ = kNever;
 };
 

@@ -1,17 +1,84 @@
-// All members apply a key in stages, as `kv sync --stages` does. Checks the promises of docs/rollouts.md.
+// All members apply a key in stages, by the code of `kv sync --stages`. Operators write versions that work, that
+// fail on all members or on some, or that kill their machine. rollout_promises.h checks the outcome.
 #include <algorithm>
 #include <map>
-#include <set>
 
-#include "hearsay/rollouts.h"
-#include "sim/agents.h"
+#include "hearsay/readiness.h"
+#include "services/rollout/follower.h"
+#include "services/rollout/records.h"
+#include "sim/features/rollout_promises.h"
 
 namespace hearsay::sim {
 namespace {
 
+using Flaw = RolledVersion::Flaw;
+
 constexpr const char* kRolledPrefix = "web/";
-constexpr const char* kRolledKey = "web/conf";
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
+constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
+constexpr unsigned kOperatorPauseSeconds = 10;
+
+// A server with a directory, and a program that runs what is in it.
+class RolledMachine final : public services::rollout::Machine {
+ public:
+  RolledMachine(Agents& agents, Place place, const std::map<std::string, RolledVersion>& versions,
+                RolloutPromises& promises)
+      : agents_(agents), place_(place), versions_(versions), promises_(promises) {}
+
+  struct Directory {
+    std::string present{};
+    std::string fallback{};
+    std::string memory{};
+  };
+  Directory directory;
+  bool is_running = false;  // its program
+  std::optional<services::rollout::Follower> sync;
+  Rollout status;  // that its agent has last shown
+
+  Flaw flaw() const {
+    return directory.present.empty() ? Flaw::none : versions_.at(directory.present).flaw_at(place_);
+  }
+  bool is_healthy() const { return flaw() == Flaw::none || agents_.cluster().elapsed() - since_ < kHealthyAtFirst; }
+
+  bool has_files() const override { return !directory.present.empty(); }
+  Result<void> save_memory(const std::string& memory) override {
+    directory.memory = memory;
+    return {};
+  }
+  void log(const std::string& /*line*/) override {}
+  Readiness prepare(const std::string& /*version*/, const std::string& /*good*/) override { return {}; }
+  Result<Applied> apply(const std::string& version, bool /*is_trial*/) override {
+    if (!agents_.node(place_).read(ReadRolloutVersion{kRolledPrefix, version}))
+      return fail(Errc::not_found, "its agent lacks the version");
+    return run(version);
+  }
+  void maybe_retry() override {}
+  std::string error() const override {
+    return flaw() == Flaw::none || flaw() == Flaw::turns_unhealthy ? "" : "it does not start";
+  }
+  bool has_fallback() const override { return !directory.fallback.empty(); }
+  void keep_as_fallback() override { directory.fallback = directory.present; }
+  void go_back() override { run(directory.fallback); }
+
+ private:
+  Applied run(const std::string& version) {
+    if (directory.present == version && is_running) return Applied::unchanged;
+    directory.present = version;
+    is_running = true;
+    since_ = agents_.cluster().elapsed();
+    agents_.say(place_, "applies: " + versions_.at(version).value);
+    promises_.on_runs(place_, version, !has_fallback());
+    if (flaw() == Flaw::kills_machine && agents_.clock() < versions_.at(version).deadly_until)
+      agents_.later(place_, {}, [this] { agents_.kill_machine(place_); });
+    return Applied::changed;
+  }
+
+  Agents& agents_;
+  const Place place_;
+  const std::map<std::string, RolledVersion>& versions_;
+  RolloutPromises& promises_;
+  Duration since_{};
+};
 
 class StagedVersions final : public Feature {
  public:
@@ -19,111 +86,176 @@ class StagedVersions final : public Feature {
 
   void on_started(Place place) override {
     if (!is_used_) return;
-    machines_[place].done.clear();
+    if (versions_.empty()) write(place, {.value = kInitialValue});
+    RolledMachine& machine = machines_.try_emplace(place, agents_, place, versions_, promises_).first->second;
+    machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
+                                              .stages = kRolloutStages,
+                                              .soak = kRolloutSoak,
+                                              .memory = machine.directory.memory});
+    promises_.on_started(place);
     step(place);
   }
 
+  // The machine shuts down. On every second one, the sync's last step comes too late for its agent.
+  void on_handing_over(Place place) override {
+    if (!is_used_) return;
+    auto& sync = machines_.at(place).sync;
+    if (!sync) return;
+    promises_.on_shutdown(place);
+    const StepRollout last = sync->last_step();
+    if (place % 2 == 0) agents_.ask(place, last);
+    sync->finish();
+    sync.reset();
+  }
+
+  void on_ended(Place place, bool /*in_order*/) override {
+    if (!is_used_) return;
+    machines_.at(place).is_running = false;
+    promises_.on_runs(place, "", false);
+  }
+
+  void on_directory_replaced(Place place, bool by_backup) override {
+    if (!is_used_) return;
+    promises_.on_disk_replaced(place);
+    machines_.at(place).status = {};
+    if (!by_backup) machines_.at(place).directory = {};
+  }
+
   bool act(const Fault& fault, base::Rng rng) override {
-    if (fault.what != Fault::What::rollout) return false;
-    const std::string value = (rng.chance(0.5)   ? "good "
-                               : rng.chance(0.5) ? "bad at once "
-                                                 : "bad later ") +
-                              std::to_string(++written_);
-    agents_.say(fault.place, "rolls out: " + value);
-    agents_.ask(fault.place, WriteKv{{kRolledKey, value}});
+    const bool is_deadly = fault.what == Fault::What::deadly_rollout;
+    if (fault.what != Fault::What::rollout && !is_deadly) return false;
+    RolledVersion version{.value = "good"};
+    if (is_deadly) {
+      version = {.value = "deadly", .flaw = Flaw::kills_machine, .deadly_until = end_of(fault)};
+    } else if (rng.chance(0.5)) {
+      version = rng.chance(0.5) ? RolledVersion{"bad at once", Flaw::does_not_start}
+                                : RolledVersion{"bad later", Flaw::turns_unhealthy};
+    }
+    if (version.flaw != Flaw::none && rng.chance(0.5)) {
+      version.victims = rng.next();
+      version.value += " on some";
+    }
+    version.value += " " + std::to_string(versions_.size());
+    agents_.say(fault.place, "rolls out: " + version.value);
+    write(fault.place, std::move(version));
     return true;
   }
 
-  // Once the faults are over, an operator looks after what they have stopped.
+  // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
-    if (!is_used_ || agents_.clock() < agents_.plan().duration || ++seconds_ % 10 != 0) return;
-    const Place place = seconds_ / 10 % agents_.cluster().size();
-    if (!is_member(place)) return;
-    agents_.ask(place, ListRollouts{}, [this, place](const CommandDone& done) {
-      for (const Rollout& one : answer_in<ListRollouts>(done.answer)) help(place, one);
-    });
+    if (!is_used_ || agents_.clock() < agents_.plan().duration || has_only_orderly_churn(agents_.plan())) return;
+    if (++seconds_ % kOperatorPauseSeconds != 0) return;
+    for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
+      operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
+      if (is_member(operator_at_)) return help(operator_at_, machines_.at(operator_at_).status);
+    }
   }
 
   std::string disagreement(const std::vector<Place>& together) override {
-    if (!is_used_ || together.empty() || agents_.plan().patience == Duration{}) return {};
-    const std::string wanted = value_at(together.front(), kRolledKey);
-    const std::string due = is_bad(wanted) ? value_at(together.front(), "_rollouts/web///good/conf") : wanted;
+    if (!is_used_ || agents_.plan().patience == Duration{}) return {};
     for (const Place place : together) {
-      const std::string& has = machines_[place].value;
-      // It may keep a version that it has passed with.
-      if (!due.empty() && (is_bad(wanted) ? has.empty() || is_bad(has) : has != due))
-        return name_of(place) + " runs \"" + has + "\" in place of \"" + due + "\"";
+      const RolledMachine& machine = machines_.at(place);
+      // The members that had all keys are gone, and it says so.
+      const Node& node = agents_.node(place);
+      const bool lacks_keys = node.read(ReadCopyState{}) != CopyState::complete || node.read(ReadKvOverflow{});
+      if (lacks_keys &&
+          (machine.status.cause == Rollout::Cause::incomplete || machine.status.state == Rollout::State::halted))
+        continue;
+      if (auto wrong = promises_.disagreement(together, machine.status); !wrong.empty())
+        return name_of(place) + ": " + wrong;
+      if (machine.has_fallback() && machine.directory.present != machine.directory.fallback)
+        return name_of(place) + " has not gone back from \"" + versions_.at(machine.directory.present).value + "\"";
     }
     return {};
   }
 
  private:
-  struct Machine {
-    std::string value;
-    std::string memory;
-    std::string done;
-    unsigned steps = 0;  // with this value
-  };
-  static bool is_bad(const std::string& value) { return value.starts_with("bad"); }
   bool is_member(Place place) const { return agents_.runs(place) && !agents_.node(place).info().has_left; }
-  std::string value_at(Place place, const char* key) const {
-    return agents_.node(place).read(ReadKv{key}).value_or(KvEntry{}).value;
+
+  void write(Place place, RolledVersion version) {
+    agents_.ask(place, WriteKv{{std::string(kRolledPrefix) + "conf", version.value}});
+    const std::string id = services::rollout::version_of({{"conf", version.value}});
+    versions_.emplace(id, std::move(version));
+  }
+
+  bool is_set_up(Place place) const {
+    if (!machines_.at(place).directory.memory.empty()) return true;
+    // An empty agent without `join` is a cluster of its own, until its boot script has made it join.
+    const Node& node = agents_.node(place);
+    if (agents_.config(place).contact.seeds.empty() && node.members().size() == 1) return agents_.plan().nodes == 1;
+    // Most teams write the first version before they start the syncs.
+    return agents_.plan().seed % 4 == 0 || agents_.clock() >= kRolloutSoak ||
+           !node.read(ListKv{kRolledPrefix}).empty();
   }
 
   void step(Place place) {
-    Machine& machine = machines_[place];
-    StepRollout next{.prefix = kRolledPrefix,
-                     .stages = "1,50%",
-                     .soak = std::chrono::seconds(2),
-                     .memory = machine.memory,
-                     .done = machine.done};
-    if (machine.value.starts_with("bad at once")) next.fault = "it does not start";
-    if (is_bad(machine.value) && ++machine.steps > 1) next.unhealthy = "it is broken";
-    agents_.ask(place, next, [this, place](const CommandDone& done) {
-      if (!done.error) perform(place, answer_in<StepRollout>(done.answer));
+    RolledMachine& machine = machines_.at(place);
+    if (!machine.sync) return;
+    if (!is_set_up(place)) return agents_.later(place, kStepPause, [this, place] { step(place); });
+    agents_.ask(place, ListRollouts{}, [this, place, &machine](const CommandDone& done) {
+      if (done.error) return;
+      for (const Rollout& status : answer_in<ListRollouts>(done.answer)) {
+        if (status.line() != machine.status.line()) agents_.say(place, "shows the rollout as " + status.line());
+        machine.status = status;
+        promises_.on_status(place, status);
+      }
+    });
+    StepRollout next = machine.sync->next_step();
+    if (!machine.is_healthy()) next.unhealthy = "it is broken";
+    agents_.ask(place, next, [this, place, &machine](const CommandDone& done) {
+      if (!machine.sync) return;
+      const Time now = agents_.cluster().now(place).steady;
+      if (done.error) {
+        machine.sync->on_no_answer(now);
+      } else {
+        const RolloutTask task = answer_in<StepRollout>(done.answer);
+        promises_.on_told_good(place, task.good);
+        static_cast<void>(machine.sync->on_task(now, task));  // it tries again with the next step
+      }
       agents_.later(place, kStepPause, [this, place] { step(place); });
     });
   }
 
-  void perform(Place place, const RolloutTask& task) {
-    Machine& machine = machines_[place];
-    machine.memory = task.memory;
-    if (task.id.empty() || task.id == machine.done) return;
-    const auto values = agents_.node(place).read(ReadRolloutVersion{kRolledPrefix, task.version});
-    if (!values) return;
-    machine = {values->at("conf"), task.memory, task.id};
-    agents_.say(place, "applies: " + machine.value);
-    if (!is_bad(machine.value)) return;
-    // Members that are cut off from each other before they have a plan each make one.
-    const auto plan =
-        agents_.node(place).read(ReadKv{"_rollouts/web///plan/" + task.id.substr(0, task.id.find('.'))});
-    if (!plan) return agents_.found(place, "a bad version is only applied on trial", machine.value);
-    const Place first = victims_.try_emplace(plan->key + plan->value, place).first->second;
-    // The next one takes the place of a member that has left, or that an operator has removed.
-    const auto other = agents_.node(place).member(name_of(first));
-    if (first != place && !(other && other->status == Status::left) &&
-        !has_fault(agents_.plan(), Fault::What::force_leave))
-      agents_.found(place, "a bad version stays in the first stage", name_of(first) + " has had " + machine.value);
+  // It does not run, or is in another cluster by now.
+  bool is_gone(Place seen_from, const std::string& name) const {
+    const auto machine = std::ranges::find(machines_, name, [](const auto& entry) { return name_of(entry.first); });
+    return machine == machines_.end() || !is_member(machine->first) || !agents_.node(seen_from).member(name);
   }
 
-  void help(Place place, const Rollout& rollout) {
+  // Resumes a good version, and skips machines that are gone for good.
+  void help(Place place, const Rollout& status) {
     using Action = ControlRollout::Action;
-    if (is_bad(value_at(place, kRolledKey))) return;
-    for (Place other = 0; other < agents_.cluster().size(); ++other) {
-      const auto row = std::ranges::find(rollout.members, name_of(other), &Rollout::Member::name);
-      if (row != rollout.members.end() && row->stage > 0 && !is_member(other))
-        return void(agents_.ask(place, ControlRollout{kRolledPrefix, Action::skip, row->name}));
+    if (!versions_.contains(status.version)) return;
+    if (status.state == Rollout::State::halted && versions_.at(status.version).flaw == Flaw::none)
+      return order(place, status, {kRolledPrefix, Action::resume});
+    if (status.state != Rollout::State::blocked) return;
+    for (const Member& member : agents_.node(place).members()) {
+      if (status.cause != Rollout::Cause::too_few_members || member.status == Status::left ||
+          !is_gone(place, member.name))
+        continue;
+      agents_.say(place, "is told to force the leave of " + member.name);
+      agents_.command(place, [&](CommandId id) { return ForceLeave{id, member.name}; });
     }
-    if (rollout.state == Rollout::State::halted) agents_.ask(place, ControlRollout{kRolledPrefix, Action::resume});
-    if (rollout.reason.starts_with("no member of the plan"))
-      agents_.ask(place, ControlRollout{kRolledPrefix, Action::resume_all});
+    for (const Rollout::Member& row : status.members) {
+      if (row.status == Rollout::MemberState::down && is_gone(place, row.name))
+        return order(place, status, {kRolledPrefix, Action::skip, row.name});
+    }
   }
 
-  const bool is_used_ = has_fault(agents_.plan(), Fault::What::rollout);
-  std::map<Place, Machine> machines_;
-  std::map<std::string, Place> victims_;  // by plan
-  unsigned written_ = 0;
+  void order(Place place, const Rollout& status, const ControlRollout& control) {
+    agents_.say(place, control.member.empty() ? "is told to resume the rollout"
+                                              : "is told to roll out without " + control.member);
+    promises_.on_order(status.version);
+    agents_.ask(place, control);
+  }
+
+  const bool is_used_ =
+      has_fault(agents_.plan(), Fault::What::rollout) || has_fault(agents_.plan(), Fault::What::deadly_rollout);
+  std::map<std::string, RolledVersion> versions_;
+  RolloutPromises promises_{agents_, versions_};
+  std::map<Place, RolledMachine> machines_;
   unsigned seconds_ = 0;
+  Place operator_at_ = 0;
 };
 
 }  // namespace

@@ -281,6 +281,7 @@ export interface FileNotice {
 export interface FileRollback {
   name: string;
   signed?: boolean;
+  to?: string;
 }
 export interface FileStatus {
   file: FileInfo;
@@ -994,7 +995,7 @@ export interface Role {
 export interface Rollout {
   prefix: string;
   version: string;
-  state: string;
+  state: "running" | "blocked" | "halted" | "aborted" | "done";
   stage: number;
   stages: number;
   reason: string;
@@ -1004,6 +1005,8 @@ export interface Rollout {
   other_stages: string[];
   not_taking_part: string[];
   history: PastRollout[];
+  cause?: "incomplete" | "too_large" | "too_few_members" | "member_silent" | "member_stuck" | "records";
+  needed?: number;
 }
 export interface RolloutList {
   rollouts: Rollout[];
@@ -1011,9 +1014,10 @@ export interface RolloutList {
 export interface RolloutMember {
   name: string;
   stage: number;
-  state: string;
+  state: "waiting" | "applying" | "soaking" | "passed" | "failed" | "down" | "skipped";
   version: string;
   note: string;
+  tried?: boolean;
 }
 export interface RolloutNotice {
   kind: "rollout";
@@ -1021,7 +1025,7 @@ export interface RolloutNotice {
   line: string;
   prefix: string;
   version: string;
-  state: string;
+  state: "running" | "blocked" | "halted" | "aborted" | "done";
   stage: number;
   stages: number;
   reason: string;
@@ -1042,12 +1046,23 @@ export interface RolloutStep {
   unhealthy?: string;
   not_ready?: string;
   task_max_ms?: number;
+  stopping?: boolean;
+  stuck?: boolean;
+  health_age_ms?: number;
+  prepared?: string;
+  excluded?: boolean;
+  unchanged?: boolean;
+  keeps_fallback?: boolean;
 }
 export interface RolloutTask {
   id: string;
   version: string;
   trial: boolean;
   memory: string;
+  next?: string;
+  good?: string;
+  own_copy?: boolean;
+  fallback?: string;
 }
 export interface RolloutValues {
   values: Record<string, KvValue>;

@@ -1,0 +1,21 @@
+// The health of the services that `--healthy` names, from the checks of this agent.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "api/types/services.h"
+#include "hearsay/time.h"
+
+namespace hearsay::cli {
+
+struct ServicesHealth {
+  std::string unhealthy{};  // empty: all checks pass
+  // How long ago the latest failing check began, or else the oldest passing one.
+  Duration age{};
+  std::string unchecked{};  // a service that has no check
+};
+ServicesHealth health_of_services(const std::vector<std::string>& services,
+                                  const std::vector<api::LocalInstance>& instances);
+
+}  // namespace hearsay::cli

@@ -1,0 +1,81 @@
+// All that a node knows about the rollouts of one prefix. The decisions are pure functions of it.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "services/rollout/records.h"
+
+namespace hearsay::services::rollout {
+
+enum class Presence : std::uint8_t {
+  up,
+  unsure,    // it is suspect, or its report has yet to arrive
+  down,      // it has fallen silent: it has crashed, or is cut off
+  removed,   // the same, and an operator has forced it to leave
+  stopped,   // its agent says that its sync does not run
+  departed,  // it has said itself that it leaves or shuts down
+};
+
+struct Participant {
+  Presence presence = Presence::down;
+  Duration absent_for{};  // since it was last up
+  std::string zone{};
+  Report report{};  // its last one
+  Duration phase_age{};
+  Duration reporting_for{};   // without a gap
+  std::string wiped_in{};     // a trial that it had begun, and knows nothing of any more
+  bool is_reporting = false;  // that report is still published
+  bool has_left = false;      // it has left the cluster, or is forgotten
+  bool is_replaced = false;   // it is down, and a new member has come since
+
+  bool is_up() const { return presence == Presence::up; }
+  bool may_be_up() const { return is_up() || presence == Presence::unsure; }
+  bool is_silent() const { return presence == Presence::down || presence == Presence::removed; }
+  // A node that has started since a member went down never gets that member's report.
+  bool is_known() const { return !report.prefix.empty(); }
+  Phase phase_in(const std::string& trial) const { return report.trial == trial ? report.phase : Phase::waiting; }
+};
+
+// The rollout of one version, with its records. The same values get another run after another good version.
+struct Run {
+  std::string version{};  // empty: there is none
+  std::string id{};
+  std::optional<Plan> plan{};
+  Orders orders{};
+  std::optional<End> halt{};  // of the present attempt
+
+  std::string trial() const { return id + "." + std::to_string(orders.attempt); }
+};
+
+struct Facts {
+  std::string prefix;
+  Run present{};                      // of the values under the prefix
+  Run good{};                         // of the last version that has passed all stages
+  std::set<std::string> once_good{};  // the versions in the history that have passed all stages
+  Duration version_age{};
+  std::string writer{};  // of the latest value
+  bool sees_writer = true;
+  Duration records_age{};                            // since one of them has changed
+  Rollout::Cause blocked_by = Rollout::Cause::none;  // nothing can be decided
+  std::string blocked_reason{};
+  bool lacks_room = false;  // for all keys
+  std::map<std::string, Participant> members{};
+  bool is_in_minority = false;  // this node has lately lost more members than it still sees
+  bool is_cut_off = false;      // it has lost all of them
+  // False: it has restarted, and misses so many members that it cannot know who takes part.
+  bool knows_fleet = true;
+
+  const Participant& member(const std::string& name) const {
+    static const Participant unknown;
+    const auto found = members.find(name);
+    return found == members.end() ? unknown : found->second;
+  }
+  bool is_present_good() const { return !good.version.empty() && present.version == good.version; }
+  // The good version was there before the first sync, and had no stages.
+  bool is_good_initial() const { return !good.plan && good.id == id_of({good.version, ""}); }
+  // The run that operators see and control.
+  const Run& shown() const { return is_present_good() ? good : present; }
+};
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,179 @@
+#include "services/rollout/follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/rollout/session.h"
+
+namespace hearsay::services::rollout {
+
+std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version) {
+  Report report = decode<Report>(memory);
+  if (report.prefix != prefix) report = {.prefix = prefix, .format = kReportFormat};
+  report.has = version;
+  // It has yet to show that it is healthy with that version.
+  if (!report.fallback.empty() && report.fallback != version) {
+    report.fallback = version;
+    report.is_unproven = true;
+  }
+  return encode(report);
+}
+
+Follower::Follower(Machine& machine, StepRollout first) : machine_(machine), step_(std::move(first)) {
+  step_.keeps_fallback = true;
+  if (decode<Report>(step_.memory).prefix != step_.prefix && machine.has_files())
+    step_.memory =
+        encode(Report{.prefix = step_.prefix, .has = std::string(kLocalVersion), .format = kReportFormat});
+  Report saved = decode<Report>(step_.memory);
+  // To its agent, a sync that the version kills again and again would only seem busy.
+  if (saved.phase == Phase::applying && saved.format >= kReportFormat) {
+    restart_trial(saved);
+    saved.is_edited = true;
+    step_.memory = encode(saved);
+  }
+  held_ = saved.has;
+  if (saved.has.empty() || saved.has != saved.fallback) on_trial_ = saved.tried;
+  const bool is_at_rest = on_trial_.empty() && saved.phase == Phase::waiting;
+  if (is_at_rest && machine.has_files() && !machine.has_fallback()) machine.keep_as_fallback();
+}
+
+StepRollout Follower::next_step() {
+  Machine::Readiness readiness;
+  if (!task_.next.empty()) readiness = machine_.prepare(task_.next, task_.good);
+  // After a crash, it would not know that it has to go back.
+  if (!save_error_.empty())
+    readiness = {.waits_for = save_error_, .is_stuck = true, .is_excluded = readiness.is_excluded};
+  step_.prepared = task_.next;
+  step_.not_ready = readiness.waits_for;
+  step_.is_stuck = readiness.is_stuck;
+  step_.is_excluded = readiness.is_excluded;
+  return step_;
+}
+
+void Follower::save(const std::string& memory) {
+  if (memory == step_.memory && save_error_.empty()) return;
+  step_.memory = memory;
+  const auto saved = machine_.save_memory(memory);
+  if (!saved && save_error_.empty()) machine_.log(describe(saved.error()));
+  save_error_ = saved ? "" : saved.error().cause;
+}
+
+// The agent names the fallback with every task. So a version that has become the good one is kept even if the
+// next trial begins in the same step.
+void Follower::maybe_keep(const RolloutTask& task) {
+  const bool is_settled = !task.is_trial && !task.id.empty() && held_ == task.version;
+  if (held_.empty() || !(is_settled || held_ == task.fallback)) return;
+  if (kept_ != held_ || !machine_.has_fallback()) machine_.keep_as_fallback();
+  kept_ = held_;
+  on_trial_.clear();
+}
+
+Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
+  silent_since_ = kNever;
+  task_ = task;
+  maybe_keep(task);
+  save(task.memory);
+  if (!task.is_trial && task.version != on_trial_) leave_trial();
+  if (task.id.empty() || maybe_ask_for_turn(task)) return false;
+  if (task.id != step_.done) return perform(now, task);
+  if (task.is_trial) return false;
+  if (task.is_own_copy) {
+    if (!step_.fault.empty() && now >= retry_at_) return_to_own_copy(now, task);
+    return false;
+  }
+  machine_.maybe_retry();
+  step_.fault = machine_.error();
+  held_ = step_.fault.empty() ? task.version : "";
+  return false;
+}
+
+// With other tags, the same version can mean other files. The member then becomes a late one.
+bool Follower::maybe_ask_for_turn(const RolloutTask& task) {
+  const bool has_applied_any = machine_.has_fallback() || held_ == task.version;
+  if (task.is_trial || task.version != task.good || !has_applied_any) return false;
+  Report report = decode<Report>(task.memory);
+  if (report.phase != Phase::waiting || !machine_.lacks_part_of(task.version)) return false;
+  held_ = report.has = report.fallback = kPartialVersion;
+  report.tried = report.passed = step_.done = "";
+  report.is_edited = true;
+  save(encode(report));
+  return true;
+}
+
+Result<bool> Follower::perform(Time now, const RolloutTask& task) {
+  if (task.is_own_copy) {
+    return_to_own_copy(now, task);
+    return true;
+  }
+  if (task.is_trial && !save_error_.empty()) {
+    step_.done = task.id;
+    step_.fault = save_error_;
+    return true;
+  }
+  const auto applied = machine_.apply(task.version, task.is_trial);
+  if (!applied) return Failure(applied.error());
+  if (task.is_trial) on_trial_ = task.version;
+  held_.clear();
+  kept_.clear();
+  // A command that was ended together with this process has not failed.
+  const bool is_finished = *applied != Machine::Applied::interrupted;
+  step_.done = is_finished ? task.id : "";
+  step_.fault = is_finished ? machine_.error() : "";
+  step_.is_unchanged = *applied == Machine::Applied::unchanged;
+  if (is_finished && step_.fault.empty()) held_ = task.version;
+  maybe_keep(task);
+  return true;
+}
+
+void Follower::return_to_own_copy(Time now, const RolloutTask& task) {
+  if (machine_.has_fallback()) machine_.go_back();
+  step_.done = task.id;
+  step_.fault = machine_.has_fallback() ? machine_.error() : "it has no earlier files to go back to";
+  held_ = step_.fault.empty() ? task.version : "";
+  retry_at_ = later(now, kStepMax);
+}
+
+void Follower::leave_trial() {
+  if (on_trial_.empty() || !machine_.has_fallback()) return;
+  machine_.log("going back to the files from before version " + on_trial_);
+  machine_.go_back();
+  on_trial_.clear();
+  held_.clear();
+  step_.done.clear();
+}
+
+// Without its agent, nobody watches the version here, and the version may be what has ended the agent.
+void Follower::on_no_answer(Time now) {
+  silent_since_ = std::min(silent_since_, now);
+  if (on_trial_.empty()) return;
+  Report report = decode<Report>(step_.memory);
+  if (task_.id.empty()) {
+    // This process has found a trial in its memory. If that had passed, the agent may know that it is over.
+    if (report.phase != Phase::passed || now - silent_since_ >= kStepMax) fail_trial(report, kCrashed);
+  } else if (step_.done == task_.id && !step_.fault.empty()) {
+    fail_trial(report, step_.fault);
+  }
+  if (report.phase != Phase::failed && now - silent_since_ < kStepMax) return;
+  interrupt_trial(report);
+  report.has.clear();
+  report.is_edited = true;
+  save(encode(report));
+  leave_trial();
+}
+
+StepRollout Follower::last_step() {
+  // The agent may be ending at the same moment, so the sync saves its orderly end by itself.
+  Report report = decode<Report>(step_.memory);
+  if (task_.is_trial && step_.done == task_.id && !step_.fault.empty()) fail_trial(report, step_.fault);
+  end_in_order(report);
+  report.is_edited = true;
+  save(encode(report));
+  step_.is_stopping = true;
+  return step_;
+}
+
+void Follower::finish() {
+  if (decode<Report>(step_.memory).passed != on_trial_) leave_trial();
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,84 @@
+// The decisions of a sync with --stages: when it applies a version, when it goes back, and what it tells its agent.
+// It runs outside the node, in `hearsay kv sync` and in the simulator, which both give it a Machine.
+//
+// Invariants: it begins no trial that it could not save. Going back needs neither the agent nor room on the disk.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "hearsay/rollouts.h"
+
+namespace hearsay::services::rollout {
+
+class Machine {
+ public:
+  virtual ~Machine() = default;
+
+  virtual bool has_files() const = 0;
+  virtual Result<void> save_memory(const std::string& memory) = 0;
+  virtual void log(const std::string& line) = 0;
+
+  struct Readiness {
+    std::string waits_for{};  // empty: the version can be applied
+    bool is_stuck = false;
+    bool is_excluded = false;
+  };
+  virtual Readiness prepare(const std::string& version, const std::string& good) = 0;
+
+  // Whether a file of this version is for the machine by its present tags, and is not there.
+  virtual bool lacks_part_of(const std::string& /*version*/) { return false; }
+
+  enum class Applied : std::uint8_t { changed, unchanged, interrupted };
+  // Gives the version to the machine's programs; error() has the result. Errors: it could not begin.
+  virtual Result<Applied> apply(const std::string& version, bool is_trial) = 0;
+  // Repeats what has failed in apply(), if that is due.
+  virtual void maybe_retry() = 0;
+  // What has failed in the last apply() or go_back(); empty: nothing.
+  virtual std::string error() const = 0;
+
+  virtual bool has_fallback() const = 0;
+  // The present files become the fallback, also for later processes.
+  virtual void keep_as_fallback() = 0;
+  // REQUIRES: has_fallback().
+  virtual void go_back() = 0;
+};
+
+// The memory of a machine after a boot script has fetched the last good version.
+std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version);
+
+class Follower {
+ public:
+  // `first` has the settings, and the saved memory.
+  Follower(Machine& machine, StepRollout first);
+
+  // The caller adds the health.
+  StepRollout next_step();
+  // True: it has done the task, so the next step should follow at once. Errors: those of Machine::apply.
+  Result<bool> on_task(Time now, const RolloutTask& task);
+  void on_no_answer(Time now);
+
+  // The process was told to end. Returns its last step, which needs no answer. finish() follows.
+  StepRollout last_step();
+  void finish();
+
+ private:
+  void save(const std::string& memory);
+  void maybe_keep(const RolloutTask& task);
+  bool maybe_ask_for_turn(const RolloutTask& task);
+  Result<bool> perform(Time now, const RolloutTask& task);
+  void return_to_own_copy(Time now, const RolloutTask& task);
+  void leave_trial();
+
+  Machine& machine_;
+  StepRollout step_;
+  RolloutTask task_;
+  std::string save_error_;      // why the memory is not on the disk
+  std::string held_;            // the version that the machine has; empty: not known
+  std::string kept_;            // the version that this process has made the fallback
+  std::string on_trial_;        // a version that the machine may have in place of its fallback
+  Time silent_since_ = kNever;  // the agent
+  Time retry_at_{};
+};
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,77 @@
+#include "services/rollout/member_rows.h"
+
+#include <set>
+
+namespace hearsay::services::rollout {
+namespace {
+
+using MemberState = Rollout::MemberState;
+
+// `is_for_all`: the version has passed its stages, or needs none.
+MemberState reported_state(const Facts& facts, const Participant& member, bool is_for_all) {
+  switch (member.phase_in(facts.shown().trial())) {
+    case Phase::announced:
+      return MemberState::waiting;
+    case Phase::applying:
+      return MemberState::applying;
+    case Phase::soaking:
+      return MemberState::soaking;
+    case Phase::passed:
+      return MemberState::passed;
+    case Phase::failed:
+      return MemberState::failed;
+    case Phase::waiting:
+      break;
+  }
+  const Report& report = member.report;
+  if (!is_for_all || is_behind(report, facts)) return MemberState::waiting;
+  if (report.has == facts.present.version) return MemberState::passed;
+  if (!report.has.empty() || report.phase != Phase::waiting) return MemberState::waiting;
+  return report.note.empty() ? MemberState::applying : MemberState::failed;
+}
+
+std::string note_of(const Participant& member, const Run& run) {
+  const Report& report = member.report;
+  if (!member.is_known()) return "it has no sync, is down, or was removed or revoked";
+  if (member.presence == Presence::departed) return "it has left or shut down";
+  if (report.is_stopped) return "its sync does not run";
+  if (report.trial != run.trial() && report.phase == Phase::failed) return "";  // that was another version
+  return report.note;
+}
+
+Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_t stage, bool is_for_all) {
+  const Run& run = facts.shown();
+  const Participant& member = facts.member(name);
+  const auto is_this = [&](const std::string& version) { return !version.empty() && version == run.version; };
+  Rollout::Member row{.name = name, .stage = stage, .version = member.report.has, .note = note_of(member, run)};
+  row.has_tried = is_this(member.report.tried) || is_this(member.report.has);
+  row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
+  if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
+  if (!is_for_all && is_this(member.report.excluded)) {
+    row.status = MemberState::skipped;
+    row.note = "the changes are for other members (--where)";
+  }
+  row.state = name_of(row.status);
+  return row;
+}
+
+}  // namespace
+
+void add_member_rows(const Facts& facts, const Queue& queue, Verdict& verdict) {
+  Rollout& rollout = verdict.rollout;
+  const bool is_for_all = facts.is_present_good() || verdict.course == Verdict::Course::take_now;
+  std::set<std::string> listed;
+  const auto add = [&](const std::string& name, std::uint32_t stage) {
+    if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));
+  };
+  for (std::size_t place = 0; rollout.stages > 0 && place < queue.order.size(); ++place)
+    add(queue.order[place], queue.stage_at(place));
+  const std::string stages = facts.present.plan ? facts.present.plan->stages : common_stages(facts);
+  for (const auto& [name, member] : facts.members) {
+    if (member.is_reporting && !member.has_left) add(name, 0);
+    if (member.is_up() && member.report.stages != stages) rollout.other_stages.push_back(name);
+  }
+  for (const std::string& name : queue.counted) add(name, 0);
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,74 @@
+#include "services/rollout/orders.h"
+
+#include <algorithm>
+
+#include "base/utf8.h"
+#include "services/rollout/plan.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+// It has a new plan, of the members that are up now.
+Run next_attempt(Run run, Facts facts) {
+  ++run.orders.attempt;
+  run.orders.is_aborted = false;
+  run.halt.reset();
+  facts.version_age = {};
+  if (!facts.is_present_good()) run.plan = make_plan(facts);
+  return run;
+}
+
+Result<Run> after_abort(Run run, const Facts& facts) {
+  if (facts.is_present_good())
+    return fail(Errc::wrong_state, "this version of " + facts.prefix + " has passed all stages",
+                "to go back, write the earlier values");
+  run.orders.is_aborted = true;
+  // The orders alone could lose to a concurrent order.
+  if (!run.halt)
+    run.halt = End{.attempt = run.orders.attempt, .failure = "an operator has stopped it", .version = run.version};
+  // The history, and the deletion of old records, go by the plans.
+  if (!run.plan) run.plan = make_plan(facts);
+  return run;
+}
+
+Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
+  const bool has_halted_it = run.halt && !member.empty() && run.halt->member == member && !run.orders.is_aborted;
+  const bool is_gone = run.plan && run.plan->gone.contains(member);
+  if (!facts.members.contains(member) && !has_halted_it && !is_gone)
+    return fail(Errc::not_found, base::in_quotes(member) + " does not take part",
+                "`hearsay rollout status " + facts.prefix + "` lists the members");
+  (facts.is_present_good() ? run.orders.left_out : run.orders.skipped).insert(member);
+  // As a late member, it would get the version that has just broken it.
+  if (has_halted_it && !run.halt->is_by_silence) run.orders.left_out.insert(member);
+  // A failure that was reported during the stages is about the version, so it takes a `resume`.
+  const bool ends_halt = has_halted_it && (run.halt->is_by_silence || facts.is_present_good());
+  return ends_halt ? next_attempt(run, facts) : run;
+}
+
+Result<Run> after_resume(Run run, const Facts& facts, const Verdict& verdict, bool is_at_once) {
+  const bool is_halted = verdict.course == Verdict::Course::go_back;
+  if (!is_halted && !is_at_once)
+    return fail(Errc::wrong_state, "it is not halted (" + verdict.rollout.line() + ")",
+                "`hearsay rollout skip` continues without a member");
+  run.orders.is_at_once = is_at_once;
+  return is_halted ? next_attempt(run, facts) : run;
+}
+
+}  // namespace
+
+Result<Run> run_after(const ControlRollout& control, const Facts& facts, const Verdict& verdict) {
+  using Action = ControlRollout::Action;
+  if (facts.blocked_by != Rollout::Cause::none) return fail(Errc::wrong_state, facts.blocked_reason);
+  // A member that is away can be skipped even when the others are done.
+  const bool skips_late_member =
+      control.action == Action::skip && facts.is_present_good() && facts.members.contains(control.member);
+  const bool is_over = verdict.rollout.state == Rollout::State::done && !skips_late_member;
+  if (is_over || verdict.course == Verdict::Course::take_now)
+    return fail(Errc::wrong_state, "no version of " + facts.prefix + " is being rolled out",
+                "a write of other values begins a rollout");
+  if (control.action == Action::abort) return after_abort(facts.shown(), facts);
+  if (control.action == Action::skip) return after_skip(facts.shown(), facts, control.member);
+  return after_resume(facts.shown(), facts, verdict, control.action == Action::resume_all);
+}
+
+}  // namespace hearsay::services::rollout

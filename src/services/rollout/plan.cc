@@ -1,0 +1,141 @@
+#include "services/rollout/plan.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace hearsay::services::rollout {
+namespace {
+
+class Revision {
+ public:
+  explicit Revision(const Facts& facts) : facts_(facts) {}
+
+  Plan make() {
+    std::set<std::string> dropped;
+    std::size_t invited = plan_.invited;
+    std::size_t invited_dropped = 0;
+    for (std::size_t place = 0; place < queue_.order.size(); ++place) {
+      if (!maybe_drop(place)) continue;
+      dropped.insert(queue_.order[place]);
+      // With fewer that have passed, the rollout may return to an earlier stage.
+      if (facts_.member(queue_.order[place]).report.passed == plan_.version || place < queue_.passed)
+        invited = std::max(invited, queue_.ends[queue_.stage_at(std::max(queue_.passed, place + 1)) - 1]);
+      if (place < invited) ++invited_dropped;
+    }
+    plan_.invited = static_cast<std::uint32_t>(invited - invited_dropped);
+    std::erase_if(plan_.order, [&](const std::string& name) { return dropped.contains(name); });
+    add_outsiders();
+    stop_counting_the_departed();
+    return plan_;
+  }
+
+ private:
+  bool maybe_drop(std::size_t place) {
+    const std::string& name = queue_.order[place];
+    const Participant& member = facts_.member(name);
+    const Phase phase = member.phase_in(trial_);
+    const bool was_interrupted = member.report.trial == trial_ && member.report.interruptions > 0;
+    if (member.presence == Presence::departed) {
+      const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
+      if (is_unfinished && member.absent_for < kAbsentWait) return false;
+      if (is_unfinished || was_interrupted) ++plan_.interrupted;
+      plan_.gone.insert(name);
+      return true;
+    }
+    if (phase != Phase::waiting) return false;
+    if (member.report.excluded == plan_.version) {
+      plan_.gone.insert(name);
+      return true;
+    }
+    const bool is_absent =
+        member.presence == Presence::stopped || (member.is_silent() && cannot_have_begun(member, place));
+    if (is_absent) plan_.absent.insert(name);
+    if (is_absent && was_interrupted) ++plan_.interrupted;
+    return is_absent;
+  }
+
+  // A silent member may have applied the version on the other side of a partition, or have died of it.
+  bool cannot_have_begun(const Participant& member, std::size_t place) const {
+    if (facts_.present.orders.is_at_once) return true;  // no later stage needs protection
+    if (!queue_.has_share || !knows_the_stage_ || !member.is_known()) return false;
+    if (place < plan_.invited) return false;
+    if (place >= queue_.open()) return true;
+    if (queue_.stage() > 1) return member.absent_for > queue_.stage_age && queue_.stage_age >= kAbsentWait;
+    // The first stage begins only when most members have heard of that. Then one of this majority would know, and
+    // would have said so by now. It takes two thirds, because members may have come and gone since.
+    const std::size_t missing = std::max(queue_.counted.size(), queue_.order.size()) - queue_.reachable;
+    const bool has_majority = count_witnesses() >= 2 * std::max<std::size_t>(missing, 1);
+    return has_majority && queue_.begun == 0 && member.report.format >= kReportFormat &&
+           member.absent_for >= kAbsentWait;
+  }
+
+  // Those that have been there since before the version. A node that starts gets reports and keys at about the same
+  // time.
+  std::size_t count_witnesses() const {
+    constexpr Duration kMargin = std::chrono::seconds(2);
+    return static_cast<std::size_t>(std::ranges::count_if(queue_.counted, [&](const std::string& name) {
+      return facts_.member(name).is_up() && facts_.member(name).reporting_for > facts_.version_age + kMargin;
+    }));
+  }
+
+  void add_outsiders() {
+    // If they could always join the last stage, steady growth would never let it end.
+    const bool has_room = queue_.stage() < queue_.ends.size() || queue_.order.size() < queue_.needed();
+    const std::set<std::string> placed(plan_.order.begin(), plan_.order.end());
+    for (const std::string& name : queue_.counted) {
+      if (placed.contains(name)) continue;
+      const Participant& member = facts_.member(name);
+      if (!member.may_be_up()) plan_.absent.insert(name);
+      if (!member.is_up() || !(has_room || is_trying(member.phase_in(trial_)))) continue;
+      plan_.order.push_back(name);
+      plan_.absent.erase(name);
+      plan_.gone.erase(name);
+    }
+  }
+
+  void stop_counting_the_departed() {
+    for (const auto& [name, member] : facts_.members) {
+      if (member.presence == Presence::removed) plan_.absent.erase(name);
+      if (member.presence == Presence::departed && plan_.absent.erase(name) > 0) plan_.gone.insert(name);
+    }
+  }
+
+  const Facts& facts_;
+  const std::string trial_ = facts_.present.trial();
+  const Queue queue_ = planned_queue(facts_);
+  // Members without a report may have passed, and then the rollout is further than it seems.
+  const bool knows_the_stage_ =
+      std::all_of(queue_.order.begin(), queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open()),
+                  [this](const std::string& name) { return facts_.member(name).is_known(); });
+  Plan plan_ = facts_.present.plan.value();
+};
+
+}  // namespace
+
+Plan make_plan(const Facts& facts) {
+  Plan plan{facts.present.version, common_stages(facts)};
+  std::map<std::string, std::set<std::pair<std::string, std::string>>> zones;  // hashes with their names
+  for (const auto& [name, member] : facts.members) {
+    if (!is_counted(member, facts.version_age)) continue;
+    // One that went down later keeps its place, so that both sides of a partition come to the same plan.
+    if (member.may_be_up() || member.absent_for < facts.version_age) {
+      zones[member.zone].emplace(id_of({facts.prefix, name}), name);
+    } else {
+      plan.absent.insert(name);
+    }
+  }
+  // Sorting by the share of its zone that comes before a member interleaves the zones.
+  constexpr std::size_t kMillionths = 1'000'000;
+  std::set<std::tuple<std::size_t, std::string, std::string>> places;
+  for (const auto& [zone, members] : zones) {
+    std::size_t before = 0;
+    for (const auto& [hash, name] : members) places.emplace(before++ * kMillionths / members.size(), hash, name);
+  }
+  for (const auto& [share_before, hash, name] : places) plan.order.push_back(name);
+  return plan;
+}
+
+Plan revise_plan(const Facts& facts) { return Revision(facts).make(); }
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,19 @@
+// Makes the plan of the present version, and revises it when members come and go. Members never close up by their
+// own view of who is there, because two of them could then take the same turn. They wait for the revised plan.
+#pragma once
+
+#include "services/rollout/queue.h"
+
+namespace hearsay::services::rollout {
+
+// A member whose turn has come keeps its place for this long. A restart takes less, and after this time a sync
+// without its agent has gone back.
+inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
+
+// The members that were up when the version came. Each zone has its first one before any has its second, and after
+// that its share.
+Plan make_plan(const Facts& facts);
+// The plan as it should be now. REQUIRES: there is one.
+Plan revise_plan(const Facts& facts);
+
+}  // namespace hearsay::services::rollout

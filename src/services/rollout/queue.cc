@@ -1,0 +1,119 @@
+#include "services/rollout/queue.h"
+
+#include <algorithm>
+#include <set>
+
+#include "services/rollout/stages.h"
+
+namespace hearsay::services::rollout {
+namespace {
+
+// Members that are equally far keep their order.
+int progress_rank(Phase phase) {
+  if (phase == Phase::passed) return 0;
+  if (phase == Phase::announced) return 2;
+  return phase == Phase::waiting ? 3 : 1;
+}
+
+// Sorts the queue, and fills in its numbers.
+void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
+  const std::string trial = run.trial();
+  const auto phase_of = [&](const std::string& name) { return facts.member(name).phase_in(trial); };
+  const auto rank_of = [&](const std::string& name) {
+    // After a halt, those that had passed are waiting again.
+    if (run.halt) return facts.member(name).report.tried == run.version ? 0 : 1;
+    return progress_rank(phase_of(name));
+  };
+  std::ranges::stable_sort(queue.order, {}, rank_of);
+  queue.ends = stage_ends(run.orders.is_at_once ? "100%" : stages, queue.order.size());
+  std::vector<Duration> passed_ago;
+  for (const std::string& name : queue.order) {
+    if (has_begun(phase_of(name))) ++queue.begun;
+    if (phase_of(name) == Phase::passed) passed_ago.push_back(facts.member(name).phase_age);
+  }
+  queue.passed = passed_ago.size();
+  std::ranges::sort(passed_ago, std::greater());
+  queue.stage_age = queue.stage() == 1 ? facts.version_age : passed_ago[queue.ends[queue.stage() - 2] - 1];
+  for (const std::string& name : queue.counted) {
+    if (facts.member(name).is_up()) ++queue.reachable;
+  }
+  queue.has_share =
+      queue.reachable >= queue.needed() && (2 * queue.reachable > queue.counted.size() || facts.sees_writer);
+}
+
+}  // namespace
+
+std::uint32_t Queue::stage_at(std::size_t place) const {
+  const auto earlier = static_cast<std::size_t>(std::ranges::upper_bound(ends, place) - ends.begin());
+  return static_cast<std::uint32_t>(std::min(earlier + 1, ends.size()));
+}
+
+bool is_counted(const Participant& member, Duration version_age) {
+  if (member.may_be_up()) return member.is_known();
+  return member.presence != Presence::departed && member.presence != Presence::removed && !member.is_replaced &&
+         member.absent_for < version_age + kAbsenceCounted;
+}
+
+Queue planned_queue(const Facts& facts) {
+  const Run& run = facts.present;
+  const Plan& plan = run.plan.value();
+  const std::string trial = run.trial();
+  Queue queue;
+  std::set<std::string> placed = run.orders.skipped;
+  for (const std::string& name : plan.order) {
+    if (placed.insert(name).second) queue.order.push_back(name);
+  }
+  for (const auto& [name, member] : facts.members) {
+    const bool is_gone = member.presence == Presence::departed || (plan.gone.contains(name) && !member.is_up());
+    if (is_gone || run.orders.skipped.contains(name) || member.report.excluded == run.version) continue;
+    // It has begun by another edition of the plan. Nobody else may take its turn.
+    if (is_trying(member.phase_in(trial)) && placed.insert(name).second) queue.order.push_back(name);
+    const bool is_listed = placed.contains(name) || plan.absent.contains(name);
+    if (is_listed ? member.presence != Presence::removed : is_counted(member, facts.version_age))
+      queue.counted.push_back(name);
+  }
+  arrange(queue, facts, run, plan.stages);
+  return queue;
+}
+
+bool is_behind(const Report& report, const Facts& facts) {
+  const std::string& good = facts.good.version;
+  if (report.format < kReportFormat || good.empty() || report.fallback.empty() || report.passed == good)
+    return false;
+  if (report.fallback == kLocalVersion && facts.is_good_initial()) return false;
+  return report.fallback != good || report.is_unproven;
+}
+
+Queue late_queue(const Facts& facts) {
+  const Run& run = facts.good;
+  const std::string trial = run.trial();
+  Queue queue;
+  for (const auto& [name, member] : facts.members) {
+    if (run.orders.left_out.contains(name)) continue;
+    const bool is_excused = run.orders.skipped.contains(name) || (run.plan && run.plan->gone.contains(name));
+    if (member.is_up() || (!is_excused && is_counted(member, {}))) queue.counted.push_back(name);
+    const Report& report = member.report;
+    const bool tries_another = has_begun(report.phase) && report.trial != trial;
+    if (!member.may_be_up() || tries_another || report.is_new) continue;
+    if (is_behind(report, facts) || (report.is_late && member.phase_in(trial) == Phase::passed))
+      queue.order.push_back(name);
+  }
+  // One that cannot begin yet must not hold up the others.
+  std::stable_partition(queue.order.begin(), queue.order.end(),
+                        [&](const std::string& name) { return !facts.member(name).report.is_held_up; });
+  arrange(queue, facts, run, run.plan ? run.plan->stages : common_stages(facts));
+  return queue;
+}
+
+std::string common_stages(const Facts& facts) {
+  std::map<std::string, std::ptrdiff_t> votes;
+  for (const auto& [name, member] : facts.members) {
+    if (member.is_known()) votes[member.report.stages] += member.is_up() ? 1 : 0;
+  }
+  const auto best = std::ranges::min_element(votes, {}, [&](const auto& vote) {
+    return std::pair(-vote.second, stage_ends(vote.first, facts.members.size()));
+  });
+  return best == votes.end() ? "" : best->first;
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,49 @@
+// Whose turn it is. Members stand in a queue, and the number of those that have passed says how far from its head
+// they may begin. So a member that drops out leaves no hole in a stage: the next one moves up.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "services/rollout/facts.h"
+
+namespace hearsay::services::rollout {
+
+// A member that was down for this long when a version came does not count towards its share.
+inline constexpr Duration kAbsenceCounted = std::chrono::hours(1);
+
+struct Queue {
+  std::vector<std::string> order{};  // those that have come furthest are first
+  std::vector<std::size_t> ends{};   // of the stages
+  std::size_t passed = 0;
+  std::size_t begun = 0;  // with those that have passed
+  Duration stage_age{};   // since the last member of the stage before has passed
+
+  // Those that should get the version, also outside the queue, and those of them that are up.
+  std::vector<std::string> counted{};
+  std::size_t reachable = 0;
+  // Enough are up. Of two equal halves, that is only the one with the version's writer.
+  bool has_share = false;
+
+  // From 1.
+  std::uint32_t stage_at(std::size_t place) const;
+  std::uint32_t stage() const { return stage_at(passed); }
+  // How many members may have begun.
+  std::size_t open() const { return ends[stage() - 1]; }
+  // The share: half of the members.
+  std::size_t needed() const { return counted.empty() ? 1 : (counted.size() + 1) / 2; }
+};
+
+// The queue for the present version. REQUIRES: it has a plan.
+Queue planned_queue(const Facts& facts);
+// The queue of those that lack the last good version, because they were skipped, away or not yet there.
+Queue late_queue(const Facts& facts);
+
+// Whether this member must pass with the last good version before it may call that its fallback.
+bool is_behind(const Report& report, const Facts& facts);
+// Whether a member outside the plan counts towards the share of a version of this age.
+bool is_counted(const Participant& member, Duration version_age);
+// Those that most members ask for; of two, those with the smaller first stage.
+std::string common_stages(const Facts& facts);
+
+}  // namespace hearsay::services::rollout

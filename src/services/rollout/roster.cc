@@ -1,0 +1,187 @@
+#include "services/rollout/roster.h"
+#include "services/rollout/queue.h"
+
+#include <algorithm>
+
+namespace hearsay::services::rollout {
+namespace {
+
+// For the report of a member that is up, and has just joined or restarted.
+constexpr Duration kReportWait = std::chrono::seconds(15);
+// A plan that names a member may arrive after that member is forgotten.
+constexpr Duration kRemembered = std::chrono::minutes(1);
+
+bool seems_failed(const table::MemberTable& members, MemberId id) {
+  const Status status = table::status_of(members.row(id));
+  return status == Status::failed || (status != Status::left && members.is_unreachable(id));
+}
+
+// The members that count even without a report.
+std::set<std::string> expected_members(const Context& context, const Facts& facts) {
+  std::set<std::string> names;
+  if (const auto& plan = facts.present.plan) {
+    names = plan->absent;
+    names.insert(plan->order.begin(), plan->order.end());
+  }
+  // A rack that has restarted while it is cut off must not take itself for the whole fleet.
+  if (const auto& plan = facts.good.plan; plan && std::ranges::count(plan->order, context.config.name) > 0) {
+    for (const std::string& name : plan->order) {
+      const MemberId id = context.members.find(name);
+      if (id.valid() && seems_failed(context.members, id)) names.insert(name);
+    }
+  }
+  return names;
+}
+
+// The reports of members that are down do not reach a node that has restarted. It needs to see most members, or one
+// that knows.
+bool has_found_fleet(const Context& context, const Facts& facts) {
+  const table::MemberTable& members = context.members;
+  if (facts.blocked_by == Rollout::Cause::incomplete) return false;
+  const auto knows = [&](const auto& entry) {
+    return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated;
+  };
+  if (std::ranges::any_of(facts.members, knows)) return true;
+  std::size_t seen = 0;
+  std::size_t missed = members.arrival().missed;
+  for (const MemberId id : members.order()) {
+    const table::Row& row = members.row(id);
+    if (row.verdict == table::Verdict::alive && !members.is_unreachable(id)) {
+      ++seen;
+    } else if (!table::is_leaving_or_left(row) && context.now.steady - row.status_since < kAbsenceCounted) {
+      ++missed;
+    }
+  }
+  // In its first run, it has forgotten nothing.
+  return seen > missed || context.config.first_incarnation <= Config{}.first_incarnation;
+}
+
+// Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.
+void replace_one_that_is_down(Facts& facts) {
+  Participant* latest = nullptr;
+  for (auto& [name, member] : facts.members) {
+    if (member.presence != Presence::down || !member.is_known() || member.is_replaced) continue;
+    if (latest == nullptr || member.absent_for < latest->absent_for) latest = &member;
+  }
+  if (latest != nullptr) latest->is_replaced = true;
+}
+
+// Compares the members that this node still sees with those that it has lost in the same incident.
+void judge_own_view(const Context& context, Facts& facts) {
+  Duration incident = kRemembered;
+  for (const auto& [name, member] : facts.members) {
+    const bool is_current = has_begun(member.phase_in(facts.shown().trial()));
+    if (member.is_silent() && is_current) incident = std::max(incident, member.absent_for + kRemembered);
+  }
+  std::size_t seen = 0;
+  std::size_t lost = 0;
+  for (const auto& [name, member] : facts.members) {
+    const bool is_missed = member.presence == Presence::down || member.presence == Presence::unsure;
+    if (is_missed && member.absent_for < incident) ++lost;
+  }
+  const table::MemberTable& members = context.members;
+  for (const MemberId id : members.order()) {
+    const table::Row& row = members.row(id);
+    if (row.verdict == table::Verdict::alive && !members.is_unreachable(id)) {
+      ++seen;
+    } else if (!table::is_leaving_or_left(row) && !members.has_said_farewell(id) &&
+               context.now.steady - row.status_since < incident &&
+               !facts.members.contains(std::string(members.name(id)))) {
+      ++lost;
+    }
+  }
+  const MemberId writer = members.find(facts.writer);
+  facts.sees_writer =
+      writer.valid() && members.row(writer).verdict == table::Verdict::alive && !members.is_unreachable(writer);
+  facts.is_in_minority = lost > seen;
+  facts.is_cut_off = lost > 0 && members.up() <= 1;
+}
+
+}  // namespace
+
+void Roster::on_report(const Context& context, Facts& facts, const std::string& name,
+                       std::optional<Report> report) {
+  if (!report && !facts.members.contains(name)) return;
+  Participant& member = facts.members[name];
+  if (!member.is_reporting) seen_[name].reporting_since = context.now.steady;
+  member.is_reporting = report.has_value();
+  if (report) {
+    if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
+      seen_[name].phase_at = context.now.steady;
+    if (!member.is_known() && report->turns == 0) replace_one_that_is_down(facts);
+    // It may be back before anybody has missed it.
+    const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns &&
+                               report->tried != member.report.tried;
+    if (has_forgotten && has_begun(member.report.phase) && !seen_[name].has_ended_in_order)
+      member.wiped_in = member.report.trial;
+    seen_[name].has_ended_in_order = false;
+    member.report = *std::move(report);
+  }
+  observe(context, name, member);
+}
+
+void Roster::on_member(const Context& context, Facts& facts, const std::string& name) {
+  if (const auto found = facts.members.find(name); found != facts.members.end())
+    observe(context, name, found->second);
+}
+
+void Roster::observe(const Context& context, const std::string& name, Participant& member) {
+  const table::MemberTable& members = context.members;
+  const Time now = context.now.steady;
+  Seen& seen = seen_[name];
+  const MemberId id = members.find(name);
+  const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
+  member.has_left = status == Status::left;
+  if (!id.valid()) member.is_reporting = false;
+  const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
+
+  if (id.valid()) {
+    const table::Row& row = members.row(id);
+    if (is_there) seen.incarnation = row.incarnation;
+    // The leave of a member that was silent before is an operator's word, and that of a later run says nothing
+    // about the run that had begun.
+    const bool is_later_run = row.incarnation != seen.incarnation && has_begun(member.report.phase);
+    const bool leaves =
+        row.verdict == table::Verdict::left && member.is_known() && !member.is_silent() && !is_later_run;
+    seen.has_said_farewell = leaves || members.has_said_farewell(id) || (seen.has_said_farewell && !is_there);
+    seen.has_ended_in_order = seen.has_ended_in_order || seen.has_said_farewell;
+  }
+  const Time absent_since = std::min(seen.absent_since, now);
+  const auto presence = [&] {
+    // While its agent runs, a sync that has ended may only be restarting.
+    if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
+      return Presence::departed;
+    if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
+    if (member.report.is_stopped) return Presence::stopped;
+    if (is_there) return Presence::up;
+    if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
+    return member.is_reporting || now - absent_since < kReportWait ? Presence::unsure : Presence::down;
+  }();
+
+  if (presence == Presence::up && !member.is_up() && member.report.phase == Phase::waiting) seen.phase_at = now;
+  member.presence = presence;
+  if (member.is_up()) member.is_replaced = false;
+  seen.absent_since = member.is_up() ? kNever : absent_since;
+  if (status == Status::failed) seen.absent_since = std::min(absent_since, members.row(id).status_since);
+  member.absent_for = member.is_up() ? Duration{} : now - seen.absent_since;
+  member.reporting_for = now - seen.reporting_since;
+  member.phase_age = now - seen.phase_at;
+}
+
+void Roster::refresh(const Context& context, Facts& facts) {
+  const std::set<std::string> expected = expected_members(context, facts);
+  for (const std::string& name : expected) facts.members.try_emplace(name);
+  for (auto& [name, member] : facts.members) observe(context, name, member);
+  std::erase_if(facts.members, [&](const auto& entry) {
+    const Participant& member = entry.second;
+    // An ephemeral member that is forgotten may only be cut off.
+    const bool is_recent = member.is_known() && (member.absent_for < kRemembered || is_counted(member, {}));
+    return !member.is_reporting && !is_recent && !expected.contains(entry.first);
+  });
+  std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
+  judge_own_view(context, facts);
+  knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
+  facts.knows_fleet = knows_fleet_;
+}
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,42 @@
+// Who takes part in the rollouts of one prefix, and how each member has gone away. The table of members cannot say
+// that: it shows a shutdown as a failure after a while, and a crash as a leave after `force-leave`, and it forgets
+// ephemeral members within a second.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "services/rollout/facts.h"
+#include "services/service.h"
+
+namespace hearsay::services::rollout {
+
+using component::Context;
+
+// Keeps Facts::members.
+class Roster {
+ public:
+  // None: the member publishes none any more.
+  void on_report(const Context& context, Facts& facts, const std::string& name, std::optional<Report> report);
+  // The table has news of this member.
+  void on_member(const Context& context, Facts& facts, const std::string& name);
+  // REQUIRES: the records in `facts` are up to date.
+  void refresh(const Context& context, Facts& facts);
+
+ private:
+  struct Seen {
+    Time phase_at{};
+    Time reporting_since{};
+    Time absent_since = kNever;
+    std::uint32_t incarnation = 0;    // when it was last up
+    bool has_said_farewell = false;   // and has not come back
+    bool has_ended_in_order = false;  // since its last report
+  };
+  void observe(const Context& context, const std::string& name, Participant& member);
+
+  std::map<std::string, Seen> seen_;
+  bool knows_fleet_ = false;
+};
+
+}  // namespace hearsay::services::rollout

@@ -1,0 +1,231 @@
+// A Session with its Follower, as member a.
+#include "services/rollout/session.h"
+
+#include "services/rollout/fleet_test.h"
+#include "services/rollout/follower.h"
+
+namespace hearsay::services::rollout::test {
+
+struct RecordingMachine final : Machine {
+  bool has_files() const override { return !present.empty(); }
+  Result<void> save_memory(const std::string& text) override {
+    if (is_full) return fail(Errc::io, "the disk is full");
+    memory = text;
+    return {};
+  }
+  void log(const std::string& /*line*/) override {}
+  Readiness prepare(const std::string& /*version*/, const std::string& /*good*/) override { return {}; }
+  Result<Applied> apply(const std::string& version, bool /*is_trial*/) override {
+    ++applied[version];
+    present = version;
+    return Applied::changed;
+  }
+  void maybe_retry() override {}
+  std::string error() const override { return failure; }
+  bool has_fallback() const override { return !fallback.empty(); }
+  void keep_as_fallback() override { fallback = present; }
+  void go_back() override { present = fallback; }
+
+  std::string present = "old";
+  std::string fallback;
+  std::string memory;
+  std::string failure;
+  std::map<std::string, int> applied;
+  bool is_full = false;
+};
+
+class RolloutSession : public RolloutFleet {
+ protected:
+  RolloutSession() {
+    machine.memory = encode(own());
+    reboot();
+  }
+  Report& own() { return facts.members.at("a").report; }
+  void reboot() {
+    session.reset();
+    restart_sync();
+  }
+  void restart_sync() {
+    sync = std::make_unique<Follower>(
+        machine, StepRollout{.prefix = "web/", .stages = "1,50%", .soak = 30s, .memory = machine.memory});
+  }
+  // Takes a step each second, and returns the version that the machine has then.
+  std::string run(int seconds) {
+    for (; seconds > 0; --seconds) {
+      now += 1s;
+      StepRollout step = sync->next_step();
+      step.unhealthy = unhealthy;
+      step.health_age = now - std::min(now, checked_at);
+      if (!session) session = std::make_unique<Session>("a", step);
+      EXPECT_TRUE(sync->on_task(now, session->step(now, step, facts, judge(facts))));
+      own() = session->report();
+      confirm("bcde");
+    }
+    return machine.present;
+  }
+  std::string run_without_agent(int seconds) {
+    session.reset();
+    for (; seconds > 0; --seconds) sync->on_no_answer(now += 1s);
+    return machine.present;
+  }
+
+  RecordingMachine machine;
+  std::unique_ptr<Follower> sync;
+  std::unique_ptr<Session> session;
+  std::string unhealthy;
+  Time checked_at = kNever;  // never: with each step
+  Time now{};
+};
+
+TEST_F(RolloutSession, a_fix_has_the_soak_time_to_make_a_member_healthy) {
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(25), "new");
+  unhealthy.clear();
+  run(30);
+  EXPECT_EQ(allowed(), "a");
+  run(1);
+  EXPECT_EQ(allowed(), "abc");
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(1), "old");
+}
+
+TEST_F(RolloutSession, a_check_from_before_the_end_of_the_task_neither_passes_nor_fails_it) {
+  checked_at = now + 2s;
+  run(60);
+  unhealthy = "web is critical";
+  run(60);
+  EXPECT_EQ(own().phase, Phase::soaking);
+  checked_at = now;
+  EXPECT_EQ(run(1), "old");
+}
+
+TEST_F(RolloutSession, a_good_version_is_applied_once) {
+  run(40);
+  finish("bcdef");
+  run(3);
+  run_without_agent(60);
+  EXPECT_EQ(run(3), "new");
+  EXPECT_EQ(machine.applied["new"], 1);
+}
+
+TEST_F(RolloutSession, a_member_has_no_version_while_it_changes_or_if_that_fails) {
+  run(2);
+  machine.failure = "no reload";
+  EXPECT_EQ(run(1), "new");
+  EXPECT_EQ(own().has, "");
+  run(3);
+  EXPECT_EQ(own().has, "");
+  EXPECT_EQ(own().note, "going back has failed, too: no reload; before: no reload");
+}
+
+TEST_F(RolloutSession, a_crash_during_a_trial_is_a_failure_until_it_is_resumed) {
+  EXPECT_EQ(run(5), "new");
+  reboot();
+  EXPECT_EQ(run(60), "old");
+  ++facts.present.orders.attempt;
+  EXPECT_EQ(run(5), "new");
+}
+
+TEST_F(RolloutSession, a_crash_after_passing_is_a_failure_only_if_the_rollout_was_not_done) {
+  run(40);
+  reboot();
+  EXPECT_EQ(run(3), "old");
+  ++facts.present.orders.attempt;
+  run(40);
+  finish("bcdef");
+  reboot();
+  EXPECT_EQ(run_without_agent(3), "new");
+  EXPECT_EQ(run(3), "new");
+  EXPECT_EQ(verdict().rollout.state, Rollout::State::done);
+}
+
+TEST_F(RolloutSession, a_shutdown_during_a_trial_goes_back_and_is_no_failure) {
+  run(5);
+  sync->last_step();
+  sync->finish();
+  EXPECT_EQ(machine.present, "old");
+  reboot();
+  EXPECT_EQ(run(5), "new");
+}
+
+TEST_F(RolloutSession, a_restart_of_the_agent_begins_the_soak_again_and_the_third_is_a_failure) {
+  for (int restarts = 0; restarts < 3; ++restarts) {
+    run(25);
+    EXPECT_EQ(own().phase, Phase::soaking);
+    EXPECT_EQ(run_without_agent(3), "new");
+  }
+  EXPECT_EQ(run(1), "old");
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
+TEST_F(RolloutSession, a_version_that_kills_the_sync_again_and_again_fails) {
+  EXPECT_EQ(run(3), "new");
+  for (int restarts = 0; restarts < 3; ++restarts) {
+    restart_sync();
+    run(1);
+  }
+  EXPECT_EQ(own().phase, Phase::failed);
+}
+
+TEST_F(RolloutSession, a_sync_goes_back_by_itself_if_the_version_has_killed_its_agent) {
+  EXPECT_EQ(run(5), "new");
+  EXPECT_EQ(run_without_agent(11), "old");
+}
+
+TEST_F(RolloutSession, a_sync_that_cannot_save_its_memory_tries_nothing) {
+  machine.is_full = true;
+  EXPECT_EQ(run(10), "old");
+  EXPECT_EQ(verdict().rollout.line(), "blocked in stage 1 of 3: a: the disk is full");
+  machine.is_full = false;
+  EXPECT_EQ(run(5), "new");
+}
+
+TEST_F(RolloutSession, a_version_becomes_the_fallback_even_if_the_next_one_comes_in_the_same_step) {
+  run(40);
+  finish("bcdef");
+  facts.present = {"newer", "4", Plan{"newer", "1", {"a", "b", "c", "d", "e", "f"}}};
+  EXPECT_EQ(run(5), "newer");
+  EXPECT_EQ(run_without_agent(11), "new");
+}
+
+TEST_F(RolloutSession, a_member_that_stays_unhealthy_with_the_last_good_version_says_so) {
+  run(5);
+  unhealthy = "web is critical";
+  run(3);
+  facts.present = {"old", "4"};
+  run(2);
+  EXPECT_EQ(verdict().rollout.members.at(0).note, "it has gone back, but its service is not healthy");
+}
+
+TEST_F(RolloutSession, a_failure_that_nobody_can_record_outlasts_its_member) {
+  set("b", Phase::failed);
+  run(1);
+  facts.members.at("b") = {};
+  reboot();
+  EXPECT_EQ(run(5), "old");
+  EXPECT_EQ(verdict().failure.member, "b");
+}
+
+TEST_F(RolloutSession, a_late_member_goes_back_to_its_own_files) {
+  finish("bcdef");
+  EXPECT_EQ(run(5), "new");
+  unhealthy = "web is critical";
+  EXPECT_EQ(run(5), "old");
+  EXPECT_EQ(own().has, "old");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
+  finish("bcd");
+  machine = {};
+  machine.present.clear();
+  reboot();
+  unhealthy = "web is starting";
+  EXPECT_EQ(run(1), "new");
+  run(40);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_EQ(run(10), "new");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+}  // namespace hearsay::services::rollout::test

@@ -1,0 +1,152 @@
+#include "sim/features/rollout_promises.h"
+
+#include <algorithm>
+
+#include "base/listed.h"
+#include "sim/features/calm.h"
+
+namespace hearsay::sim {
+
+bool has_only_orderly_churn(const ClusterPlan& plan) {
+  using What = Fault::What;
+  static constexpr What kOrderly[] = {What::leave, What::stop, What::join_storm};
+  const auto is_orderly = [](const Fault& fault) { return std::ranges::count(kOrderly, fault.what) > 0; };
+  return !is_lossy(plan) && std::ranges::all_of(faults_between(plan, {}, plan.duration), is_orderly);
+}
+
+void RolloutPromises::note_soaked_machines() {
+  for (const auto& [place, machine] : machines_) {
+    if (machine.version.empty() || versions_.at(machine.version).flaw_at(place) != RolledVersion::Flaw::none)
+      continue;
+    // A machine's clock may run fast by a tenth.
+    if (agents_.cluster().elapsed() - machine.since < kRolloutSoak * 9 / 10) continue;
+    History& history = histories_[machine.version];
+    for (Group* group : {&history.staged, &history.late}) {
+      if (group->exposed.erase(place) > 0) group->proven.insert(place);
+    }
+  }
+}
+
+void RolloutPromises::on_runs(Place place, const std::string& version, bool had_none) {
+  note_soaked_machines();
+  MachineLog& machine = machines_[place];
+  if (!machine.version.empty() && versions_.at(machine.version).flaw_at(place) == RolledVersion::Flaw::none) {
+    histories_[machine.version].staged.exposed.erase(place);
+    histories_[machine.version].late.exposed.erase(place);
+  }
+  machine.version = version;
+  machine.since = agents_.cluster().elapsed();
+  if (version.empty()) return;
+  History& history = histories_[version];
+  const bool is_again = !history.ran.insert(place).second;
+  const bool is_good = machine.printed_good.contains(version);
+  Group& group = is_good ? history.late : history.staged;
+  if (versions_.at(version).flaw_at(place) == RolledVersion::Flaw::none && is_good && (is_again || had_none))
+    group.proven.insert(place);
+  // Going back takes no turn, and neither do the first files of a machine.
+  if (is_good && (is_again || had_none)) return;
+  if (history.staged.proven.contains(place)) return;
+  group.exposed.insert(place);
+  check_turn(place, version);
+}
+
+void RolloutPromises::check_turn(Place place, const std::string& version) {
+  const History& history = histories_[version];
+  const bool is_initial = versions_.at(version).value == kInitialValue;
+  const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
+  const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
+  if (is_initial || group.exposed.size() <= allowed) return;
+  std::vector<std::string> names;
+  for (const Place exposed : group.exposed) names.push_back(name_of(exposed));
+  agents_.found(place, "a version stays in its stage until it has passed there",
+                base::listed(names) + " have had \"" + versions_.at(version).value + "\", and it has worked on " +
+                    std::to_string(group.proven.size()));
+}
+
+void RolloutPromises::on_started(Place place) { machines_[place].up_since = agents_.clock(); }
+
+// A machine that is shut down during its turn has found nothing, so the next one takes its place.
+void RolloutPromises::on_shutdown(Place place) {
+  note_soaked_machines();
+  History& history = histories_[machines_[place].version];
+  history.staged.exposed.erase(place);
+  history.late.exposed.erase(place);
+}
+
+// The operator has decided to try it again.
+void RolloutPromises::on_order(const std::string& version) {
+  History& history = histories_[version];
+  history.has_orders = true;
+  for (Group* group : {&history.staged, &history.late})
+    std::erase_if(group->exposed,
+                  [&](Place place) { return versions_.at(version).flaw_at(place) != RolledVersion::Flaw::none; });
+}
+
+void RolloutPromises::on_status(Place place, const Rollout& rollout) {
+  note_soaked_machines();
+  if (!versions_.contains(rollout.version)) return;
+  const History& history = histories_[rollout.version];
+  for (const Rollout::Member& row : rollout.members) {
+    const auto is_it = [&](Place other) { return name_of(other) == row.name; };
+    const bool is_said_to_have_it = row.version == rollout.version || row.status == Rollout::MemberState::passed;
+    if (is_said_to_have_it && std::ranges::none_of(history.ran, is_it))
+      agents_.found(place, "the status of a rollout shows what members have done",
+                    row.name + " never ran " + versions_.at(rollout.version).value);
+  }
+  check_halt(place, rollout);
+  if (rollout.good == rollout.version) check_success(place, rollout);
+}
+
+void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
+  const RolledVersion& version = versions_.at(rollout.version);
+  std::set<std::string>& printed = machines_[place].printed_halts;
+  if (rollout.state == Rollout::State::halted) {
+    printed.insert(rollout.version);
+    if (version.flaw == RolledVersion::Flaw::none && has_only_orderly_churn(agents_.plan()))
+      agents_.found(place, "ordinary churn halts no rollout", rollout.line());
+  } else if (rollout.cause != Rollout::Cause::incomplete && printed.contains(rollout.version) &&
+             !histories_[rollout.version].has_orders) {
+    agents_.found(place, "only an operator or a new version ends a halt", version.value + " is " + rollout.line());
+  }
+}
+
+void RolloutPromises::check_success(Place place, const Rollout& rollout) {
+  History& history = histories_[rollout.version];
+  const RolledVersion& version = versions_.at(rollout.version);
+  if (std::exchange(history.is_done, true) || version.value == kInitialValue) return;
+  // The machines that have run from the beginning, and that no operator has taken out.
+  std::size_t steady = 0;
+  for (const auto& [other, machine] : machines_) {
+    const auto removes_it = [subject = other](const Fault& fault) {
+      return (fault.what == Fault::What::force_leave || fault.what == Fault::What::prune) && fault.other == subject;
+    };
+    if (other < agents_.plan().nodes && machine.up_since == Duration{} && agents_.runs(other) &&
+        std::ranges::none_of(agents_.plan().faults, removes_it))
+      ++steady;
+  }
+  const std::size_t proven = history.staged.proven.size();
+  if (proven == 0 || 2 * proven < steady)
+    agents_.found(place, "a rollout is done only if half of the members have passed",
+                  version.value + " has worked on " + std::to_string(proven) + " of " + std::to_string(steady));
+}
+
+std::string RolloutPromises::disagreement(const std::vector<Place>& together, const Rollout& rollout) {
+  if (!versions_.contains(rollout.version)) return {};
+  const RolledVersion& present = versions_.at(rollout.version);
+  const bool is_halted = rollout.state == Rollout::State::halted;
+  const bool may_stay_halted = present.flaw != RolledVersion::Flaw::none;
+  if (rollout.state != Rollout::State::done && !(is_halted && may_stay_halted))
+    return "the rollout of \"" + present.value + "\" is " + rollout.line();
+  for (const Place place : together) {
+    const MachineLog& machine = machines_[place];
+    if (!is_halted && machine.printed_halts.contains(rollout.version) && !histories_[rollout.version].has_orders)
+      return name_of(place) + " has shown a halt that others do not show";
+    const bool has_it = machine.version == rollout.version;
+    if (!is_halted && !has_it) return name_of(place) + " lacks \"" + present.value + "\", which is done";
+    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none)
+      return "\"" + present.value + "\" fails on " + name_of(place) + ", but is done";
+  }
+  return {};
+}
+
+}  // namespace hearsay::sim

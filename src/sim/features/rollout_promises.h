@@ -1,0 +1,80 @@
+// Checks the promises of docs/rollouts.md with only what a user knows: which versions were written, which machine
+// ran which, what happened to the machines, and what `hearsay rollout status` printed.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "hearsay/rollouts.h"
+#include "sim/agents.h"
+
+namespace hearsay::sim {
+
+// One member, two more, and the rest.
+inline constexpr const char* kRolloutStages = "1,3";
+inline constexpr Duration kRolloutSoak = std::chrono::seconds(3);
+// It is there before the first sync, so it has no stages.
+inline constexpr const char* kInitialValue = "good 0";
+
+struct RolledVersion {
+  enum class Flaw : std::uint8_t { none, does_not_start, turns_unhealthy, kills_machine };
+  std::string value;
+  Flaw flaw = Flaw::none;
+  std::uint64_t victims = ~std::uint64_t{0};  // a bit for each place
+  Duration deadly_until{};                    // afterwards it only does not start
+  Flaw flaw_at(Place place) const { return (victims >> place % 64 & 1) != 0 ? flaw : Flaw::none; }
+};
+
+class RolloutPromises {
+ public:
+  // `versions`: by their ids. It outlives this.
+  RolloutPromises(Agents& agents, const std::map<std::string, RolledVersion>& versions)
+      : agents_(agents), versions_(versions) {}
+
+  // The machine runs this version from now on; empty: none. `had_none`: it had no version that works.
+  void on_runs(Place place, const std::string& version, bool had_none);
+  void on_started(Place place);
+  void on_shutdown(Place place);
+  void on_disk_replaced(Place place) { machines_[place].printed_halts.clear(); }
+  void on_told_good(Place place, const std::string& version) { machines_[place].printed_good.insert(version); }
+  void on_order(const std::string& version);
+  void on_status(Place place, const Rollout& rollout);
+  // After the faults: what is wrong with this status; empty: nothing.
+  std::string disagreement(const std::vector<Place>& together, const Rollout& rollout);
+
+ private:
+  // The machines that take turns with each other: those of the stages, or those that come late.
+  struct Group {
+    std::set<Place> exposed{};  // they run the version unproven, or it has failed there
+    std::set<Place> proven{};   // it has worked there for the soak time
+  };
+  struct History {
+    Group staged{};
+    Group late{};
+    std::set<Place> ran{};
+    bool is_done = false;
+    bool has_orders = false;
+  };
+  struct MachineLog {
+    std::string version{};
+    Duration since{};
+    Duration up_since = Duration::max();
+    std::set<std::string> printed_halts{};
+    std::set<std::string> printed_good{};
+  };
+  void note_soaked_machines();
+  void check_turn(Place place, const std::string& version);
+  void check_halt(Place place, const Rollout& rollout);
+  void check_success(Place place, const Rollout& rollout);
+
+  Agents& agents_;
+  const std::map<std::string, RolledVersion>& versions_;
+  std::map<std::string, History> histories_;
+  std::map<Place, MachineLog> machines_;
+};
+
+// Whether members only come, leave and shut down in this plan.
+bool has_only_orderly_churn(const ClusterPlan& plan);
+
+}  // namespace hearsay::sim
