@@ -12,6 +12,7 @@
 #include "hearsay/files.h"
 #include "runtime/net/signature.h"
 #include "runtime/transfer/local_file.h"
+#include "services/files/record.h"
 
 namespace hearsay::cli {
 namespace {
@@ -26,6 +27,7 @@ struct FilePutOptions : ClientOptions {
   std::optional<std::string> mode;
   std::vector<std::string> where;
   std::string key_file;
+  std::optional<std::string> to;
   std::optional<std::string> wait;
   std::optional<std::string> timeout;
 };
@@ -93,8 +95,18 @@ Result<void> send_parts(const ApiClient& client, const std::string& id, transfer
   }
 }
 
-Result<void> upload(const ApiClient& client, const FilePutOptions& options, api::UploadRequest plan,
-                    transfer::Source source, Terminal& terminal) {
+// Signs the announcement if the options say so. Returns the hash of the file's contents.
+Result<std::string> announce_stored(const ApiClient& client, const FilePutOptions& options,
+                                    const api::FileStored& stored) {
+  if (options.key_file.empty()) return stored.file.value_or(api::FileInfo{}).sha256;
+  if (auto written = write_signed_key(client, options.key_file, stored.key, stored.value); !written)
+    return Failure(written.error());
+  return services::files::to_hex(
+      services::files::decode_record(stored.value).value_or(services::files::Record{}).sha256);
+}
+
+Result<std::string> upload(const ApiClient& client, const FilePutOptions& options, api::UploadRequest plan,
+                           transfer::Source source, Terminal& terminal) {
   const std::uint32_t mode = source.mode();
   plan.mode = options.mode.value_or(std::to_string((mode >> 6) * 100 + (mode >> 3 & 7) * 10 + (mode & 7)));
   plan.size = source.size();
@@ -103,12 +115,11 @@ Result<void> upload(const ApiClient& client, const FilePutOptions& options, api:
   if (auto sent = send_parts(client, begun->upload, source, terminal); !sent) {
     static_cast<void>(
         client.call(api::kCancelUpload, {begun->upload}));  // otherwise the agent drops it after a while
-    return sent;
+    return Failure(sent.error());
   }
   const auto kept = client.call(api::kFinishUpload, {begun->upload}, std::chrono::hours(1));
   if (!kept) return Failure(kept.error());
-  if (options.key_file.empty()) return {};
-  return write_signed_key(client, options.key_file, kept->key, kept->value);
+  return announce_stored(client, options, *kept);
 }
 
 std::string put_line(const Awaited& awaited, bool waited) {
@@ -165,6 +176,16 @@ Result<std::optional<RolloutWait>> rollout_wait_for(const ApiClient& client, con
       .map([](const RolloutWait& wait) { return std::optional(wait); });
 }
 
+RolloutWait for_contents(RolloutWait wait, const ApiClient& client, const std::string& name,
+                         const std::string& sha256) {
+  wait.is_still_written = [&client, name, sha256](const std::string& /*prefix*/) -> Result<bool> {
+    const auto status = client.call(api::kGetFile, {name});
+    if (!status && status.error().code != Errc::not_found) return Failure(status.error());
+    return status && status->file.sha256 == sha256;
+  };
+  return wait;
+}
+
 int run_file_put(const ApiClient& client, const FilePutOptions& options, Terminal& terminal) {
   const auto failed = [&](const Error& error) { return report(terminal, "file put", error); };
   auto source = options.path == "-" ? transfer::Source::standard_input() : transfer::Source::open(options.path);
@@ -179,15 +200,20 @@ int run_file_put(const ApiClient& client, const FilePutOptions& options, Termina
   }
   const auto rollout = rollout_wait_for(client, name, options);
   if (!rollout) return failed(rollout.error());
-  if (const auto put = upload(client, options, *plan, *std::move(source), terminal); !put)
-    return failed(put.error());
-  if (*rollout) return (*rollout)->follow(client, "file put", options.json, terminal);
+  const auto sha256 = upload(client, options, *plan, *std::move(source), terminal);
+  if (!sha256) return failed(sha256.error());
+  if (*rollout)
+    return for_contents(**rollout, client, name, *sha256).follow(client, "file put", options.json, terminal);
   return await_announced(client, "file put", name, options, *timeout, terminal);
 }
 
 void declare_file_rollback(CLI::App& app, FilePutOptions& options) {
   add_client_options(app, options);
   app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
+  app.add_option("--to", options.to,
+                 "this version of `hearsay file history`; without it, the last good one of its rollout, or the "
+                 "previous one")
+      ->type_name("SHA-256");
   add_announce_options(app, options);
 }
 
@@ -203,11 +229,13 @@ int run_file_rollback(const ApiClient& client, const FilePutOptions& options, Te
   const auto rollout = rollout_wait_for(client, name, options);
   if (!rollout) return report(terminal, command, rollout.error());
   const bool signs = !options.key_file.empty();
-  const auto stored = client.call(api::kRollBackFile, {name, signs});
-  const auto announced = stored && signs ? write_signed_key(client, options.key_file, stored->key, stored->value)
-                                         : stored.without_answer();
-  if (!announced) return report(terminal, command, announced.error());
-  if (*rollout) return (*rollout)->follow(client, command, options.json, terminal);
+  const auto stored = client.call(api::kRollBackFile, {name, signs, options.to});
+  if (!stored) return report(terminal, command, stored.error());
+  const auto sha256 = announce_stored(client, options, *stored);
+  if (!sha256) return report(terminal, command, sha256.error());
+  if (*rollout && !options.json) terminal.out(printable(name + " goes back to " + sha256->substr(0, 12)) + "\n");
+  if (*rollout)
+    return for_contents(**rollout, client, name, *sha256).follow(client, command, options.json, terminal);
   return await_announced(client, command, name, options, *timeout, terminal);
 }
 

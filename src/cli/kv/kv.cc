@@ -135,20 +135,42 @@ int print_written(const std::string& command, const KvOptions& options, const An
   return report_waiting(terminal, command, answer.wait, options.waiting, options);
 }
 
-int write_and_follow(const ApiClient& client, const std::string& command, KvOptions options, Changes changes,
+// Whether the keys under this prefix are still as these changes have left them.
+Result<bool> has_changes(const ApiClient& client, const std::string& prefix, const Changes& changes,
+                         const api::KvStamp& stamp) {
+  for (const api::KvChange& change : changes) {
+    if (!change.key.starts_with(prefix)) continue;
+    const auto found = client.call(api::kGetKvSiblings, {change.key});
+    if (!found && found.error().code != Errc::not_found) return Failure(found.error());
+    const bool exists = found && !found->values.empty();
+    const std::string value = value_of(change.content);
+    const auto signed_change = read_signed(value);
+    const bool deletes = change.delete_ || (signed_change && signed_change->deleted);
+    if (exists == deletes) return false;
+    if (exists && found->values[0].stamp.version != stamp.version && value_of(found->values[0].content) != value)
+      return false;
+  }
+  return true;
+}
+
+int write_and_follow(const ApiClient& client, const std::string& command, KvOptions options, const Changes& changes,
                      Terminal& terminal) {
   std::vector<std::string> keys;
   for (const api::KvChange& change : changes) keys.push_back(change.key);
-  const auto wait = RolloutWait::of_keys(client, keys, std::exchange(options.waiting, {}).timeout);
+  auto wait = RolloutWait::of_keys(client, keys, std::exchange(options.waiting, {}).timeout);
   if (!wait) return report(terminal, command, wait.error());
-  const auto answer = send(client, options, std::move(changes));
-  return answer ? wait->follow(client, command, options.json, terminal) : report(terminal, command, answer.error());
+  const auto answer = send(client, options, changes);
+  if (!answer) return report(terminal, command, answer.error());
+  wait->is_still_written = [&](const std::string& prefix) {
+    return has_changes(client, prefix, changes, answer->stamp);
+  };
+  return wait->follow(client, command, options.json, terminal);
 }
 
 int write(const ApiClient& client, const std::string& command, const KvOptions& options, Changes changes,
           const std::string& done, Terminal& terminal) {
   if (is_wait_for_applied(options.waiting.wait))
-    return write_and_follow(client, command, options, std::move(changes), terminal);
+    return write_and_follow(client, command, options, changes, terminal);
   api::WaitFor ignored;
   if (const auto patience = put_waiting(ignored, options.waiting); !patience)
     return wrong_usage(terminal, command, patience.error());
@@ -271,7 +293,7 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
     for (; next < keys.size() && changes.size() < kKvChangesMax; ++next)
       changes.push_back({.key = keys[next], .delete_ = true});
     if (changes.size() == keys.size() && is_wait_for_applied(options.waiting.wait))
-      return write_and_follow(client, "kv delete", options, std::move(changes), terminal);
+      return write_and_follow(client, "kv delete", options, changes, terminal);
     const std::size_t before = next - changes.size();
     auto answer = send(client, options, std::move(changes));
     if (!answer) {

@@ -1,11 +1,14 @@
 #include "cli/rollout/follow.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "agent/text.h"
 #include "base/ascii.h"
+#include "base/listed.h"
 #include "cli/console/interrupts.h"
+#include "cli/rollout/summary.h"
 
 namespace hearsay::cli {
 namespace {
@@ -13,97 +16,150 @@ namespace {
 // After a halt, for those that go back.
 constexpr std::chrono::seconds kGoingBackMax{30};
 constexpr std::chrono::seconds kAgentAwayMax{60};
+// For this long, a failure without stages may be that of the version before.
+constexpr std::chrono::seconds kOldFailuresMax{3};
+constexpr int kFollowPauseMs = 250;
 
-template <class Test>
-std::vector<std::string> members_with(const api::Rollout& rollout, Test test) {
-  std::vector<std::string> names;
-  for (const api::RolloutMember& one : rollout.members) {
-    if (test(one)) names.push_back(one.name);
+// Follows one version of one prefix.
+class FollowedRollout {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Print = std::function<void(const std::string&)>;
+  FollowedRollout(const RolloutWait& wait, std::string prefix, Print print)
+      : wait_(wait), prefix_(std::move(prefix)), print_(std::move(print)) {}
+
+  bool has_ended() const { return has_ended_; }
+  const std::optional<Error>& error() const { return error_; }
+  const api::Rollout& last() const { return last_; }
+
+  void look(const ApiClient& client) {
+    const auto read = read_state(client);
+    if (has_ended_) return;
+    if (!read) {
+      if (Clock::now() - seen_at_ >= kAgentAwayMax) end(read.error());
+      return;
+    }
+    seen_at_ = Clock::now();
+    if (last_.now.version != version_) return end(replaced());
+    if (last_.now.version.empty())
+      return end(Error{Errc::not_found,
+                       prefix_ + " is empty now, and that is never applied, so the directories stay as they are",
+                       ""});
+    if (is_taken_back(last_)) return await_going_back();
+    running_at_ = seen_at_;
+    await_success();
   }
-  return names;
-}
 
-std::string remark(const std::string& what, std::vector<std::string> names) {
-  constexpr std::size_t kNamedMax = 10;
-  if (const std::size_t all = names.size(); all > kNamedMax) {
-    names.resize(kNamedMax);
-    names.push_back("and " + std::to_string(all - kNamedMax) + " more");
+  void give_up(Errc code, const std::string& why) {
+    if (is_taken_back(last_))
+      return end(Error{code,
+                       why + "; the rollout of " + prefix_ + " is " + last_.now.state +
+                           ", and not back yet are: " + listed(members_not_back(last_)),
+                       ""});
+    const bool is_blocked = is_in_state(last_, Rollout::State::blocked);
+    end(Error{code, why + ", and the rollout of " + prefix_ + (is_blocked ? " is " + last_.line : " continues"),
+              last_.now.version == last_.good ? "`hearsay rollout status " + prefix_ + "` shows it"
+                                              : "`hearsay rollout abort " + prefix_ + "` takes it back"});
   }
-  return names.empty() ? "" : what + ": " + printable(listed(names)) + "\n";
-}
 
-bool is_taken_back(const api::Rollout& rollout) {
-  return rollout.now.state == "halted" || rollout.now.state == "aborted";
-}
+ private:
+  void end(std::optional<Error> error) {
+    has_ended_ = true;
+    error_ = std::move(error);
+  }
+  void tell(const std::string& line, const std::string& remarks = "") {
+    if (line != told_) print_(printable(line) + "\n" + remarks);
+    told_ = line;
+  }
 
-// Those that are up, and do not have the last good version yet.
-std::vector<std::string> not_back(const api::Rollout& rollout) {
-  return members_with(rollout, [&](const auto& one) {
-    return one.state != "down" && (one.version != rollout.good || one.state == "applying");
-  });
-}
+  Result<void> read_state(const ApiClient& client) {
+    const auto all = client.call(api::kListRollouts, {prefix_});
+    if (!all) return Failure(all.error());
+    if (all->rollouts.empty() || all->rollouts[0].now.prefix != prefix_)
+      return fail(Errc::not_found, "no member takes part in " + prefix_ + " any more");
+    last_ = all->rollouts[0];
+    if (version_) return {};
+    // If the write is still in force after this version was read, it is a part of this version.
+    const Result<bool> is_own = wait_.is_still_written ? wait_.is_still_written(prefix_) : true;
+    if (!is_own) return Failure(is_own.error());
+    if (!*is_own) end(replaced());
+    version_ = last_.now.version;
+    return {};
+  }
 
-std::string result_line(const api::Rollout& rollout) {
-  if (rollout.good.empty())
-    return "the cluster has no good version; members go back only if their sync has applied one\n";
-  const auto good =
-      members_with(rollout, [&](const auto& one) { return one.state != "down" && one.version == rollout.good; });
-  const std::string have = counted(good.size(), "member has", "members have");
-  if (!is_taken_back(rollout)) return "done: " + have + " applied it\n";
-  const auto spared = members_with(rollout, [&](const auto& one) { return one.stage > rollout.now.stage; });
-  return have + " the version before" +
-         (rollout.now.stage == 0 ? ""
-                                 : "; " + std::to_string(spared.size()) + " of later stages did not get this one") +
-         "\n" + remark("not back yet", not_back(rollout));
-}
+  Error replaced() const {
+    std::string cause = "a newer version has replaced this one of " + prefix_;
+    const auto past = std::ranges::find(last_.history, version_.value_or(""), &api::PastRollout::version);
+    if (past != last_.history.end() && past->state == name_of(Rollout::State::halted))
+      cause += ", which was halted: " + past->reason;
+    return {Errc::outdated, cause,
+            "it may contain this write, too; `hearsay rollout status " + prefix_ + " --wait` follows it"};
+  }
 
-// Follows one rollout. `last` gets its latest state.
-std::optional<Error> follow_rollout(const ApiClient& client, const std::string& prefix,
-                                    std::chrono::steady_clock::time_point end,
-                                    const std::function<void(const std::string&)>& print, api::Rollout& last) {
-  const console::Interrupts interrupts;
-  auto seen_at = std::chrono::steady_clock::now();
-  auto running_at = seen_at;
-  // Until then, a failure without stages may be that of the version before.
-  const auto fresh_from = seen_at + std::chrono::seconds(3);
-  do {
-    const auto now = std::chrono::steady_clock::now();
-    if (now >= end)
-      return Error{Errc::timed_out, "the time is over, and the rollout continues",
-                   "`hearsay rollout abort " + prefix + "` takes it back"};
-    const auto all = client.call(api::kListRollouts, {prefix});
-    if (!all || all->rollouts.empty() || all->rollouts[0].now.prefix != prefix) {
-      if (now - seen_at < kAgentAwayMax) continue;
-      return all ? Error{Errc::not_found, "no member takes part any more", ""} : all.error();
+  void await_going_back() {
+    tell(last_.line);
+    if (!last_.good.empty() && !members_not_back(last_).empty() && seen_at_ - running_at_ < kGoingBackMax) return;
+    print_(rollout_result(last_) + rollout_remarks(last_));
+    end(Error{Errc::wrong_state, "the rollout of " + prefix_ + " is " + last_.now.state, ""});
+  }
+
+  void await_success() {
+    for (const api::RolloutMember& member : last_.members) {
+      if (is_in_state(member, Rollout::MemberState::failed) && last_.now.stages == 0 &&
+          seen_at_ - began_ > kOldFailuresMax)
+        return end(Error{Errc::wrong_state, member.name + ": " + member.note,
+                         "`hearsay rollout status " + prefix_ + "` shows the others"});
     }
-    seen_at = now;
-    const api::Rollout before = std::exchange(last, all->rollouts[0]);
-    if (!before.line.empty() && before.now.version != last.now.version)
-      return Error{Errc::outdated, "a newer version has replaced this one",
-                   "`hearsay rollout status " + prefix + "` shows it"};
-    if (last.now.version.empty())
-      return Error{Errc::not_found,
-                   "the prefix is empty now, and that is never applied, so the directories stay as they are", ""};
-    if (before.line != last.line && last.now.state != "done")
-      print(printable(last.line) + "\n" + (last.now.state == "blocked" ? rollout_remarks(last) : ""));
-    if (is_taken_back(last)) {
-      if (!last.good.empty() && !not_back(last).empty() && now - running_at < kGoingBackMax) continue;
-      print(result_line(last) + rollout_remarks(last));
-      return Error{Errc::wrong_state, "the rollout of " + prefix + " is " + last.now.state, ""};
+    if (!is_in_state(last_, Rollout::State::done))
+      return tell(last_.line, is_in_state(last_, Rollout::State::blocked) ? rollout_remarks(last_) : "");
+    const auto lacking = members_lacking_good(last_);
+    if (!lacking.empty()) return tell("waiting for " + base::listed(lacking));
+    // A new member that is not healthy yet may still halt it.
+    for (const api::RolloutMember& member : last_.members) {
+      if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
+        return tell(member.name + ": " + member.note);
     }
-    running_at = now;
-    for (const api::RolloutMember& one : last.members) {
-      if (one.state == "failed" && last.now.stages == 0 && now > fresh_from)
-        return Error{Errc::wrong_state, one.name + ": " + one.note, "it tries again"};
-    }
-    if (last.now.state != "done" || !not_back(last).empty()) continue;
-    print(result_line(last) + rollout_remarks(last));
-    return std::nullopt;
-  } while (!interrupts.wait(250));
-  if (is_taken_back(last))
-    return Error{Errc::wrong_state, "interrupted; not back yet: " + listed(not_back(last)), ""};
-  return Error{Errc::wrong_state, "interrupted; the rollout continues",
-               "`hearsay rollout abort " + prefix + "` takes it back"};
+    // The last good values need no stages, but their share all the same.
+    if (const std::size_t have = members_with_good(last_).size(); have < last_.needed)
+      return tell("only " + counted(have, "member is", "members are") + " known to have it, and it needs " +
+                      std::to_string(last_.needed),
+                  rollout_remarks(last_));
+    print_(rollout_result(last_) + rollout_remarks(last_));
+    end(std::nullopt);
+  }
+
+  const RolloutWait& wait_;
+  std::string prefix_;
+  Print print_;
+  std::optional<std::string> version_;
+  api::Rollout last_;
+  std::string told_;
+  bool has_ended_ = false;
+  std::optional<Error> error_;
+  Clock::time_point began_ = Clock::now();
+  Clock::time_point seen_at_ = began_;
+  Clock::time_point running_at_ = began_;
+};
+
+// The prefixes with rollouts. A role may allow only some, so each folder of the keys is asked for in that case.
+Result<std::set<std::string>> staged_prefixes(const ApiClient& client, const std::vector<std::string>& keys) {
+  std::set<std::string> prefixes;
+  std::map<std::string, std::optional<Error>> asked;
+  const auto ask = [&](const std::string& folder) {
+    if (asked.contains(folder)) return asked.at(folder);
+    const auto all = client.call(api::kListRollouts, {folder});
+    if (!all) return asked[folder] = all.error();
+    for (const api::Rollout& rollout : all->rollouts) prefixes.insert(rollout.now.prefix);
+    return asked[folder];
+  };
+  for (const std::string& key : keys) {
+    std::optional<Error> error = ask("");
+    for (std::size_t slash = key.find('/'); error && error->code == Errc::refused && slash != std::string::npos;
+         slash = key.find('/', slash + 1))
+      error = ask(key.substr(0, slash + 1));
+    if (error && (error->code != Errc::refused || &key == &keys.front())) return Failure(*error);
+  }
+  return prefixes;
 }
 
 }  // namespace
@@ -114,18 +170,16 @@ bool is_wait_for_applied(const std::optional<std::string>& wait) {
 
 Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vector<std::string>& keys,
                                          const std::optional<std::string>& timeout) {
-  RolloutWait wait{{}, timeout ? agent::parse_duration(*timeout) : std::nullopt};
+  RolloutWait wait{{}, timeout ? agent::parse_duration(*timeout) : std::nullopt, keys};
   if (timeout && wait.timeout.value_or(Duration{}) <= Duration{})
     return fail(Errc::invalid_argument, "\"" + *timeout + "\" is not a valid timeout",
                 "write for example --timeout 30m");
-  // A role may allow only some prefixes.
-  auto all = client.call(api::kListRollouts);
-  for (std::size_t end = 0; !all && all.error().code == Errc::refused && (end = keys[0].find('/', end) + 1) != 0;)
-    all = client.call(api::kListRollouts, {keys[0].substr(0, end)});
-  if (!all) return Failure(all.error());
-  for (const api::Rollout& one : all->rollouts) {
-    if (std::ranges::any_of(keys, [&](const std::string& key) { return key.starts_with(one.now.prefix); }))
-      wait.prefixes.push_back(one.now.prefix);
+  const auto staged = staged_prefixes(client, keys);
+  if (!staged) return Failure(staged.error());
+  for (const std::string& prefix : *staged) {
+    const auto is_under_it = [&](const std::string& key) { return key.starts_with(prefix); };
+    if (std::ranges::any_of(keys, is_under_it)) wait.prefixes.push_back(prefix);
+    std::erase_if(wait.unstaged_keys, is_under_it);
   }
   if (!wait.prefixes.empty()) return wait;
   return fail(Errc::not_found, "no member applies " + keys[0] + " in stages, so nothing was written",
@@ -133,33 +187,39 @@ Result<RolloutWait> RolloutWait::of_keys(const ApiClient& client, const std::vec
 }
 
 int RolloutWait::follow(const ApiClient& client, std::string_view command, bool json, Terminal& terminal) const {
-  const Duration year = std::chrono::hours(24 * 365);
-  const auto end = std::chrono::steady_clock::now() + std::min(timeout.value_or(year), year);
-  const auto print = [&](const std::string& text) { json ? terminal.err(text) : terminal.out(text); };
-  api::RolloutList all;
-  std::optional<Error> fault;
+  if (!unstaged_keys.empty())
+    terminal.err("note: no rollout is known for these keys, so they are not waited for: " +
+                 printable(base::listed(unstaged_keys)) + "\n");
+  std::string printed_last;
+  std::vector<FollowedRollout> rollouts;
   for (const std::string& prefix : prefixes) {
-    if (!fault) fault = follow_rollout(client, prefix, end, print, all.rollouts.emplace_back());
+    rollouts.emplace_back(*this, prefix, [&, prefix](const std::string& lines) {
+      const std::string text =
+          (prefixes.size() > 1 && printed_last != prefix ? printable(prefix) + "\n" : "") + lines;
+      printed_last = prefix;
+      json ? terminal.err(text) : terminal.out(text);
+    });
   }
+  const console::Interrupts interrupts;
+  const auto began = std::chrono::steady_clock::now();
+  // All at the same time, or one could be halted and replaced while another is followed.
+  for (int pause_ms = 0; !std::ranges::all_of(rollouts, &FollowedRollout::has_ended); pause_ms = kFollowPauseMs) {
+    const bool is_interrupted = interrupts.wait(pause_ms);
+    const bool is_late = timeout && std::chrono::steady_clock::now() - began >= *timeout;
+    for (FollowedRollout& rollout : rollouts) {
+      if (!rollout.has_ended() && is_interrupted) rollout.give_up(Errc::wrong_state, "interrupted");
+      if (!rollout.has_ended()) rollout.look(client);
+      if (!rollout.has_ended() && is_late) rollout.give_up(Errc::timed_out, "the time is over");
+    }
+  }
+  api::RolloutList all;
+  for (const FollowedRollout& rollout : rollouts) all.rollouts.push_back(rollout.last());
   if (json) print_json(terminal, api::to_json(all));
-  return fault ? report(terminal, command, *fault) : kDone;
-}
-
-std::string rollout_remarks(const api::Rollout& rollout) {
-  const std::string prefix = printable(rollout.now.prefix);
-  const auto awaited = members_with(rollout, [&](const auto& one) {
-    return one.state == "down" && one.stage != 0 && one.stage <= rollout.now.stage;
-  });
-  std::string text =
-      remark("skipped or down",
-             members_with(rollout, [](const auto& one) { return one.state == "down" || one.state == "skipped"; })) +
-      remark("their --stages differ, and are not used", rollout.other_stages) +
-      remark("not taking part (no sync with --stages, or an older hearsay)", rollout.not_taking_part);
-  if (!awaited.empty())
-    text += "to continue without it: hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
-  if (is_taken_back(rollout))
-    text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
-  return text;
+  int status = kDone;
+  for (const FollowedRollout& rollout : rollouts) {
+    if (const auto& error = rollout.error()) status = report(terminal, command, *error);
+  }
+  return status;
 }
 
 }  // namespace hearsay::cli

@@ -1,6 +1,7 @@
 // `--wait applied`: follows rollouts until they are done or halted.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,9 +23,9 @@ class RolloutWait {
 
   std::vector<std::string> prefixes;
   std::optional<Duration> timeout;
+  std::vector<std::string> unstaged_keys{};  // under none of the prefixes
+  // Whether the command's own write is still in force under this prefix. Empty: it has written nothing.
+  std::function<Result<bool>(const std::string& prefix)> is_still_written{};
 };
-
-// Who is left out or differs, and what to do next; a line for each.
-std::string rollout_remarks(const api::Rollout& rollout);
 
 }  // namespace hearsay::cli

@@ -4,7 +4,9 @@
 #include "cli/command.h"
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
+#include "cli/rollout/summary.h"
 #include "hearsay/files.h"
+#include "services/rollout/records.h"
 
 namespace hearsay::cli {
 namespace {
@@ -41,7 +43,7 @@ void declare_rollout_resume(CLI::App& app, RolloutOptions& options) {
 }
 void declare_rollout_skip(CLI::App& app, RolloutOptions& options) {
   declare_waiting_rollout(app, options);
-  app.add_option("MEMBER", options.member, "it gets the version when all others have passed")
+  app.add_option("MEMBER", options.member, "it has its turn when all others have passed")
       ->required()
       ->type_name("");
 }
@@ -66,10 +68,11 @@ Cell rollout_state(const std::string& state) {
 int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   Table members({"Stage", "Member", "State", "Has", "Note"});
   for (const api::RolloutMember& one : rollout.members) {
-    const std::string has = one.version.empty()                  ? "-"
-                            : one.version == rollout.now.version ? "this version"
-                            : one.version == rollout.good        ? "the one before"
-                                                                 : printable(one.version);
+    const std::string has = one.version.empty()                               ? "-"
+                            : one.version == services::rollout::kLocalVersion ? "its earlier files"
+                            : one.version == rollout.now.version              ? "this version"
+                            : one.version == rollout.good                     ? "the one before"
+                                                                              : printable(one.version);
     members.add({{one.stage == 0 ? "-" : std::to_string(one.stage)},
                  {printable(one.name)},
                  rollout_state(one.state),
@@ -101,6 +104,11 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
         client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});
     if (!given) return report(terminal, command, given.error());
     if (auto after = find_rollout(client, prefix)) rollout = std::move(after);
+    const auto is_up = [](const auto& member) { return !is_in_state(member, Rollout::MemberState::down); };
+    if (std::cmp_less(std::ranges::count_if(rollout->members, is_up), rollout->needed))
+      terminal.err(
+          "warning: this agent reaches fewer than half of the members; the others get this order only when they "
+          "are back\n");
   }
   if (options.wait) return wait->follow(client, command, options.json, terminal);
   if (options.json) return print_json(terminal, api::to_json(api::RolloutList{{*rollout}}));

@@ -1,0 +1,122 @@
+#include "cli/rollout/summary.h"
+
+#include "base/listed.h"
+#include "cli/command.h"
+#include "hearsay/files.h"
+
+namespace hearsay::cli {
+namespace {
+
+using MemberState = Rollout::MemberState;
+
+template <class Test>
+std::vector<std::string> members_with(const api::Rollout& rollout, Test test) {
+  std::vector<std::string> names;
+  for (const api::RolloutMember& member : rollout.members) {
+    if (test(member)) names.push_back(member.name);
+  }
+  return names;
+}
+
+bool is_left_out(const api::RolloutMember& member) {
+  return is_in_state(member, MemberState::down) || is_in_state(member, MemberState::skipped);
+}
+
+// The version has passed its stages, and only late members are concerned.
+bool is_after_stages(const api::Rollout& rollout) { return rollout.now.version == rollout.good; }
+
+std::string remark(const std::string& what, const std::vector<std::string>& names) {
+  constexpr std::size_t kNamedMax = 10;
+  return names.empty() ? "" : what + ": " + printable(base::listed(names, kNamedMax)) + "\n";
+}
+
+// What the first few members say is wrong with them, unless the rollout's own line has it.
+std::string notes_of_members(const api::Rollout& rollout) {
+  constexpr std::size_t kNotesMax = 5;
+  std::string text;
+  std::size_t count = 0;
+  for (const api::RolloutMember& member : rollout.members) {
+    if (member.note.empty() || is_left_out(member) || rollout.line.ends_with(member.note)) continue;
+    if (++count <= kNotesMax) text += printable(member.name + ": " + member.note) + "\n";
+  }
+  return text;
+}
+
+// Those that `rollout skip` would help against.
+std::vector<std::string> members_awaited(const api::Rollout& rollout) {
+  return members_with(rollout, [&](const api::RolloutMember& member) {
+    const bool is_down = is_in_state(member, MemberState::down);
+    const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;
+    if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down;
+    if (rollout.cause == name_of(Rollout::Cause::member_stuck)) return has_turn && !member.note.empty();
+    if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
+    if (is_after_stages(rollout)) return is_in_state(member, MemberState::failed);
+    return is_down && has_turn && !is_in_state(rollout, Rollout::State::running);
+  });
+}
+
+}  // namespace
+
+bool is_taken_back(const api::Rollout& rollout) {
+  return is_in_state(rollout, Rollout::State::halted) || is_in_state(rollout, Rollout::State::aborted);
+}
+
+std::vector<std::string> members_with_good(const api::Rollout& rollout) {
+  return members_with(rollout,
+                      [&](const auto& member) { return !is_left_out(member) && member.version == rollout.good; });
+}
+
+std::vector<std::string> members_lacking_good(const api::Rollout& rollout) {
+  return members_with(rollout,
+                      [&](const auto& member) { return !is_left_out(member) && member.version != rollout.good; });
+}
+
+std::vector<std::string> members_not_back(const api::Rollout& rollout) {
+  return members_with(rollout, [&](const auto& member) {
+    const bool has_it = !is_after_stages(rollout) && member.version == rollout.now.version;
+    return !is_left_out(member) && (has_it || member.version.empty() || is_in_state(member, MemberState::applying));
+  });
+}
+
+std::string rollout_result(const api::Rollout& rollout) {
+  if (rollout.good.empty())
+    return "the cluster has no good version; members go back only if they had files before\n";
+  const std::string have = counted(members_with_good(rollout).size(), "member has", "members have");
+  if (!is_taken_back(rollout)) return "done: " + have + " applied it\n";
+  if (is_after_stages(rollout))
+    return have + " this version\n" + remark("without it", members_lacking_good(rollout));
+  const auto spared = members_with(rollout, [&](const auto& member) {
+    return member.stage > rollout.now.stage && !member.tried && !is_left_out(member);
+  });
+  return have + " the version before" +
+         (rollout.now.stage == 0 || rollout.now.stage == rollout.now.stages
+              ? ""
+              : "; " + std::to_string(spared.size()) + " of later stages did not get this one") +
+         "\n" + remark("not back yet", members_not_back(rollout));
+}
+
+std::string rollout_remarks(const api::Rollout& rollout) {
+  const std::string prefix = printable(rollout.now.prefix);
+  std::string text =
+      notes_of_members(rollout) + remark("skipped or down", members_with(rollout, &is_left_out)) +
+      remark("their --stages differ, and are not used", rollout.other_stages) +
+      remark("not taking part (no sync with --stages, or an older hearsay)", rollout.not_taking_part);
+  const auto has_halted_version = [&](const api::RolloutMember& member) {
+    const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
+    return is_in_state(member, MemberState::down) && member.version != rollout.good &&
+           past != rollout.history.end() && past->state == name_of(Rollout::State::halted);
+  };
+  text += remark("these keep a halted version until their sync runs", members_with(rollout, has_halted_version));
+  if (is_taken_back(rollout) && is_after_stages(rollout))
+    text += "the version had passed its stages, so those that have it keep it, and late members wait\n";
+  if (const auto awaited = members_awaited(rollout); !awaited.empty())
+    text += (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
+            std::string(": hearsay rollout skip ") + prefix + " " + printable(awaited[0]) + "\n";
+  if (is_taken_back(rollout))
+    text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
+  if (is_taken_back(rollout) && prefix.starts_with(kFileKeyPrefix))
+    text += "to return to the last good file: hearsay file rollback NAME\n";
+  return text;
+}
+
+}  // namespace hearsay::cli
