@@ -211,6 +211,14 @@ def test_a_newcomer_gets_the_last_good_file_after_several_bad_ones(fleet, tmp_pa
     fleet.sync(new := fleet.add(), kind="file")
     wait_until("the newcomer has it", lambda: seen(new) == good, 60)
     assert sorted("bad" in seen(one) for one in agents) == [False, True]
+    assert "done: 3 members" in run(new, "file rollback web/conf --wait applied")
+    assert rollout(new)["history"][0]["state"] == "halted", "the last good version needs no stages"
+    put("4", "applied")
+    run(agents[0], "file rollback web/conf --wait applied")
+    assert has(new) == good
+    run(new, f"file rollback web/conf --to {hashlib.sha256(b'4').hexdigest()[:8].upper()} --wait applied")
+    assert has(new) == "4"
+    assert "knows no version" in run(new, "file rollback web/conf --to 0000", 1)
 
 
 def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_back(fleet, tmp_path):
@@ -247,6 +255,137 @@ def test_the_copy_of_the_last_good_version_is_no_way_around_signatures(fleet, tm
     run(one, "kv put _rollouts/web///good/conf 1")
     with pytest.raises(OSError, match="404"):
         one.api("GET", f"/v1/rollouts/values?prefix=web/&version={rollout(one)['good']}")
+
+
+def test_late_members_take_turns_and_a_failure_stops_the_others(fleet):
+    first, _, *late = fleet.in_order(4, then=f"{FAILS_IF_BAD} && ! grep -qsf $HEARSAY_DIR/conf $HEARSAY_DIR/../refuses")
+    for one in late:
+        one.sync.terminate()
+        one.sync.wait()
+    assert "done: 2 members" in run(first, "kv put web/conf 3 --wait applied")
+    for one in late:
+        (one.home / "refuses").write_text("3")
+        fleet.processes.append(subprocess.Popen(one.sync.args, env=one.environment()))
+    wait_until("it is halted", lambda: rollout(first)["state"] == "halted", 60)
+    assert "late members wait" in run(first, "rollout status web --wait", 1)
+    assert sorted(seen(one) for one in (first, *late)) == ["12", "123", "1232"]
+    for one in late:
+        (one.home / "refuses").unlink()
+    assert "done: 4 members" in run(first, "rollout resume web --wait")
+
+
+def test_stopped_syncs_and_killed_ephemeral_members_count_until_they_are_replaced(fleet):
+    first, stopped = fleet.in_order(2)
+    jobs = [fleet.add("--set", "ephemeral=true") for _ in range(2)]
+    for job in jobs:
+        fleet.sync(job)
+    fleet.settle()
+    stopped.sync.terminate()
+    for job in jobs:
+        job.kill()
+    wait_until("they are forgotten", lambda: len(first.members()) == 2, 60)
+    assert "it needs 2 of 4 members" in run(first, "kv put web/conf 3 --wait applied --timeout 5s", 1)
+    fleet.sync(new := fleet.add())
+    wait_until("it takes part", lambda: new.name in [row["name"] for row in rollout(first)["members"]])
+    assert "done: 2 members" in run(first, "kv put web/conf 4 --wait applied")
+
+
+def test_a_member_that_gets_the_tag_of_a_file_tries_it_and_can_halt_it(fleet, tmp_path):
+    n1, n2 = fleet.add("--tag", "r=1"), fleet.add()
+    (tmp_path / "conf").write_text("1")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --wait 2")
+    fleet.sync(n1, kind="file", then="true")
+    fleet.sync(n2, kind="file")
+    fleet.settle()
+    (tmp_path / "conf").write_text("bad")
+    run(n1, f"file put {tmp_path}/conf --as web/conf --where r=1 --wait applied")
+    n2.put_tags({"r": "1"})
+    wait_until("it has gone back", lambda: seen(n2) == "1bad1" and rollout(n1)["state"] == "halted", 60)
+
+
+def test_a_shutdown_in_the_middle_of_a_trial_neither_halts_nor_blocks(fleet):
+    first, second, third = fleet.in_order(3, soak="5s", stages="1")
+    run(second, "kv put web/conf 3")
+    wait_until("the first has it", lambda: seen(first) == "123")
+    first.sync.terminate()
+    first.end(signal.SIGTERM)
+    third.end(signal.SIGTERM)
+    assert "done: 1 member has" in run(second, "rollout status web --wait")
+    assert seen(first) == "1232"
+
+
+def test_a_sync_goes_back_without_its_agent_and_without_room_on_its_disk(fleet):
+    one = fleet.add()
+    (one.home / "web").mkdir()
+    run(one, "kv put web/conf 1")
+    fills = "cd $HEARSAY_DIR; cat conf >> ../seen; if grep -q bad ../seen; then cat /dev/zero > log; seq 99 | xargs touch; touch ../full; fi"
+    mounts = f'mount -t tmpfs -o size=1m,nr_inodes=30,mode=755 none {one.home}/web && exec "$@"'
+    fleet.processes.append(subprocess.Popen(
+        [*one.prefix, "unshare", "-rm", "sh", "-c", mounts, "sh", HEARSAY, "kv", "sync", one.home / "web", "--prefix", "web/", "--stages", "1",
+         "--then", fills], env=one.environment()))
+    fleet.settle()
+    run(one, "kv put web/conf bad")
+    wait_until("the disk is full", (one.home / "full").exists)
+    one.kill()
+    wait_until("it has gone back", lambda: seen(one) == "1bad1", 60)
+    one.start()
+    run(one, "kv put web/conf 2")
+    wait_until("it tries nothing that it cannot save", lambda: rollout(one).get("cause") == "member_stuck", 60)
+    assert one.info()["node"]["rollouts"]["blocked_member_stuck"] == 1
+    assert "2" not in seen(one)
+
+
+def test_a_boot_script_gets_the_last_good_version_and_lists_hide_the_records(fleet):
+    (one,) = fleet.in_order(1)
+    run(one, "kv put web/conf bad --wait applied", 1)
+    one.sync.kill()
+    one.kill()
+    one.start()
+    run(one, f"kv sync {one.home}/boot --prefix web/ --once --last-good")
+    assert (one.home / "boot/conf").read_text() == "2"
+    run(one, "kv put web/sub/conf untried")
+    for prefix in ("wbe/", "web/sub/"):
+        assert "no good version" in run(one, f"kv sync {one.home}/boot --prefix {prefix} --once --last-good", 1)
+    assert "_rollouts" not in run(one, "kv list") + run(one, "kv history")
+    assert "_rollouts/web///last" in run(one, "kv list _rollouts/")
+    assert [entry["key"] for entry in one.api("GET", "/v1/kv?hide_rollouts=true&most=1")["entries"]] == ["web/conf"]
+
+
+def test_the_command_fails_if_one_of_its_prefixes_is_halted_and_replaced(fleet, tmp_path):
+    one = fleet.add()
+    for name, soak, value in (("api", "8s", "2"), ("web", "1s", "bad")):
+        run(one, f"kv put prod/{name}/conf 1")
+        (tmp_path / "repo" / name).mkdir(parents=True)
+        (tmp_path / "repo" / name / "conf").write_text(value)
+        words = ["kv", "sync", one.home / name, "--prefix", f"prod/{name}/", "--stages", "1", "--soak", soak, "--then", FAILS_IF_BAD]
+        fleet.processes.append(subprocess.Popen([*one.prefix, HEARSAY, *words], env=one.environment()))
+    wait_until("both have a good version", lambda: run(one, "rollout status").count("done") == 2)
+    with ThreadPoolExecutor() as pool:
+        said = pool.submit(run, one, f"kv put prod/ --dir {tmp_path}/repo --wait applied", 1)
+        wait_until("it is halted", lambda: "halted" in run(one, "rollout status"))
+        run(one, "kv put prod/web/conf 1")
+    assert "halted" in said.result() and "done: 1 member" in said.result()
+
+
+def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fleet):
+    one = fleet.add()
+    run(one, "kv put web/conf 1")
+    run(one, "service register web --ttl 1h")
+    run(one, "service report service:web passing")
+    fleet.sync(one, "--healthy", "web", soak="0s")
+    fleet.settle()
+    assert "is being watched" in run(one, "kv put web/conf 2 --wait applied --timeout 10s", 1)
+    run(one, "service report service:web passing")
+    run(one, "rollout status web --wait")
+
+
+def test_a_daemon_that_the_command_starts_keeps_running_and_may_write(fleet):
+    one = fleet.add()
+    run(one, "kv put web/conf 1")
+    daemon = f"(cd {one.home}; for i in $(seq 600); do [ -e go ] && break; sleep 0.1; done; seq 100000 && touch lives) &"
+    run(one, f"kv sync {one.home}/web --prefix web/ --once --then '{daemon}'")
+    (one.home / "go").touch()
+    wait_until("it has written", (one.home / "lives").exists)
 
 
 def test_options_that_make_no_sense_are_refused(fleet):

@@ -1,0 +1,54 @@
+"""Agents and syncs of the last release and of the present program roll out together, on the records of the former."""
+import signal
+import subprocess
+
+from support.cluster import HEARSAY, ROOT, wait_until
+
+RELEASED = ROOT / "build/released/hearsay"
+FAILS_IF_BAD = "cat $HEARSAY_DIR/conf >> $HEARSAY_DIR/../seen; ! grep -q bad $HEARSAY_DIR/conf"
+
+
+def test_a_halt_survives_an_upgrade_and_every_pair_of_agent_and_sync_takes_its_turn(cluster, request):
+    agents = []
+    for number in range(4):
+        home = cluster.directory / f"home{number}"
+        home.mkdir()
+        seeds = ["--join", agents[0].address] if agents else []
+        agents.append(cluster.hearsay(f"n{number}", "--data-dir", home / "data", *seeds, program=RELEASED, profile="lan").start())
+        agents[-1].home = home
+
+    def start_sync(agent, program):
+        words = ["kv", "sync", agent.home / "web", "--prefix", "web/", "--stages", "1,2", "--soak", "1s", "--then", FAILS_IF_BAD]
+        agent.sync = subprocess.Popen([*agent.prefix, program, *words], env=agent.environment())
+        request.addfinalizer(agent.sync.kill)
+
+    def all_show(state):
+        shown = [agent.json("rollout", "status", "web")["rollouts"][0] for agent in agents]
+        return all(now["state"] == state and [row["version"] for row in now["members"] if row["state"] != "down"] == [now["good"]] * 4
+                   for now in shown)
+
+    def roll_out(writer, value, state):
+        writer.ask("kv", "put", "web/conf", value, "--wait", "4")
+        wait_until(f"{value} is {state}", lambda: all_show(state), 90)
+        assert sum(value in (agent.home / "seen").read_text() for agent in agents) == (4 if state == "done" else 1)
+
+    agents[0].ask("kv", "put", "web/conf", "first", "--wait", "4")
+    for agent in agents:
+        start_sync(agent, RELEASED)
+    wait_until("all have the first version", lambda: all_show("done"), 60)
+    roll_out(agents[0], "second", "done")
+    roll_out(agents[0], "bad1", "halted")
+
+    for agent in agents[2:]:
+        agent.end(signal.SIGTERM)
+        agent.program = HEARSAY
+        agent.start()
+    for agent in agents[1::2]:
+        agent.sync.terminate()
+        agent.sync.wait()
+        start_sync(agent, HEARSAY)
+    wait_until("it is still halted", lambda: all_show("halted"), 60)
+    assert [past["state"] for past in agents[3].json("rollout", "status", "web")["rollouts"][0]["history"]] == ["halted", "done"]
+    for writer in (agents[0], agents[3]):
+        roll_out(writer, f"good-{writer.name}", "done")
+        roll_out(writer, f"bad-{writer.name}", "halted")
