@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Failover of three real Redis servers: examples/redis_failover beside Sentinel, in turn. Needs root, for namespaces.
+"""Failover of three real Redis servers: hearsay-failover beside Sentinel, in turn. Needs root, for namespaces.
 
     script/bench sentinel            five rounds of each: a primary that is killed, lost with its machine, hangs, or pauses
     script/bench sentinel --rounds 9

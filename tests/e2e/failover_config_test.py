@@ -18,6 +18,13 @@ def run(*words):
     return subprocess.run([*PROGRAM, *words], capture_output=True, text=True, timeout=60)
 
 
+def test_it_has_the_version_of_hearsay_also_under_the_paths_of_earlier_releases():
+    version = ".".join(re.findall(r"#define HEARSAY_VERSION_\w+ (\d+)", (ROOT / "include/hearsay/version.h").read_text()))
+    former = ROOT / "examples/redis_failover"
+    assert run("--version").stdout == subprocess.check_output([former / "failover.py", "--version"], text=True) == f"hearsay-failover {version}\n"
+    assert "\nreplicaof 127.0.0.1 1\n" in (former / "redis.conf").read_text()
+
+
 @pytest.mark.parametrize("text, said", [
     ("", "1 to 16 tables"), (GROUP + "silense = 1", "did you mean silence?"), (GROUP + 'silence = "1s"', "a number of seconds"),
     (GROUP + "silence = 3000", "1 to 600"), (GROUP + 'agent = "a:1"', "above the first table"), (GROUP + "ports = { d = 1 }", "ports names d"),

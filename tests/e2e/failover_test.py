@@ -1,4 +1,4 @@
-"""examples/redis_failover with real Redis servers, each on its own machine, under a client that counts on all of them.
+"""hearsay-failover with real Redis servers, each on its own machine, under a client that counts on all of them.
 
 The stories are those that users of Sentinel and its like have reported. Several share a test, because each group takes
 some seconds to elect for the first time. Each test ends with Group.verify.
@@ -16,7 +16,7 @@ import pytest
 
 from support.cluster import wait_until
 from support.disks import fill, small_disk_for
-from support.redis_group import EXAMPLE, Counter, counts_on, end, epoch_of, in_dns
+from support.redis_group import FAILOVER, Counter, counts_on, end, epoch_of, in_dns
 
 
 @pytest.fixture
@@ -453,8 +453,8 @@ def test_the_check_names_commands_that_are_renamed_or_forbidden(make_group):
 # The real program. Its first connection is closed by the server, as in a failover.
 LOSES_A_CONNECTION = f"""
 import runpy, sys
-sys.path.insert(0, "{EXAMPLE}")
-from redis_server import Server
+sys.path.insert(0, "{FAILOVER}")
+from hearsay_failover.servers.server import Server
 
 def close_once(server):
     Server.log_in = log_in
@@ -511,9 +511,9 @@ def test_without_wait_the_last_server_takes_over(make_group):
 # The real program. It stops itself before one of two steps, if a file with the name of that step is there.
 HANGS = f"""
 import os, runpy, signal, sys
-sys.path.insert(0, "{EXAMPLE}")
-from coordinator import Coordinator
-from redis_server import Server
+sys.path.insert(0, "{FAILOVER}")
+from hearsay_failover.coordinator import Coordinator
+from hearsay_failover.servers.server import Server
 
 def hanging(step):
     def call(*arguments):

@@ -1,4 +1,4 @@
-"""The Sentinel port of examples/redis_failover, with real clients, and beside a real Sentinel."""
+"""The Sentinel port of hearsay-failover, with real clients, and beside a real Sentinel."""
 import os
 import re
 import signal

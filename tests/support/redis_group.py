@@ -1,4 +1,4 @@
-"""Real Redis servers beside agents, under examples/redis_failover, and a client that counts.
+"""Real Redis servers beside agents, under hearsay-failover, and a client that counts.
 
 HEARSAY_REDIS_SERVER names another server to try, such as valkey-server.
 """
@@ -16,8 +16,8 @@ from contextlib import closing
 
 from support.cluster import ANSWER_SECONDS, ROOT, wait_until
 
-EXAMPLE = ROOT / "examples/redis_failover"
-PROGRAM = [sys.executable, "-B", EXAMPLE / "failover.py"]
+FAILOVER = ROOT / "failover"
+PROGRAM = [sys.executable, "-B", FAILOVER / "hearsay-failover"]
 PORT = 6379
 CLONE_NEWNET = 0x40000000
 
@@ -109,14 +109,14 @@ class Node:
 
     def start_server(self, *flags):
         password, config = self.group.password, self.directory / "redis.conf"
-        config.write_text(f'include "{EXAMPLE}/redis.conf"\n')
+        config.write_text(f'include "{FAILOVER}/redis.conf"\n')
         self.server = self.spawn("server.log", server_program(self.directory), config, "--protected-mode", "no",
                                  "--save", "", "--repl-diskless-sync-delay", 0, "--min-replicas-to-write", self.group.wait,
                                  *(("--requirepass", password, "--masterauth", password) if password else ()), *flags)
         wait_until(f"the server of {self.name} answers", lambda: self.call("DBSIZE") is not None)
 
     def command(self, *flags):
-        return [*self.group.python, EXAMPLE / "failover.py", *self.group.names, "--wait", str(self.group.wait),
+        return [*self.group.python, FAILOVER / "hearsay-failover", *self.group.names, "--wait", str(self.group.wait),
                 "--password-file", self.group.password_file, *self.group.flags, *flags]
 
     def start_program(self, config=None):

@@ -2,9 +2,9 @@
 import socket
 import time
 
-from local_agent import Agent
-from redis_server import Mark, Refusal, View
-from settings import Group
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.servers.server import Mark, Refusal, View
+from hearsay_failover.settings import Group
 
 WITNESS_SECONDS = 1.4  # a primary pings its replicas every second, which moves their offsets
 KNOCK_SECONDS = 0.3

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from messages import option
+from hearsay_failover.messages import option
 
 ANSWER_SECONDS = 1.0
 NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica

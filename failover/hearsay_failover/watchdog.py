@@ -8,8 +8,8 @@ import select
 import socket
 import time
 
-from messages import log, option
-from processes import listen, start_child
+from hearsay_failover.messages import log, option
+from hearsay_failover.processes import listen, start_child
 
 HUNGRY_SECONDS = 6  # longer than a round in which servers do not answer
 

@@ -9,12 +9,12 @@ from contextlib import suppress
 from functools import partial
 from itertools import count
 
-from local_agent import Agent
-from processes import listen, start_restarting
-from quoting import split_words
-from sentinel_commands import Session, encode
-from sentinel_view import SWITCH, SentinelView
-from settings import SentinelSettings, Settings
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.processes import listen, start_restarting
+from hearsay_failover.servers.quoting import split_words
+from hearsay_failover.sentinel.commands import Session, encode
+from hearsay_failover.sentinel.view import SWITCH, SentinelView
+from hearsay_failover.settings import SentinelSettings, Settings
 
 CLIENTS_MAX = 10_000
 TLS_BUFFER_BYTES = 4096  # for each client, instead of 256 KiB

@@ -6,8 +6,8 @@ from contextlib import closing
 from typing import Any
 from urllib.parse import quote
 
-from redis_server import Address
-from settings import AgentSettings, join_address, read_text, service_name, split_address
+from hearsay_failover.servers.server import Address
+from hearsay_failover.settings import AgentSettings, join_address, read_text, service_name, split_address
 
 ANNOUNCED_SECONDS = 300  # an announcement outlasts the program by this time, so that a restart leaves no gap
 SWITCH_SECONDS = 30  # a request for a switch is dropped after this time

@@ -7,8 +7,8 @@ import threading
 import traceback
 from collections.abc import Callable
 
-from messages import log
-from settings import join_address
+from hearsay_failover.messages import log
+from hearsay_failover.settings import join_address
 
 
 def can_bind(host: str) -> bool:

@@ -3,11 +3,11 @@ import time
 from contextlib import closing
 from itertools import permutations
 
-from coordinator import CANNOT_SAVE
-from local_agent import Agent
-from messages import log, option
-from redis_server import ALLOW_COMMANDS, Login, Server, advice_for
-from settings import Group
+from hearsay_failover.coordinator import CANNOT_SAVE
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.messages import log, option
+from hearsay_failover.servers.server import ALLOW_COMMANDS, Login, Server, advice_for
+from hearsay_failover.settings import Group
 
 FAILOVER_SECONDS = 0.5
 

@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from messages import option
-from redis_server import Login
+from hearsay_failover.messages import option
+from hearsay_failover.servers.server import Login
 
 Table = dict[str, Any]
 FILE_BYTES_MAX = 1 << 20

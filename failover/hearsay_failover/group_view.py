@@ -4,9 +4,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from threading import Thread
 
-from local_agent import Agent
-from redis_server import Address, Server, View
-from settings import Group, split_address
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.servers.server import Address, Server, View
+from hearsay_failover.settings import Group, split_address
 
 WORKS_SECONDS = 4  # a primary counts as working for this time after it was seen to work, or was announced
 

@@ -11,12 +11,12 @@ from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 
-from connections import Connections
-from liveness import Liveness
-from local_agent import Agent
-from messages import log, option
-from redis_server import Mark, Server, View, advice_for, is_wrong_password
-from settings import Group
+from hearsay_failover.servers.connections import Connections
+from hearsay_failover.decisions.liveness import Liveness
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.messages import log, option
+from hearsay_failover.servers.server import Mark, Server, View, advice_for, is_wrong_password
+from hearsay_failover.settings import Group
 
 EPOCHS_PER_TERM = 1000  # the coordinator of term 7 gives out the epochs 7000 to 7999
 READY_SECONDS = 3  # a replica that has not heard of its primary for longer is not ready

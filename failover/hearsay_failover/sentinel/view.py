@@ -3,11 +3,11 @@ import hashlib
 import socket
 import time
 
-from group_view import GroupView
-from liveness import KNOCK_SECONDS
-from local_agent import Agent
-from redis_server import Address, View
-from settings import Group, join_address
+from hearsay_failover.group_view import GroupView
+from hearsay_failover.decisions.liveness import KNOCK_SECONDS
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.servers.server import Address, View
+from hearsay_failover.settings import Group, join_address
 
 Fields = dict[str, object]
 Event = tuple[str, str]  # the channel and the text

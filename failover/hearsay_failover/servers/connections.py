@@ -2,10 +2,10 @@
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 
-from local_agent import Agent
-from messages import log, name_thread, thread_prefix
-from redis_server import Server, View
-from settings import Group
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.messages import log, name_thread, thread_prefix
+from hearsay_failover.servers.server import Server, View
+from hearsay_failover.settings import Group
 
 RETRY_SECONDS = 0.02  # how long a round waits for a server that did not answer last time
 

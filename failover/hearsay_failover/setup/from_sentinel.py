@@ -14,11 +14,11 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from local_agent import Agent
-from processes import can_bind
-from quoting import split_words
-from redis_server import NOBODY, Address, Server, advice_for
-from settings import GROUPS_MAX, WATCHDOG_PORT, Table, inside, join_address, make_login, make_settings, read_text
+from hearsay_failover.agent.group import Agent
+from hearsay_failover.processes import can_bind
+from hearsay_failover.servers.quoting import split_words
+from hearsay_failover.servers.server import NOBODY, Address, Server, advice_for
+from hearsay_failover.settings import GROUPS_MAX, WATCHDOG_PORT, Table, inside, join_address, make_login, make_settings, read_text
 
 INCLUDES_MAX = 100
 # With the number of arguments that each needs. 0: one or more.

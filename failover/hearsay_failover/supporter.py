@@ -1,9 +1,9 @@
 """What every program does for its group, elected or not: it names the primary, and relieves a badly placed coordinator."""
 import time
 
-from group_view import GroupView
-from messages import Complaint, name_thread, thread_prefix
-from redis_server import Address
+from hearsay_failover.group_view import GroupView
+from hearsay_failover.messages import Complaint, name_thread, thread_prefix
+from hearsay_failover.servers.server import Address
 
 RELIEF_SECONDS = 5  # an offer is valid for this time
 RELIEF_PAUSE_SECONDS = 120  # after an offer that did not move the coordinator, because each costs a lease

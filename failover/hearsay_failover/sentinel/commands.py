@@ -4,11 +4,11 @@ import hmac
 import time
 from fnmatch import fnmatchcase
 
-from local_agent import SWITCH_SECONDS
-from messages import printable
-from redis_server import Refusal
-from sentinel_view import CHANNELS, SentinelView
-from settings import SentinelSettings
+from hearsay_failover.agent.group import SWITCH_SECONDS
+from hearsay_failover.messages import printable
+from hearsay_failover.servers.server import Refusal
+from hearsay_failover.sentinel.view import CHANNELS, SentinelView
+from hearsay_failover.settings import SentinelSettings
 
 VERSION = "7.0.0"  # of the Sentinel whose answers these are
 SUBSCRIPTIONS_MAX = 64

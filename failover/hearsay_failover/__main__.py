@@ -1,0 +1,3 @@
+from hearsay_failover.command import main
+
+main()

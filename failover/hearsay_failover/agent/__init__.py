@@ -1,0 +1,1 @@
+"""Talks to the hearsay agent on this machine."""

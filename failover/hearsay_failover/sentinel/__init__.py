@@ -1,0 +1,1 @@
+"""Answers the clients of Sentinel."""

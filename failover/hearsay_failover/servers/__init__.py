@@ -1,0 +1,1 @@
+"""Talks to Redis and Valkey servers."""

@@ -1,0 +1,1 @@
+"""Commands that help to set up a group, and change no server."""
