@@ -125,6 +125,8 @@ class Judge {
       const Report& report = member.report;
       if (report.trial == trial_ && !report.failure.empty() && !is_skipped(report.lost))
         return failure_of(report.lost, report.failure);
+      if (report.unknown_trial == trial_ && !is_skipped(name))
+        return failure_of(name, name + ": " + report.unknown_failure);
       if (member.wiped_in == trial_ && !is_skipped(name) && !is_late_)
         return failure_of(
             name, name + " crashed after it had begun to apply the version, and came back without its files");

@@ -52,6 +52,10 @@ struct Report {
   std::uint32_t interruptions = 0;  // of this trial, by an end or a restart
   bool is_edited = false;           // only in the saved text: the sync has changed it without its agent
 
+  // A trial that has failed here, and that its agent did not know after a restart. The store may only be behind.
+  std::string unknown_trial{};
+  std::string unknown_failure{};
+
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
   std::string lost{};                   // a member that went down during this trial, or has failed
@@ -81,6 +85,8 @@ struct Report {
     field("ended", has_ended);
     field("interruptions", interruptions);
     field("edited", is_edited);
+    field("unknown_trial", unknown_trial);
+    field("unknown_failure", unknown_failure);
     field("isolated", is_isolated);
     field("lost", lost);
     field("failure", failure);

@@ -115,6 +115,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   if (step.is_stopping) {
     end_in_order(report_);
   } else if (facts.blocked_by == Rollout::Cause::none) {
+    keep_unknown_failure(facts);
     update_fallback(in);
     follows_late_turns(in) ? follow(in, facts.good, verdicts.late) : follow(in, facts.present, verdicts.present);
     bear_witness(in);
@@ -201,6 +202,18 @@ Duration Session::recovery_time(const StepRollout& step) const {
 }
 
 // ---- events that follow from the verdicts ----
+
+// An agent that starts from a backup, or has lost its last writes, takes an earlier trial for the present one.
+void Session::keep_unknown_failure(const Facts& facts) {
+  const bool is_known = report_.trial == facts.present.trial() || report_.trial == facts.good.trial();
+  if (!std::exchange(has_read_store_, true) && report_.phase == Phase::failed && !is_known) {
+    report_.unknown_trial = report_.trial;
+    report_.unknown_failure = report_.note;
+  }
+  const bool is_recorded = report_.unknown_trial == facts.shown().trial() && facts.shown().halt;
+  const bool is_outdated = report_.phase == Phase::passed && !report_.is_late;
+  if (is_recorded || is_outdated) report_.unknown_trial = report_.unknown_failure = "";
+}
 
 void Session::update_fallback(const Input& in) {
   const std::string& good = in.facts.good.version;

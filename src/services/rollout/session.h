@@ -58,6 +58,7 @@ class Session {
   void watch(const Input& in);
   void watch_health(const Input& in);
   Duration recovery_time(const StepRollout& step) const;
+  void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
   void take_first_files(const Input& in);
   bool follows_late_turns(const Input& in) const;
@@ -76,6 +77,7 @@ class Session {
   Time deadline_ = kNever;
   Time since_{};                            // of the phase
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
+  bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;
   Time healthy_since_ = kNever;
   Time failing_since_ = kNever;  // a new member's commands

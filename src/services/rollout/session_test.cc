@@ -206,6 +206,18 @@ TEST_F(RolloutSession, a_failure_that_nobody_can_record_outlasts_its_member) {
   EXPECT_EQ(verdict().failure.member, "b");
 }
 
+TEST_F(RolloutSession, a_failure_outlasts_a_store_that_is_behind_after_a_restart) {
+  machine.failure = "it does not start";
+  run(5);
+  machine.failure.clear();
+  const auto present = std::exchange(facts.present, {"old", "0"});
+  reboot();
+  run(2);
+  facts.present = present;
+  EXPECT_EQ(run(5), "old");
+  EXPECT_EQ(verdict().failure.failure, "a: it does not start");
+}
+
 TEST_F(RolloutSession, a_late_member_goes_back_to_its_own_files) {
   finish("bcdef");
   EXPECT_EQ(run(5), "new");
