@@ -17,6 +17,8 @@ using Due = Verdict::Due;
 
 // After this time, a member that holds up its stage without a reason blocks the rollout.
 constexpr Duration kSilenceMax = std::chrono::seconds(20);
+// In one report. The others follow once these have begun.
+constexpr std::size_t kAnnouncementsMax = 32;
 
 // "n1", "n1 and n2", or "n1 and 7 others", with the verb that fits.
 std::string some_of(const std::vector<std::string>& names, const char* singular, const char* plural) {
@@ -219,6 +221,7 @@ class Judge {
       verdict_.may_begin = {queue_.order.begin(), open_end};
     if (has_share && queue_.begun > 0) name_stage();
     const bool follows_the_plan = !is_late_ && queue_.stage() > 1;
+    if (follows_the_plan && queue_.stage() < queue_.ends.size()) ask_witness();
     verdict_.is_confirmed =
         run_.orders.is_at_once || (queue_.begun <= queue_.open() && (follows_the_plan || is_stage_confirmed()));
     has_share ? describe_stage({queue_.order.begin(), open_end}) : describe_missing_share();
@@ -232,6 +235,22 @@ class Judge {
     // An announcement that was withdrawn and made again needs new confirmations.
     if (count == 1) verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);
     for (const std::string& name : names) verdict_.stage_id = id_of({verdict_.stage_id, name});
+  }
+
+  // The witness is watched itself. So whoever continues the rollout either learns what it has heard, or halts.
+  void ask_witness() {
+    for (std::size_t place = 0; place < queue_.passed && verdict_.witness.empty(); ++place) {
+      if (facts_.member(queue_.order[place]).report.format >= kReportFormat) verdict_.witness = queue_.order[place];
+    }
+    if (verdict_.witness.empty()) return;
+    const auto& confirmed = facts_.member(verdict_.witness).report.confirms;
+    for (const std::string& name : queue_.order) {
+      const Participant& member = facts_.member(name);
+      if (member.phase_in(trial_) != Phase::announced) continue;
+      const std::string announcement = id_of({trial_, name, std::to_string(member.report.turns)});
+      if (verdict_.announcements.size() < kAnnouncementsMax) verdict_.announcements.push_back(announcement);
+      if (std::ranges::count(confirmed, announcement) == 0) verdict_.unheard.insert(name);
+    }
   }
 
   // Two different views of a stage cannot both have a majority. If exactly half of the members are up, all must

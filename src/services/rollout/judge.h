@@ -26,6 +26,11 @@ struct Verdict {
   // needed where views may differ: in the first stage, and among late members, who have no plan.
   std::string stage_id{};
   bool is_confirmed = false;  // those that have announced their turn may apply the version
+  // In the stages between the first and the last, one member that has passed confirms each announcement. Otherwise
+  // a member that seems to be away could begin unheard, and lose its turn to another one.
+  std::string witness{};
+  std::vector<std::string> announcements{};  // for the witness to confirm
+  std::set<std::string> unheard{};           // they must wait for that
 
   // The record that the store lacks.
   enum class Due : std::uint8_t { nothing, plan, halt, good };

@@ -35,6 +35,15 @@ TEST_F(RolloutJudge, the_first_stage_waits_until_most_members_have_confirmed_it)
   EXPECT_TRUE(verdict().is_confirmed);
 }
 
+TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_heard_of_its_turn) {
+  set("a", Phase::passed);
+  set("b", Phase::announced);
+  facts.members.at(verdict().witness).report.confirms = verdict().announcements;
+  set("c", Phase::announced);
+  EXPECT_EQ(verdict().witness, "a");
+  EXPECT_EQ(verdict().unheard, std::set<std::string>{"c"});
+}
+
 TEST_F(RolloutJudge, a_halt_is_shown_only_once_it_is_recorded_and_then_only_an_order_ends_it) {
   set("a", Phase::passed);
   for (const Presence presence : {Presence::down, Presence::removed}) {

@@ -60,7 +60,7 @@ struct Report {
   bool is_isolated = false;             // see Facts::knows_fleet
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
-  std::vector<std::string> confirms{};  // stages that have begun (Verdict::stage_id)
+  std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
 
   bool operator==(const Report&) const = default;
   void each(auto field) {

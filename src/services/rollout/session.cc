@@ -295,7 +295,7 @@ void Session::take_turn(const Input& in, const Run& run, const Verdict& verdict)
   const bool stands_aside = is_excluded && &run == &in.facts.present;
   if (!verdict.may_begin.contains(self_) || !is_ready || stands_aside) return move(in, Event::withdrawal);
   if (report_.phase == Phase::waiting) return move(in, Event::turn);
-  if (!verdict.is_confirmed || in.now - since_ < kAnnouncement) return;
+  if (!verdict.is_confirmed || verdict.unheard.contains(self_) || in.now - since_ < kAnnouncement) return;
   move(in, Event::confirmed);
   report_.tried = run.version;
   was_healthy_ = step.unhealthy.empty();
@@ -310,6 +310,7 @@ void Session::bear_witness(const Input& in) {
   report_.failure = is_unrecorded ? present.failure.failure : "";
   report_.lost = is_unrecorded ? present.failure.member : present.lost;
   report_.confirms.clear();
+  if (present.witness == self_) report_.confirms = present.announcements;
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
     if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
   }
