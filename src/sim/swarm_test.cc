@@ -180,6 +180,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1152503, "a peer forgot past writers during a repair, which took that for a restart, and ended in vain"},
       {1166428, "a restriction had the same bytes as an earlier one, which a wider role had replaced"},
       {1230905, "a member forgot its failure in a rollout, because its agent had started from a backup"},
+      {1231554, "the last member could not skip those that it missed, and its role could not remove them"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

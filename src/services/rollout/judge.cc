@@ -269,9 +269,10 @@ class Judge {
 
   bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
   void describe_isolation() {
+    const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
     block(Cause::too_few_members,
-          "since its restart, this agent misses half of its cluster or more; `hearsay force-leave` removes members "
-          "that are gone");
+          "since its restart, this agent misses half of its cluster or more" + names +
+              "; use `hearsay force-leave` or `hearsay rollout skip` for members that are gone");
   }
 
   void describe_missing_share() {

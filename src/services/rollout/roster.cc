@@ -33,6 +33,23 @@ std::set<std::string> expected_members(const Context& context, const Facts& fact
   return names;
 }
 
+bool is_seen(const table::MemberTable& members, MemberId id) {
+  return members.row(id).verdict == table::Verdict::alive && !members.is_unreachable(id);
+}
+
+std::vector<std::string> missed_members(const Context& context, const Facts& facts) {
+  const Orders& orders = facts.shown().orders;
+  std::vector<std::string> names;
+  for (const MemberId id : context.members.order()) {
+    const table::Row& row = context.members.row(id);
+    if (is_seen(context.members, id) || table::is_leaving_or_left(row)) continue;
+    const std::string name(context.members.name(id));
+    const bool is_skipped = (facts.is_present_good() ? orders.left_out : orders.skipped).contains(name);
+    if (!is_skipped && context.now.steady - row.status_since < kAbsenceCounted) names.push_back(name);
+  }
+  return names;
+}
+
 // The reports of members that are down do not reach a node that has restarted. It needs to see most members, or one
 // that knows.
 bool has_found_fleet(const Context& context, const Facts& facts) {
@@ -43,15 +60,10 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   };
   if (std::ranges::any_of(facts.members, knows)) return true;
   std::size_t seen = 0;
-  std::size_t missed = members.arrival().missed;
   for (const MemberId id : members.order()) {
-    const table::Row& row = members.row(id);
-    if (row.verdict == table::Verdict::alive && !members.is_unreachable(id)) {
-      ++seen;
-    } else if (!table::is_leaving_or_left(row) && context.now.steady - row.status_since < kAbsenceCounted) {
-      ++missed;
-    }
+    if (is_seen(members, id)) ++seen;
   }
+  const std::size_t missed = members.arrival().missed + facts.missed.size();
   // In its first run, it has forgotten nothing.
   return seen > missed || context.config.first_incarnation <= Config{}.first_incarnation;
 }
@@ -82,7 +94,7 @@ void judge_own_view(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
   for (const MemberId id : members.order()) {
     const table::Row& row = members.row(id);
-    if (row.verdict == table::Verdict::alive && !members.is_unreachable(id)) {
+    if (is_seen(members, id)) {
       ++seen;
     } else if (!table::is_leaving_or_left(row) && !members.has_said_farewell(id) &&
                context.now.steady - row.status_since < incident &&
@@ -91,8 +103,7 @@ void judge_own_view(const Context& context, Facts& facts) {
     }
   }
   const MemberId writer = members.find(facts.writer);
-  facts.sees_writer =
-      writer.valid() && members.row(writer).verdict == table::Verdict::alive && !members.is_unreachable(writer);
+  facts.sees_writer = writer.valid() && is_seen(members, writer);
   facts.is_in_minority = lost > seen;
   facts.is_cut_off = lost > 0 && members.up() <= 1;
 }
@@ -180,6 +191,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
+  facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
 }

@@ -2,6 +2,8 @@
 // fail on all members or on some, or that kill their machine. rollout_promises.h checks the outcome.
 #include <algorithm>
 #include <map>
+#include <set>
+#include <tuple>
 
 #include "hearsay/readiness.h"
 #include "services/rollout/follower.h"
@@ -233,6 +235,9 @@ class StagedVersions final : public Feature {
       if (status.cause != Rollout::Cause::too_few_members || member.status == Status::left ||
           !is_gone(place, member.name))
         continue;
+      // A limited role may not remove members.
+      if (agents_.plan().limited_roles && skipped_.emplace(place, status.version, member.name).second)
+        return order(place, status, {kRolledPrefix, Action::skip, member.name});
       agents_.say(place, "is told to force the leave of " + member.name);
       agents_.command(place, [&](CommandId id) { return ForceLeave{id, member.name}; });
     }
@@ -254,6 +259,7 @@ class StagedVersions final : public Feature {
   std::map<std::string, RolledVersion> versions_;
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;
+  std::set<std::tuple<Place, std::string, std::string>> skipped_;  // where, in which version, and whom
   unsigned seconds_ = 0;
   Place operator_at_ = 0;
 };
