@@ -1,7 +1,9 @@
 """What the program tells its operator."""
 import sys
 import threading
+import time
 
+OVER_SECONDS = 10  # an error that has not happened for this time is over
 names_keys = False  # the settings come from a file, and not from flags
 this_thread = threading.local()  # `prefix` names its group, if there are several
 
@@ -19,25 +21,25 @@ def name_thread(prefix: str) -> None:
     this_thread.prefix = prefix
 
 
-def thread_prefix() -> str:
-    return str(getattr(this_thread, "prefix", ""))
-
-
 def log(text: str) -> None:
-    sys.stderr.write(f"{thread_prefix()}{printable(text)}\n")
+    sys.stderr.write(f"{getattr(this_thread, 'prefix', '')}{printable(text)}\n")
 
 
-class Complaint:
-    """Logs a fault once, however long it lasts."""
+class LoggedOnce:
+    """Catches OSError, and logs it once, however long it lasts."""
 
     def __init__(self) -> None:
-        self.last = ""
+        self.recent: dict[str, float] = {}  # when each error last happened
 
     def __enter__(self) -> None:
         pass
 
     def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> bool:
-        if isinstance(error, OSError) and str(error) != self.last:
+        if not isinstance(error, OSError):
+            return False
+        now = time.monotonic()
+        self.recent = {text: last for text, last in self.recent.items() if now < last + OVER_SECONDS}
+        if str(error) not in self.recent:
             log(str(error))
-        self.last = str(error or "")
-        return isinstance(error, OSError)
+        self.recent[str(error)] = now
+        return True

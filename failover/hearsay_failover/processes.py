@@ -24,7 +24,8 @@ def listen(host: str, port: int, advice: str) -> socket.socket:
         return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
     except OSError as error:
         advice = advice if can_bind(host) else "use an address of this machine"
-        raise OSError(f"cannot listen on {join_address(host, port)}: {str(error.strerror).partition(' (')[0]}; {advice}") from error
+        cause = os.strerror(error.errno) if error.errno and error.errno > 0 else "that name does not resolve"
+        raise OSError(f"cannot listen on {join_address(host, port)}: {cause}; {advice}") from error
 
 
 def fork(work: Callable[[], object]) -> int:

@@ -1,51 +1,65 @@
-"""What every program does for its group, elected or not: it names the primary, and relieves a badly placed coordinator."""
+"""What every program does for its group, because it may see or reach what the coordinator does not."""
 import time
 
+from hearsay_failover.agent.notes import REQUEST_SECONDS
+from hearsay_failover.decisions.facts import Address
+from hearsay_failover.decisions.replicas import is_deposed
 from hearsay_failover.group_view import GroupView
-from hearsay_failover.messages import Complaint, name_thread, thread_prefix
-from hearsay_failover.servers.server import Address
+from hearsay_failover.messages import log
+from hearsay_failover.servers.server import Server
 
 RELIEF_SECONDS = 5  # an offer is valid for this time
 RELIEF_PAUSE_SECONDS = 120  # after an offer that did not move the coordinator, because each costs a lease
+LOOKUP_SECONDS = 1.5  # by then, this machine gives out the new address, and clients have used the old one
 
 
 class Supporter:
     def __init__(self, view: GroupView):
         self.view, self.agent = view, view.agent
-        self.said: tuple[int, Address, bool] | None = None  # the epoch, the primary, and whether it is named
-        self.due = self.offer_after = 0.0
-        self.prefix, self.complaint = thread_prefix(), Complaint()
+        self.named: Address | None = None
+        self.former: dict[Address, float] = {}  # primaries that this machine has named, and when to close their clients
+        self.doubt = self.opinion = ""
+        self.offer_after = 0.0
 
-    def name_primary(self) -> None:
-        """Because all programs do it, the name depends neither on one machine nor on a majority."""
-        view = self.view
-        if not view.primary:
-            return
-        # When an epoch is over, the next one has no primary yet. That also hides what a hanging program has registered.
-        news = epoch, primary, is_named = view.epoch + (view.state == "resigned"), view.primary, view.is_named
-        if news == self.said and time.monotonic() < self.due:
-            return
-        name_thread(self.prefix)
-        with self.complaint:
-            self.agent.register(epoch, primary, "passing" if is_named else "critical", is_new=news != self.said)
-            try:
-                if is_named:
-                    self.agent.announce(epoch, primary)
-                elif news != self.said and view.state == "leads":
-                    self.agent.announce(epoch, primary, lasts_ms=1)  # takes back this member's word, and leaves the others'
-            except OSError as error:
-                if "wrong_state" not in str(error):  # that only says that the epoch has just ended
-                    raise
-            self.said, self.due = news, time.monotonic() + 1
+    def detach_deposed(self) -> None:
+        """This needs no lease: it discards no data, and a later promotion of that server closes the connection."""
+        for name, view in self.view.views.items():
+            if is_deposed(view, self.view.progress.record):
+                self.view.servers.ask(name, Server.detach)
+                log(f"{name} still acted as the primary, so it is detached and its clients are closed")
+
+    def close_late_clients(self) -> None:
+        """A client that reconnects at once is told the old address again, as long as this machine knows no other."""
+        if (primary := self.view.primary) and primary != self.named:
+            if self.named:
+                self.former[self.named] = time.monotonic() + LOOKUP_SECONDS
+            self.former.pop(primary, None)
+            self.named = primary
+        for name, view in self.view.views.items():
+            is_due = view.address in self.former and view.seen > self.former[view.address]
+            if is_due and view.follows and self.view.servers.ask(name, Server.close_clients):
+                del self.former[view.address]
+
+    def answer_doubt(self) -> None:
+        """Raises OSError if the agent fails."""
+        doubt, self.doubt = self.doubt, self.view.notes.get("doubt")
+        if doubt != self.doubt:
+            return self.view.servers.wake()  # the last poll may be from before the failure
+        opinion = f"{doubt} {'works' if self.view.working_primary() else 'failed'}"
+        if doubt and opinion != self.opinion:
+            self.view.notes.put(f"opinion/{self.agent.own_name()}", opinion, REQUEST_SECONDS)
+            self.opinion = opinion
 
     def offer_relief(self) -> None:
-        """If the primary's machine also coordinated, its loss would cost a lease. It resigns when a successor is ready."""
-        standing, (coordinator, term), primary = self.agent.standing(), self.agent.coordinator(), self.view.working_primary()
+        """If the primary's machine also coordinated, its loss would cost a lease. So it resigns when a successor is
+        ready. Raises OSError if the agent fails."""
+        (coordinator, term), primary = self.view.coordinator(), self.view.working_primary()
         if not coordinator or not primary:
             return
-        can_win = standing["stands"] and 2 * len(standing["troubles"]) < len(standing["voters"])
-        if coordinator != primary.name:
+        if coordinator != primary.name or coordinator == self.agent.member:
             self.offer_after = 0
-        elif can_win and coordinator != self.agent.member and primary.wait <= self.view.group.wait and time.monotonic() > self.offer_after:
-            self.agent.note("relief", str(term), RELIEF_SECONDS)
-            self.offer_after = time.monotonic() + RELIEF_PAUSE_SECONDS
+        elif primary.wait <= self.view.group.wait and time.monotonic() > self.offer_after:
+            standing = self.agent.standing(self.view.group.election)
+            if standing["stands"] and 2 * len(standing["troubles"]) < len(standing["voters"]):
+                self.view.notes.put("relief", str(term), RELIEF_SECONDS)
+                self.offer_after = time.monotonic() + RELIEF_PAUSE_SECONDS

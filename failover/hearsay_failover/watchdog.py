@@ -17,7 +17,8 @@ HUNGRY_SECONDS = 6  # longer than a round in which servers do not answer
 class Watchdog:
     def __init__(self, port: int):
         """REQUIRES: no thread has been started. Raises OSError if the port is taken."""
-        with listen("127.0.0.1", port, f"end the program that has it, or choose another {option('watchdog_port')}") as listener:
+        advice = f"end the program that has it, or choose another {option('watchdog_port')}"
+        with listen("127.0.0.1", port, advice) as listener:
             self.bowl = start_child(lambda food: watch(listener, food))
         self.fed = time.monotonic()
 

@@ -31,7 +31,8 @@ def test_it_has_the_version_of_hearsay_also_under_the_paths_of_earlier_releases(
     (GROUP + GROUP, "the name redis"), (GROUP + GROUP + 'name = "b"', "watchdog_port 26380"), (MONITOR, "--from-sentinel"),
     (GROUP + GROUP + 'name = "b"\nwatchdog_port = 2', "the server a:6379"), (GROUP + 'password_file = "none"', "/none: No such file"),
     (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\ntls_cert_file = "a"', "needs tls_listen"), (GROUP + "wait = 2\n", "line 4"),
-    (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\npassword = ""', "empty"), (GROUP + "name = \u201ca\u201d", "curly quotes")])
+    (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\npassword = ""', "empty"), (GROUP + "max_lag = 0", "1 to 6000"),
+    (GROUP + 'hosts = { a = "a:6379" }', "without ports"), (GROUP + "quorum = 0", "above 0"), (GROUP + "name = \u201ca\u201d", "curly quotes")])
 def test_a_mistake_is_named(tmp_path, text, said):
     (tmp_path / "a.toml").write_text(text)
     done = run("--config", tmp_path / "a.toml", "--print-elections", "a")
@@ -79,8 +80,9 @@ def test_two_groups_of_a_real_sentinel_are_taken_over_without_a_failover_and_ser
     wait_until("Sentinel has rewritten its file", lambda: conf.read_text().count("known-replica") == 4)
     end(sentinel)
     done = a.run_program("--from-sentinel", conf)
-    assert "left out: sentinel parallel-syncs" in done.stderr and "my.cache has wait = 0" in done.stderr
-    assert [(one["wait"], one["silence"]) for one in tomllib.loads(done.stdout)["group"]] == [(0, 5), (1, 30)]
+    assert "left out: the quorum" in done.stderr and "my.cache has wait = 0" in done.stderr
+    assert [(one["wait"], one["silence"], one["max_lag"], one.get("parallel_syncs")) for one in tomllib.loads(done.stdout)["group"]] == [
+        (0, 5, 50, None), (1, 30, 300, 2)]
 
     with closing(Client(b.agent, group.password)) as client:
         wait_until("it takes writes", lambda: client.call("INCR", "n"))

@@ -512,15 +512,15 @@ def test_without_wait_the_last_server_takes_over(make_group):
 HANGS = f"""
 import os, runpy, signal, sys
 sys.path.insert(0, "{FAILOVER}")
-from hearsay_failover.coordinator import Coordinator
+from hearsay_failover.coordinator.rounds import Coordinator
 from hearsay_failover.servers.server import Server
 
 def hanging(step):
-    def call(*arguments):
+    def call(*arguments, **named):
         if os.path.exists("../" + step.__name__):
             os.rename("../" + step.__name__, step.__name__)
             signal.raise_signal(signal.SIGSTOP)  # os.kill would signal the main thread, and this one would run on for a moment
-        return step(*arguments)
+        return step(*arguments, **named)
     return call
 
 Server.promote, Coordinator.fail_over = hanging(Server.promote), hanging(Coordinator.fail_over)

@@ -127,7 +127,7 @@ def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
             client.socket.sendall(text.encode())
             return re.sub(rb"(?s).*modules.*?(?=\+PONG)", b"", client.answers.read())
 
-    script = ("ping\r\nping a\r\nrole\r\nclient setname a\r\nsentinel get-master-addr-by-name redis\r\nsentinel get-master-addr-by-name b\r\n"
+    script = ("ping\r\nping a\r\nrole\r\nclient getname\r\nclient setname B\r\nclient getname\r\nsentinel get-master-addr-by-name redis\r\nsentinel get-master-addr-by-name b\r\n"
               "client tracking on optin\r\nping 'a b'\r\n"
               "sentinel master b\r\nhello 4\r\nunsubscribe\r\nsubscribe a b\r\npsubscribe *\r\nping\r\nunsubscribe a\r\n*x\r\n")
     for start in ("auth no\r\nping\r\nauth pw\r\n", "hello 3 auth default pw setname a\r\n"):
@@ -138,6 +138,10 @@ def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):
     with pytest.raises(ValueError, match="'SENTINEL MONITOR'"):
         ask(node, "SENTINEL", "MONITOR", "a")
     wait_until("all count", lambda: ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 3 usable"))
+    assert ask(node, "SENTINEL", "GET-PRIMARY-ADDR-BY-NAME", "redis") == [node.agent.ip, "6379"]
+    assert ask(node, "SENTINEL", "primary", "redis")[:8] == ask(node, "SENTINEL", "primaries")[0][:8] == ask(node, "SENTINEL", "master", "redis")[:8]
+    assert {ask(other, "SENTINEL", "myid") for other in group.others(node)} == {fields[7] for fields in ask(node, "SENTINEL", "sentinels", "redis")}
+    assert ask(node, "CLIENT", "ID") < ask(node, "CLIENT", "ID") and ["role", 1, [], 0, 0, 0] in ask(node, "COMMAND")
     twice = subprocess.run([*node.agent.prefix, *node.command()], capture_output=True, text=True, timeout=60)
     assert twice.returncode == 1 and "26379" in twice.stderr
 

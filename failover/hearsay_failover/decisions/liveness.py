@@ -1,55 +1,97 @@
 """Decides when a primary that does not answer the coordinator has failed."""
-import socket
-import time
+from dataclasses import dataclass
+from enum import Enum, auto
 
-from hearsay_failover.agent.group import Agent
-from hearsay_failover.servers.server import Mark, Refusal, View
+from hearsay_failover.decisions.facts import Views
 from hearsay_failover.settings import Group
 
 WITNESS_SECONDS = 1.4  # a primary pings its replicas every second, which moves their offsets
-KNOCK_SECONDS = 0.3
+STALL_SECONDS = 3  # longer than a round in which servers do not answer
 
 
-class Liveness:
-    def __init__(self, group: Group, agent: Agent):
-        self.group, self.agent = group, agent
-        self.answered = dict.fromkeys(group.members, time.monotonic())  # when each server last did so
-        self.machine_answered = self.answered.copy()
+class Symptom(Enum):
+    REFUSES = auto()
+    LOADING = auto()
+    TAKEN = auto()  # a server of another group answers in its place
+    BUSY = auto()  # with a script
+    SILENT = auto()  # or any other error
+
+
+@dataclass(frozen=True)
+class Silence:
+    symptom: Symptom
+    seconds: float  # since the first request without an answer, or since a replica heard of it
+    machine_seconds: float  # since its machine answered, and at most `seconds`
+    is_heard: bool = False  # by a replica
+    is_member_gone: bool = False
+
+
+def reason_for_failure(group: Group, name: str, silence: Silence) -> str | None:
+    if silence.is_heard:
+        return None
+    if silence.symptom is Symptom.REFUSES:
+        return f"{name} refuses connections"
+    if silence.symptom is Symptom.LOADING:
+        return f"{name} has restarted"
+    if silence.symptom is Symptom.TAKEN:
+        return f"a server of another group has the address of {name}"
+    if silence.seconds > group.patience:
+        return f"{name} has not answered for {group.patience:g} s"
+    if silence.symptom is Symptom.BUSY:
+        return None  # that error came from its machine
+    if group.silence is None:
+        return f"the machine of {name} is gone" if silence.is_member_gone else None
+    if silence.machine_seconds > group.silence:
+        return f"the machine of {name} has been silent for {group.silence:g} s"
+    return None
+
+
+class Verdict(Enum):
+    FAILED = auto()
+    WORKS = auto()  # for other machines
+    OPEN = auto()
+
+
+def needs_opinions(group: Group) -> bool:
+    """With `wait`, the replicas are witnesses enough: a primary that they do not hear takes no writes."""
+    return not group.wait or group.quorum is not None
+
+
+def count_opinions(group: Group, voters: int, works: list[bool], is_overdue: bool) -> Verdict:
+    """`works` has the answers of the other programs. Those that are down, or of release 0.4, give none."""
+    agreeing = 1 + works.count(False)
+    if agreeing >= (group.quorum or voters // 2 + 1):
+        return Verdict.FAILED
+    if not is_overdue:
+        return Verdict.OPEN
+    if any(works):
+        return Verdict.WORKS
+    return Verdict.OPEN if group.quorum else Verdict.FAILED
+
+
+class Witnesses:
+    """Remembers when each replica last got something from the primary."""
+
+    def __init__(self, now: float):
         self.moved: dict[str, tuple[int, float]] = {}  # each server's offset, and since when it has it
+        self.observed = now
+        self.awake_since = now  # silence before that is no evidence
 
-    def observe(self, views: dict[str, View]) -> None:
+    def saw_offset(self, name: str, offset: int, time: float) -> None:
+        if name not in self.moved or self.moved[name][0] != offset:
+            # The primary is asked more often than its replicas, so it tells better when an offset was reached.
+            self.moved[name] = offset, min([time, *(since for other, since in self.moved.values() if other == offset)])
+
+    def observe(self, views: Views, now: float) -> None:
+        if now > self.observed + STALL_SECONDS:
+            self.awake_since = now  # this program stood still, and perhaps the servers with it
+        self.observed = now
         for name, view in views.items():
-            self.answered[name] = view.seen
-            if name not in self.moved or self.moved[name][0] != view.offset:
-                # Redis counts in whole seconds, so it has heard nothing for at least one less than it says.
-                self.moved[name] = view.offset, view.seen - max((view.heard_seconds_ago or 0) - 1, 0)
+            # Redis counts in whole seconds, so it has heard nothing for at least one less than it says.
+            self.saw_offset(name, view.offset, view.seen - max((view.unheard_seconds or 0) - 1, 0))
 
-    def knock(self, name: str) -> None:
-        """A machine accepts or refuses a connection even if all its programs hang. No firewall closes the gossip port."""
-        try:
-            socket.create_connection(self.agent.address_of(name), KNOCK_SECONDS).close()
-        except ConnectionRefusedError:
-            pass
-        except OSError:
-            return
-        self.machine_answered[name] = time.monotonic()
-
-    def failure(self, mark: Mark, views: dict[str, View], error: OSError | None) -> str | None:
-        """Why the primary of this mark, which is not among the views, should be replaced."""
-        name, silence = mark.primary, self.group.silence
-        witnesses = [view for view in views.values() if view.mark.epoch == mark.epoch and view.heard_seconds_ago is not None]
-        is_heard = any(view.seen < self.moved[view.name][1] + WITNESS_SECONDS for view in witnesses)
-        if not is_heard and isinstance(error, ConnectionRefusedError):
-            return f"{name} refuses connections"
-        if not is_heard and isinstance(error, Refusal) and str(error).startswith("LOADING"):
-            return f"{name} has restarted"
-        self.answered[name] = max([self.answered[name], *(self.moved[view.name][1] for view in witnesses)])
-        if is_heard:
-            return None
-        if time.monotonic() > self.answered[name] + self.group.patience:
-            return f"{name} has not answered for {self.group.patience:g} s"
-        if silence is None:
-            return f"the machine of {name} is gone" if self.agent.is_gone(name) else None
-        self.knock(name)
-        is_lost = time.monotonic() > max(self.answered[name], self.machine_answered[name]) + silence
-        return f"the machine of {name} has been silent for {silence:g} s" if is_lost else None
+    def last_heard(self, views: Views, epoch: int) -> tuple[float, bool]:
+        """When a replica last heard of the primary of this epoch, and whether one has not missed a ping yet."""
+        moves = [(self.moved[name][1], view) for name, view in views.items() if view.epoch == epoch and view.is_linked]
+        return (max([self.awake_since, *(moved for moved, _ in moves)]),
+                any(view.seen < moved + WITNESS_SECONDS for moved, view in moves))

@@ -4,10 +4,11 @@ import hmac
 import time
 from fnmatch import fnmatchcase
 
-from hearsay_failover.agent.group import SWITCH_SECONDS
+from hearsay_failover.agent.notes import REQUEST_SECONDS
 from hearsay_failover.messages import printable
-from hearsay_failover.servers.server import Refusal
 from hearsay_failover.sentinel.view import CHANNELS, SentinelView
+from hearsay_failover.sentinel.voters import sentinel_id
+from hearsay_failover.servers.errors import Refusal
 from hearsay_failover.settings import SentinelSettings
 
 VERSION = "7.0.0"  # of the Sentinel whose answers these are
@@ -15,6 +16,10 @@ SUBSCRIPTIONS_MAX = 64
 CHANNEL_LETTERS_MAX = 100
 HANDOVER_SECONDS = 3  # from one coordinator to the next
 SUBSCRIBING = ("subscribe", "unsubscribe", "psubscribe", "punsubscribe")
+VALKEY_NAMES = {"primary": "master", "primaries": "masters", "get-primary-addr-by-name": "get-master-addr-by-name"}
+# For COMMAND: the number of words. A negative one is a minimum.
+ARITIES = {"auth": -2, "client": -2, "command": -1, "hello": -1, "info": -1, "ping": -1, "psubscribe": -2, "quit": 1,
+           "punsubscribe": -1, "role": 1, "sentinel": -2, "subscribe": -2, "unsubscribe": -1}
 OK = b"+OK\r\n"
 
 
@@ -43,11 +48,18 @@ def as_texts(fields: dict[str, object]) -> dict[str, str]:
     return {name: str(value) for name, value in fields.items()}
 
 
+def unknown_command(words: list[str]) -> OSError:
+    return OSError(f"unknown command '{' '.join(words)[:100]}', or wrong arguments; "
+                   "this is hearsay's failover, which serves only what clients need")
+
+
 class Session:
     """One client. Its methods raise OSError for an answer that is an error."""
 
     def __init__(self, views: dict[str, SentinelView], settings: SentinelSettings, port: int, number: int):
-        self.views, self.user, self.password, self.port, self.number = views, settings.user, settings.password, port, number
+        self.views, self.port, self.number = views, port, number
+        self.user, self.password = settings.user, settings.password
+        self.name = ""
         self.protocol = 2
         self.is_allowed = not self.password
         self.channels: set[str] = set()
@@ -58,8 +70,13 @@ class Session:
     def subscriptions(self) -> int:
         return len(self.channels) + len(self.patterns)
 
+    @property
+    def no_text(self) -> bytes | None:
+        return None if self.protocol == 3 else b"$-1\r\n"
+
     def messages(self, channel: str, text: str) -> bytes:
-        found: list[tuple[str, ...]] = [("pmessage", pattern, channel, text) for pattern in self.matching.get(channel, [])]
+        patterns = self.matching.get(channel, [])
+        found: list[tuple[str, ...]] = [("pmessage", pattern, channel, text) for pattern in patterns]
         if channel in self.channels:
             found.append(("message", channel, text))
         return b"".join(encode(one, self.protocol) for one in found)
@@ -80,32 +97,67 @@ class Session:
                 return words[1] if words[1:] else b"+PONG\r\n"
             case [verb, *names] if verb in SUBSCRIBING and (names or "un" in verb):
                 return self.subscribe(verb, words[1:])
-            case ["client", "setname", _] | ["client", "setinfo", "lib-name" | "lib-ver", _]:
-                return OK
-            case ["client", "tracking", "on" | "off", *_]:  # rueidis needs it; there are no keys that could change
-                return OK
             case ["role"]:
                 return ["sentinel", list(self.views)]
             case ["info", *_]:
                 return self.info()
-            case ["sentinel", "masters"]:
-                return [as_texts(one) for one in self.masters()]
-            case ["sentinel", "get-master-addr-by-name", _]:
-                return list(map(str, view.primary)) if (view := self.views.get(words[2])) and view.primary else None
-            case ["sentinel", "master" | "replicas" | "slaves" | "sentinels" | "ckquorum" | "failover" as verb, _]:
-                if not (view := self.views.get(words[2])):
-                    raise OSError("No such master with that name")
-                if not view.primary:
-                    raise OSError(f"No such master with that name yet; `hearsay leader {words[2]}` says why")
-                return await self.about_group(view, verb)
-        name = " ".join(words[:2 if words[0].lower() in ("sentinel", "client") else 1])[:100]
-        raise OSError(f"unknown command '{name}', or wrong arguments; this is hearsay's failover, which serves only what clients need")
+            case ["command"]:
+                return [[name, arity, [], 0, 0, 0] for name, arity in ARITIES.items()]
+            case ["client", *_]:
+                return self.run_client(words)
+            case ["sentinel", verb, *rest]:
+                return await self.run_sentinel([VALKEY_NAMES.get(verb, verb), *rest], words)
+        raise unknown_command(words[:1])
+
+    def run_client(self, words: list[str]) -> object:
+        match [word.lower() for word in words[1:]]:
+            case ["id"]:
+                return self.number
+            case ["getname"]:
+                return self.name or self.no_text
+            case ["setname", _]:
+                self.name = words[2]
+                return OK
+            case ["setinfo", "lib-name" | "lib-ver", _]:
+                return OK
+            case ["tracking", "on" | "off", *_]:  # rueidis needs it; there are no keys that could change
+                return OK
+        raise unknown_command(words[:2])
+
+    async def run_sentinel(self, lowered: list[str], words: list[str]) -> object:
+        match lowered:
+            case ["myid"]:
+                return sentinel_id(await asyncio.to_thread(next(iter(self.views.values())).agent.own_name))
+            case ["masters"]:
+                return list(map(as_texts, self.masters()))
+            case ["get-master-addr-by-name", _]:
+                view = self.views.get(words[2])
+                return list(map(str, view.for_clients(view.primary))) if view and view.primary else None
+            case ["master", _]:
+                return as_texts(self.group(words[2]).master())
+            case ["replicas" | "slaves", _]:
+                return list(map(as_texts, self.group(words[2]).announced_replicas()))
+            case ["sentinels", _]:
+                return list(map(as_texts, self.group(words[2]).sentinels(self.port)))
+            case ["ckquorum", _]:
+                return check_quorum(self.group(words[2]))
+            case ["failover", _] | ["failover", _, "coordinated"]:
+                return await ask_for_switch(self.group(words[2]))
+        raise unknown_command(words[:2])
+
+    def group(self, name: str) -> SentinelView:
+        if not (view := self.views.get(name)):
+            raise OSError("No such master with that name")
+        if not view.primary:
+            raise OSError(f"No such master with that name yet; `hearsay leader {name}` says why")
+        return view
 
     def log_in(self, password: str, user: str | None = None) -> bytes:
         if not self.password and user is None:
             raise OSError("AUTH <password> called without any password configured for the default user. "
                           "Are you sure your configuration is correct?")
-        fits = not self.password or hmac.compare_digest(password.encode(errors="surrogateescape"), self.password.encode())
+        given = password.encode(errors="surrogateescape")
+        fits = not self.password or hmac.compare_digest(given, self.password.encode())
         if not fits or (user or "default") != self.user:
             raise Refusal("WRONGPASS invalid username-password pair or user is disabled.")
         self.is_allowed = True
@@ -119,53 +171,67 @@ class Session:
             match rest[0].lower(), *rest[1:]:
                 case "auth", user, password, *rest:
                     self.log_in(password, user)
-                case "setname", _, *rest:
-                    pass
+                case "setname", name, *rest:
+                    self.name = name
                 case _:
                     raise OSError(f"Syntax error in HELLO option '{rest[0][:100]}'")
         if not self.is_allowed:
             raise Refusal("NOAUTH HELLO must be called with the client already authenticated, or with AUTH")
         self.protocol = int(protocol)
-        return {"server": "redis", "version": VERSION, "proto": self.protocol, "id": self.number, "mode": "sentinel", "modules": []}
+        return {"server": "redis", "version": VERSION, "proto": self.protocol, "id": self.number, "mode": "sentinel",
+                "modules": []}
 
     def subscribe(self, verb: str, names: list[str]) -> bytes:
         held = self.patterns if verb.startswith("p") else self.channels
-        if "un" not in verb and (len(held | set(names)) > SUBSCRIPTIONS_MAX or max(map(len, names)) > CHANNEL_LETTERS_MAX):
+        is_too_long = any(len(name) > CHANNEL_LETTERS_MAX for name in names)
+        if "un" not in verb and (len(held | set(names)) > SUBSCRIPTIONS_MAX or is_too_long):
             raise OSError(f"a client can have {SUBSCRIPTIONS_MAX} subscriptions of {CHANNEL_LETTERS_MAX} characters")
         answers = b""
         for name in names or sorted(held):
             (held.discard if "un" in verb else held.add)(name)
             answers += encode((verb, name, self.subscriptions), self.protocol)
-        self.matching = {channel: [pattern for pattern in self.patterns if fnmatchcase(channel, pattern)] for channel in CHANNELS}
-        return answers or encode((verb, None if self.protocol == 3 else b"$-1\r\n", self.subscriptions), self.protocol)
+        self.matching = {channel: [pattern for pattern in self.patterns if fnmatchcase(channel, pattern)]
+                         for channel in CHANNELS}
+        return answers or encode((verb, self.no_text, self.subscriptions), self.protocol)
 
     def masters(self) -> list[dict[str, object]]:
         return [view.master() for view in self.views.values() if view.primary]
 
     def info(self) -> str:
         masters = self.masters()
-        lines = ["# Server", f"redis_version:{VERSION}", "redis_mode:sentinel", f"tcp_port:{self.port}", "", "# Sentinel",
-                 f"sentinel_masters:{len(masters)}", "sentinel_tilt:0"]
-        for number, one in enumerate(map(as_texts, masters)):
-            lines.append(f"master{number}:name={one['name']},status={'ok' if one['flags'] == 'master' else 'sdown'},"
-                         f"address={one['ip']}:{one['port']},slaves={one['num-slaves']},sentinels={int(one['num-other-sentinels']) + 1}")
+        lines = ["# Server", f"redis_version:{VERSION}", "redis_mode:sentinel", f"tcp_port:{self.port}", "",
+                 "# Sentinel", f"sentinel_masters:{len(masters)}", "sentinel_tilt:0"]
+        for number, master in enumerate(map(as_texts, masters)):
+            status, sentinels = "ok" if master["flags"] == "master" else "sdown", int(master["num-other-sentinels"]) + 1
+            lines.append(f"master{number}:name={master['name']},status={status},"
+                         f"address={master['ip']}:{master['port']},slaves={master['num-slaves']},sentinels={sentinels}")
         return "\r\n".join([*lines, ""])
 
-    async def about_group(self, view: SentinelView, verb: str) -> object:
-        if verb == "master":
-            return as_texts(view.master())
-        if verb not in ("ckquorum", "failover"):
-            return [as_texts(one) for one in (view.sentinels(self.port) if verb == "sentinels" else view.announced_replicas())]
-        usable, votes = len(view.voters.keys() - view.stopped), sum(is_up for _, is_up in view.voters.values())
-        if not view.is_coordinated and (votes < view.quorum or time.monotonic() > view.coordinated + HANDOVER_SECONDS):
-            raise Refusal(f"NOQUORUM {usable} usable Sentinels. Nobody coordinates; `hearsay leader {view.agent.election}` says why")
-        if verb == "ckquorum":
-            return b"+OK %d usable Sentinels. Quorum and failover authorization can be reached\r\n" % usable
-        if not any(one["flags"] == "slave" and one["slave-priority"] and one["master-link-status"] == "ok" for one in view.replicas()):
-            raise Refusal("NOGOODSLAVE No suitable replica to promote")
-        epoch, asked = view.switch_asked
-        if epoch == view.epoch and time.monotonic() < asked + SWITCH_SECONDS:
-            raise Refusal("INPROG Failover already in progress")
-        view.switch_asked = view.epoch, time.monotonic()
-        await asyncio.to_thread(view.agent.ask_for_switch, view.epoch)
-        return OK
+
+def count_usable(view: SentinelView) -> int:
+    """Raises Refusal if nobody coordinates."""
+    election = view.group.election
+    voters = view.voters.of(election)
+    usable, votes = sum(voter.serves_clients for voter in voters), sum(voter.is_up for voter in voters)
+    is_handover = votes >= view.voters.majority(election) and time.monotonic() < view.coordinated + HANDOVER_SECONDS
+    if not view.coordinator()[0] and not is_handover:
+        raise Refusal(f"NOQUORUM {usable} usable Sentinels. Nobody coordinates; `hearsay leader {election}` says why")
+    return usable
+
+
+def check_quorum(view: SentinelView) -> bytes:
+    if (usable := count_usable(view)) < (view.group.quorum or 0):
+        raise Refusal(f"NOQUORUM {usable} usable Sentinels. The quorum of this group is {view.group.quorum}")
+    return b"+OK %d usable Sentinels. Quorum and failover authorization can be reached\r\n" % usable
+
+
+async def ask_for_switch(view: SentinelView) -> bytes:
+    count_usable(view)
+    if not any(server.is_ready and server.priority for server in view.views.values()):
+        raise Refusal("NOGOODSLAVE No suitable replica to promote")
+    epoch, asked = view.switch_asked
+    if epoch == view.epoch and time.monotonic() < asked + REQUEST_SECONDS:
+        raise Refusal("INPROG Failover already in progress")
+    view.switch_asked = view.epoch, time.monotonic()
+    await asyncio.to_thread(view.notes.put, "switch", str(view.epoch), REQUEST_SECONDS)
+    return OK

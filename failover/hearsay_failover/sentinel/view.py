@@ -1,12 +1,11 @@
 """A group in the fields and events that Sentinel's clients read."""
-import hashlib
-import socket
 import time
+from collections.abc import Callable
 
+from hearsay_failover.agent.leaders import Leaders
+from hearsay_failover.decisions.facts import Address, View, Views
 from hearsay_failover.group_view import GroupView
-from hearsay_failover.decisions.liveness import KNOCK_SECONDS
-from hearsay_failover.agent.group import Agent
-from hearsay_failover.servers.server import Address, View
+from hearsay_failover.sentinel.voters import Voters, sentinel_id
 from hearsay_failover.settings import Group, join_address
 
 Fields = dict[str, object]
@@ -16,83 +15,101 @@ CHANNELS = (SWITCH, "+slave", "+slave-reconf-done", "+sdown", "-sdown")
 
 
 class SentinelView(GroupView):
-    def __init__(self, group: Group, agent: Agent, port: int):
-        super().__init__(group, agent)
-        self.port = port  # on which all voters answer clients
-        self.down_after = min(group.silence or group.patience, 1e6)
-        self.stopped: set[str] = set()  # the voters that do not answer clients
+    def __init__(self, group: Group, leaders: Leaders, voters: Voters, on_change: Callable[["SentinelView"], object]):
+        super().__init__(group, leaders)
+        self.voters, self.on_change = voters, on_change
+        self.last_views: Views = {}  # also of the servers that are down
         self.switch_asked = 0, 0.0  # the epoch, and when
         self.told_primary: Address | None = None
         self.told: list[Event] = []  # the events that described the group last time
 
-    def read_voters(self) -> None:
-        super().read_voters()
-        self.stopped = {name for name, (ip, is_up) in self.voters.items() if name != self.agent.member and (not is_up or refuses((ip, self.port)))}
+    def follow(self) -> None:
+        self.start()
+        while True:
+            self.poll()
+            self.last_views = self.last_views | self.views
+            if self.changed >= self.polled or not self.is_calm:
+                self.on_change(self)
+            self.servers.sleep(self.next_poll())
 
-    def servers_up(self) -> list[tuple[View, bool]]:
+    def on_leaders(self) -> None:
+        super().on_leaders()
+        self.on_change(self)
+
+    def for_clients(self, address: Address) -> Address:
+        """With the host name, if the server has one."""
+        names = [name for name, view in self.views.items() if view.address == address]
+        names += [name for name, known in self.servers.addresses.copy().items() if known == address]
+        return self.group.hosts.get(names[0], address[0]) if names else address[0], address[1]
+
+    def is_up(self, name: str) -> bool:
         """Clients avoid a server that is down, so a short pause does not count."""
-        return [(view, answers or (isinstance(self.errors.get(name), TimeoutError) and time.monotonic() < view.seen + self.down_after))
-                for name, (view, answers) in self.servers.copy().items()]
+        is_slow = isinstance(self.servers.error_of(name), TimeoutError)
+        is_brief = time.monotonic() < self.servers.silent_since(name) + self.group.down_after
+        return name in self.views or (is_slow and is_brief)
 
     def server(self, name: str, address: Address, role: str, view: View | None, is_up: bool) -> Fields:
         """In Sentinel's order, because Predis finds a field by its position."""
         age = int(1000 * (time.monotonic() - view.seen)) if view else 0
-        return {"name": name, "ip": address[0], "port": address[1], "runid": view.run if view else "", "flags": flags(role, is_up),
-                "link-pending-commands": 0, "link-refcount": 1, "last-ping-sent": 0, "last-ok-ping-reply": age, "last-ping-reply": age,
-                **({} if is_up else {"s-down-time": age}),
-                "down-after-milliseconds": int(self.down_after * 1000), "info-refresh": age,
+        return {"name": name, "ip": address[0], "port": address[1], "runid": view.run if view else "",
+                "flags": flags(role, is_up), "link-pending-commands": 0, "link-refcount": 1, "last-ping-sent": 0,
+                "last-ok-ping-reply": age, "last-ping-reply": age, **({} if is_up else {"s-down-time": age}),
+                "down-after-milliseconds": int(self.group.down_after * 1000), "info-refresh": age,
                 "role-reported": "slave" if view and view.follows else "master", "role-reported-time": 0}
 
     def master(self) -> Fields:
         """REQUIRES: there is a primary."""
         primary = self.primary
         assert primary
-        view, is_up = next((one for one in self.servers_up() if one[0].address == primary), (None, False))
-        return self.server(self.group.name, primary, "master", view, is_up and self.is_named) | {
-            "config-epoch": self.epoch, "num-slaves": len(self.replicas()), "num-other-sentinels": len(self.sentinels(0)), "quorum": self.quorum}
+        view = next((view for view in self.last_views.values() if view.address == primary), None)
+        is_up = view is not None and self.is_up(view.name) and self.is_named
+        return self.server(self.group.name, self.for_clients(primary), "master", view, is_up) | {
+            "config-epoch": self.epoch, "num-slaves": len(self.replicas()),
+            "num-other-sentinels": len(self.sentinels(0)),
+            "quorum": self.group.quorum or self.voters.majority(self.group.election)}
+
+    def replica(self, view: View) -> Fields:
+        """One that has not caught up since its start may be empty, so clients must not read there."""
+        address, (host, port) = self.for_clients(view.address), self.for_clients(view.follows or ("?", 0))
+        return self.server(join_address(*address), address, "slave", view, self.is_up(view.name) and view.is_whole) | {
+            "master-link-down-time": 0 if view.is_linked else 1000 * (view.unheard_seconds or 0),
+            "master-link-status": "ok" if view.is_linked else "err", "master-host": host, "master-port": port,
+            "slave-priority": view.priority, "slave-repl-offset": view.offset,
+            "replica-announced": int(view.is_announced)}
 
     def replicas(self) -> list[Fields]:
-        """One that has not caught up since its start may be empty, so clients must not read there."""
-        return [self.server(join_address(*view.address), view.address, "slave", view, is_up and view.is_whole) | {
-                "master-link-down-time": 0, "master-link-status": "err" if view.heard_seconds_ago is None else "ok",
-                "master-host": view.follows[0] if view.follows else "?", "master-port": view.follows[1] if view.follows else 0,
-                "slave-priority": view.priority, "slave-repl-offset": view.offset, "replica-announced": int(view.is_announced)}
-                for view, is_up in self.servers_up() if view.address != self.primary]
+        return [self.replica(view) for view in self.last_views.values() if view.address != self.primary]
 
     def announced_replicas(self) -> list[Fields]:
-        return [one for one in self.replicas() if one["replica-announced"]]
+        return [replica for replica in self.replicas() if replica["replica-announced"]]
 
     def sentinels(self, port: int) -> list[Fields]:
-        return [{"name": name, "ip": ip, "port": port, "runid": hashlib.sha256(name.encode()).hexdigest()[:40],
-                 "flags": flags("sentinel", name not in self.stopped)} for name, (ip, _) in self.voters.items() if name != self.agent.member]
+        return [{"name": voter.name, "ip": self.group.hosts.get(voter.name, voter.ip), "port": port,
+                 "runid": sentinel_id(voter.name), "flags": flags("sentinel", voter.serves_clients)}
+                for voter in self.voters.of(self.group.election) if voter.name != self.agent.member]
 
     def new_events(self) -> list[Event]:
         """Since the last call. A replica's text names its primary, so after a switch all are new, as in Sentinel."""
         if not (primary := self.primary):
             return []
-        group = f"{self.group.name} {primary[0]} {primary[1]}"
+        host, port = self.for_clients(primary)
+        group = f"{self.group.name} {host} {port}"
         servers, state = {f"master {group}": self.master()}, []
-        for one in self.announced_replicas():
-            servers[text := f"slave {one['name']} {one['ip']} {one['port']} @ {group}"] = one
+        for replica in self.announced_replicas():
+            servers[text := f"slave {replica['name']} {replica['ip']} {replica['port']} @ {group}"] = replica
             state.append(("+slave", text))
-            if (one["master-host"], one["master-port"], one["master-link-status"]) == (*primary, "ok"):
+            if (replica["master-host"], replica["master-port"], replica["master-link-status"]) == (host, port, "ok"):
                 state.append(("+slave-reconf-done", text))
-        state += [("+sdown", text) for text, one in servers.items() if "s-down-time" in one]
+        down = [text for text, server in servers.items() if "s-down-time" in server]
+        state += [("+sdown", text) for text in down]
         events = [event for event in state if event not in self.told]
-        events += [("-sdown", text) for text in servers if ("+sdown", text) in self.told and ("+sdown", text) not in state]
+        events += [("-sdown", text) for text in servers if ("+sdown", text) in self.told and text not in down]
         if self.told_primary and self.told_primary != primary:
-            events.append((SWITCH, " ".join(map(str, (self.group.name, *self.told_primary, *primary)))))
+            old_host, old_port = self.for_clients(self.told_primary)
+            events.append((SWITCH, f"{self.group.name} {old_host} {old_port} {host} {port}"))
         self.told_primary, self.told = primary, state
         return events
 
 
 def flags(role: str, is_up: bool) -> str:
     return role if is_up else f"s_down,{role},disconnected"
-
-
-def refuses(address: Address) -> bool:
-    try:
-        socket.create_connection(address, KNOCK_SECONDS).close()
-    except OSError as error:
-        return isinstance(error, ConnectionRefusedError)
-    return False

@@ -15,6 +15,7 @@ def split_words(line: str) -> list[str]:
         if not (word := WORD.match(line, at)):
             raise ValueError("a quote is not closed, or stands within a word")
         double, single, plain = word.groups("")
-        words.append(plain + single.replace("\\'", "'") + re.sub(rb"\\x([0-9a-fA-F]{2})|\\(.)", unescape, double.encode()).decode())
+        unescaped = re.sub(rb"\\x([0-9a-fA-F]{2})|\\(.)", unescape, double.encode()).decode()
+        words.append(plain + single.replace("\\'", "'") + unescaped)
         at = word.end()
     return words

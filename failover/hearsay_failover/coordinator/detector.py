@@ -1,0 +1,98 @@
+"""Gathers the evidence on servers that do not answer: from replicas, from their machines, and from other programs."""
+import time
+from contextlib import closing, suppress
+
+from hearsay_failover.agent.notes import REQUEST_SECONDS
+from hearsay_failover.decisions.facts import View
+from hearsay_failover.decisions.liveness import (
+    Silence, Symptom, Verdict, Witnesses, count_opinions, needs_opinions, reason_for_failure)
+from hearsay_failover.decisions.progress import NEVER
+from hearsay_failover.group_view import GroupView
+from hearsay_failover.messages import log
+from hearsay_failover.servers.addresses import knock
+from hearsay_failover.servers.errors import symptom_of
+from hearsay_failover.servers.server import Server
+
+OPINION_SECONDS = 2  # for a program that reaches the primary to say so, unless a majority has agreed before
+SCRIPT_SECONDS = 1  # for a killed script to end
+
+
+class Detector:
+    """Methods raise OSError if the agent fails."""
+
+    def __init__(self, view: GroupView, term: int):
+        self.view, self.group, self.servers, self.term = view, view.group, view.servers, term
+        self.witnesses = Witnesses(time.monotonic())
+        self.machine_answered: dict[str, float] = {}
+        self.kill_tried: dict[str, float] = {}  # the outage in which it was, by its beginning
+        self.script_killed: dict[str, float] = {}
+        self.doubts, self.doubted = 0, NEVER
+
+    def observe(self) -> None:
+        self.witnesses.observe(self.view.views, time.monotonic())
+        for name in list(self.servers.outages):
+            self.maybe_kill_script(name)
+        if self.view.working_primary():
+            self.doubted = NEVER
+
+    def probe(self, primary: View) -> bool:
+        """False: it is slow, or has changed."""
+        began = time.monotonic()
+        info = self.servers.ask(primary.name, Server.probe)
+        if not info or info["role"] != "master" or int(info["connected_slaves"]) != primary.replicas:
+            return False
+        offset = int(info["master_repl_offset"])
+        self.witnesses.saw_offset(primary.name, offset, began)
+        self.view.progress.add_sample(began, max(primary.position, (primary.epoch, offset)))
+        return True
+
+    def maybe_kill_script(self, name: str) -> None:
+        """Ending a script that only reads costs less than a failover. A replica needs it to follow at all."""
+        outage = self.servers.outages.get(name)
+        if not outage or symptom_of(outage.error) is not Symptom.BUSY or self.kill_tried.get(name) == outage.since:
+            return
+        if time.monotonic() < outage.since + self.group.patience:
+            return
+        self.kill_tried[name] = outage.since
+        with suppress(OSError), closing(Server(name, self.servers.addresses[name], self.group.login)) as server:
+            server.log_in()
+            if server.kill_script():
+                log(f"a script has kept {name} busy for {self.group.patience:g} s without a write, so it is killed")
+                self.script_killed[name] = time.monotonic()
+
+    def reason_for_failure(self, name: str) -> str | None:
+        reason = reason_for_failure(self.group, name, self.measure_silence(name))
+        self.maybe_kill_script(name)  # patience may have run out just now
+        return None if time.monotonic() < self.script_killed.get(name, NEVER) + SCRIPT_SECONDS else reason
+
+    def measure_silence(self, name: str) -> Silence:
+        heard, is_heard = self.witnesses.last_heard(self.view.views, self.view.progress.record.epoch)
+        since, symptom = max(heard, self.servers.silent_since(name)), symptom_of(self.servers.error_of(name))
+        is_member_gone = False
+        if symptom is Symptom.SILENT and not is_heard:
+            if self.group.silence is None:
+                is_member_gone = self.view.agent.is_gone(name)
+            else:
+                self.knock_at(name)
+        now, machine_since = time.monotonic(), max(since, self.machine_answered.get(name, NEVER))
+        return Silence(symptom, now - since, now - machine_since, is_heard, is_member_gone)
+
+    def knock_at(self, name: str) -> None:
+        with suppress(OSError):  # it is no member any more
+            if knock(self.view.agent.address_of(name)) is not None:  # no firewall closes the gossip port
+                self.machine_answered[name] = time.monotonic()
+
+    def ask_other_programs(self) -> Verdict:
+        if not needs_opinions(self.group):
+            return Verdict.FAILED
+        notes, voters = self.view.notes, self.view.agent.standing(self.group.election)["voters"]
+        works = []
+        with suppress(OSError):  # a full disk must not stop a failover
+            if time.monotonic() > self.doubted + REQUEST_SECONDS:
+                self.doubts, self.doubted = self.doubts + 1, time.monotonic()
+                notes.put("doubt", f"{self.term}.{self.doubts}", REQUEST_SECONDS)
+            for voter in voters:
+                doubt, _, opinion = notes.get(f"opinion/{voter}").partition(" ")
+                if doubt == f"{self.term}.{self.doubts}" and voter != self.view.agent.member:
+                    works.append(opinion == "works")
+        return count_opinions(self.group, len(voters), works, time.monotonic() > self.doubted + OPINION_SECONDS)
