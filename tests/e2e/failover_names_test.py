@@ -14,7 +14,7 @@ from contextlib import contextmanager
 import pytest
 
 from support.cluster import wait_until
-from support.redis_group import ask_sentinel, end, in_dns
+from support.redis_group import ask_sentinel, break_link, end, foreign_snapshot, in_dns, run_endless_script
 
 pytestmark = pytest.mark.long
 STEPS = int(os.environ.get("HEARSAY_FAILOVER_STEPS", 5))
@@ -125,8 +125,16 @@ def pause(process):
     return lambda: process.send_signal(signal.SIGCONT)
 
 
+def keep_busy(node):
+    run_endless_script(node)
+    return lambda: None  # the coordinator kills it
+
+
 # Each returns what ends it.
 FAULTS = {
+    "the server starts with an old snapshot": lambda node: node.kill_server() or (lambda: node.restart_with(node.old_snapshot)),
+    "the server starts with a foreign snapshot": lambda node: node.kill_server() or (lambda: node.restart_with(foreign_snapshot(node))),
+    "the server runs an endless script": keep_busy,
     "the server dies": lambda node: node.kill_server(lose_files=True) or node.start_server,
     "the server hangs": lambda node: pause(node.server),
     "the server holds back writes": lambda node: node.call("CLIENT", "PAUSE", 3000, "WRITE") and (lambda: None),
@@ -143,9 +151,12 @@ FAULTS = {
 @pytest.mark.parametrize("seed", os.environ.get("HEARSAY_FAILOVER_SEEDS", "1").split(","))
 def test_random_faults_lose_no_confirmed_write_and_no_setting_and_name_one_primary(make_group, seed):
     rng = random.Random(seed)
-    group = make_group(flags=["--silence", "1", "--patience", "2", "--sentinel", "0.0.0.0:26379"])
+    group = make_group(flags=["--silence", "1", "--patience", "2", "--sentinel", "0.0.0.0:26379", "--max-lag", "2"])
     primary = group.start()
     app = add_observer(group, primary)
+    for node in group.servers:
+        node.save()
+        node.old_snapshot = (node.directory / "dump.rdb").read_bytes()
     with answers_of(in_dns, app) as answers:
         for _ in range(STEPS):
             # Only one server suffers at a time, which is what wait = 1 promises to survive.
@@ -153,6 +164,11 @@ def test_random_faults_lose_no_confirmed_write_and_no_setting_and_name_one_prima
                       for of_server, likely in ((True, primary), (False, group.coordinator()))]
             rng.shuffle(faults)
             repairs = []
+            if rng.random() < 0.3:  # a stale replica forgets nothing, so it may come on top
+                stale = rng.choice(group.others(primary, *(node for name, node in faults if "server" in name)))
+                print(f"{time.strftime('%X')} {stale.name}: the link breaks")
+                repairs.append(break_link(stale))
+                time.sleep(rng.choice([0, 4]))
             for name, node in faults:
                 print(f"{time.strftime('%X')} {node.name}: {name}")
                 repairs.append(FAULTS[name](node))

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 
 from support.cluster import ANSWER_SECONDS, ROOT, wait_until
 
@@ -96,6 +96,7 @@ class Node:
         self.data = group.data_dirs.get(name, self.directory / "agent")
         self.agent = group.cluster.hearsay(name, "--config", self.config, "--data-dir", self.data, profile=group.profile)
         self.server = self.program = None
+        self.launcher = FAILOVER / "hearsay-failover"
 
     def configure(self, voters, number=1):
         self.config.write_text(f'dns = "127.0.0.1:8600"\n[[leader]]\nname = "redis-failover"\nvoters = {list(voters)}\n'
@@ -110,25 +111,37 @@ class Node:
     def start_server(self, *flags):
         password, config = self.group.password, self.directory / "redis.conf"
         config.write_text(f'include "{FAILOVER}/redis.conf"\n')
-        self.server = self.spawn("server.log", server_program(self.directory), config, "--protected-mode", "no",
+        self.server = self.spawn("server.log", server_program(self.directory), config, "--protected-mode", "no", "--enable-debug-command", "local",
                                  "--save", "", "--repl-diskless-sync-delay", 0, "--min-replicas-to-write", self.group.wait,
                                  *(("--requirepass", password, "--masterauth", password) if password else ()), *flags)
         wait_until(f"the server of {self.name} answers", lambda: self.call("DBSIZE") is not None)
 
     def command(self, *flags):
-        return [*self.group.python, FAILOVER / "hearsay-failover", *self.group.names, "--wait", str(self.group.wait),
+        return [*self.group.python, self.launcher, *self.group.names, "--wait", str(self.group.wait),
                 "--password-file", self.group.password_file, *self.group.flags, *flags]
 
     def start_program(self, config=None):
-        self.program = self.spawn("program.log", *([*PROGRAM, "--config", config] if config else self.command()))
+        config = config or self.group.config
+        self.program = self.spawn("program.log", *([*self.group.python, "-B", self.launcher, "--config", config] if config else self.command()))
 
     def run_program(self, *words):
-        return subprocess.run([*self.agent.prefix, *PROGRAM, *words], capture_output=True, text=True, timeout=60)
+        return subprocess.run([*self.agent.prefix, *self.group.python, "-B", self.launcher, *words], capture_output=True, text=True, timeout=60)
 
     def kill_server(self, lose_files=False):
         end(self.server)
         if lose_files:
             (self.directory / "dump.rdb").unlink(missing_ok=True)
+
+    def restart_with(self, snapshot, *flags):
+        self.kill_server()
+        (self.directory / "dump.rdb").write_bytes(snapshot)
+        self.start_server(*flags)
+
+    def shut_down(self):
+        """Cleanly, so that its files have all writes."""
+        with suppress(ConnectionError):
+            self.call_once(("SHUTDOWN", "SAVE", "NOW"))
+        self.server.wait(ANSWER_SECONDS)
 
     def kill(self):
         end(self.program)
@@ -166,12 +179,57 @@ def end(process):
         process.wait(ANSWER_SECONDS)
 
 
+def launcher_of(commit, directory):
+    """The program of an earlier commit. All have it under this path."""
+    archive = subprocess.check_output(["git", "archive", commit, "*failover/*"], cwd=ROOT)
+    subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
+    return directory / "examples/redis_failover/failover.py"
+
+
 def in_dns(node):
     import dns.message  # here, because the benchmark and the quick tests do not install it
     with socket_on(node.agent, socket.SOCK_DGRAM) as udp:
         udp.settimeout(5)
         udp.sendto(dns.message.make_query("primary.redis.service.hearsay", "A").to_wire(), ("127.0.0.1", 8600))
         return [record.address for records in dns.message.from_wire(udp.recv(4096)).answer for record in records]
+
+
+def mark_of(node):
+    return json.loads(node.call("FCALL_RO", "hearsay_mark", 0, 2))
+
+
+def snapshot_with(node, **mark):
+    """The bytes of a dump.rdb with this mark and one key, as a server elsewhere would save it."""
+    server = node.spawn("other.log", server_program(node.directory), "--port", 7000, "--dbfilename", "other.rdb")
+    code = ("#!lua name=hearsay\nredis.register_function{function_name='hearsay_mark', flags={'no-writes', 'allow-stale'}, "
+            f"callback=function() return {json.dumps(json.dumps(mark))} end}}")
+    try:
+        with closing(wait_until("it listens", lambda: Client(node.agent, port=7000))) as client:
+            for words in (("FUNCTION", "LOAD", "REPLACE", code), ("SET", "foreign", 1), ("SAVE",)):
+                wait_until(f"it takes {words[0]}", lambda: client.call(*words))
+    finally:
+        end(server)
+    return (node.directory / "other.rdb").read_bytes()
+
+
+def foreign_snapshot(node, **more):
+    return snapshot_with(node, epoch=900_000, primary=node.name, runs={node.name: "f" * 40}, **more)
+
+
+def run_endless_script(node):
+    def begins():
+        with closing(Client(node.agent, timeout=1)) as client, suppress(TimeoutError):
+            return client.call("EVAL", "while true do end", 0)
+        return True
+    node.call("CONFIG", "SET", "busy-reply-threshold", 200)
+    wait_until("the script runs", begins)
+
+
+def break_link(replica):
+    """Returns what repairs it."""
+    replica.call("CONFIG", "SET", "masterauth", "outdated")
+    replica.call("CLIENT", "KILL", "TYPE", "master")
+    return lambda: replica.call("CONFIG", "SET", "masterauth", "")
 
 
 def epoch_of(node):
@@ -246,6 +304,7 @@ class Group:
         self.servers = [Node(self, name) for name in names]
         self.nodes = list(self.servers)
         self.counter = None
+        self.config = None  # of the programs, in place of flags
         self.processes = []  # others that end with the group
 
     def start(self):
@@ -255,6 +314,50 @@ class Group:
         self.counter = Counter(self)
         primary = self.settled()
         self.coordinator(self.others(primary))
+        return primary
+
+    def start_sentinels(self, groups, down_after, more=""):
+        """Real ones, in place of agents and programs. `groups` has the address of each primary."""
+        for node in self.nodes:
+            config = node.directory / "sentinel.conf"
+            config.write_text("protected-mode no\n" + more + "".join(
+                f"sentinel monitor {name} {ip} {port} 2\nsentinel down-after-milliseconds {name} {1000 * down_after}\n"
+                f"sentinel failover-timeout {name} 5000\n" for name, (ip, port) in groups.items()))
+            node.program = node.spawn("program.log", server_program(node.directory), config, "--sentinel")
+        self.wait_for_ports(groups)
+
+    def move_from_sentinels(self, groups):
+        """As docs/sentinel.md says. Returns the notes of the conversion."""
+        first, *rest = self.nodes
+        for node in self.nodes:
+            end(node.program)
+            node.config.write_text("")
+            node.agent.start()
+        first.agent.join(*(node.agent for node in rest))
+        done = first.run_program("--from-sentinel", first.directory / "sentinel.conf")
+        assert done.returncode == 0, done.stderr
+        self.config = self.cluster.directory / "failover.toml"
+        self.config.write_text(done.stdout)
+        elections = first.run_program("--config", self.config, "--print-elections", *(node.name for node in self.nodes)).stdout
+        for node in self.nodes:
+            node.config.write_text(elections.replace("stand =", f'lease = "{self.lease}"\nstand ='))
+            node.agent.ask("reload")
+            node.start_program()
+        self.wait_for_ports(groups)
+        return done.stderr
+
+    def wait_for_ports(self, groups):
+        def is_ready(node, name):
+            flags = [fields[9] for fields in ask_sentinel(node, "SENTINEL", "replicas", name)]
+            return flags == ["slave"] * (len(self.servers) - 1) and ask_sentinel(node, "SENTINEL", "ckquorum", name).startswith(f"OK {len(self.nodes)}")
+        wait_until("all watch the servers", lambda: all(is_ready(node, name) for node in self.nodes for name in groups))
+
+    def start_replication(self, *flags):
+        """Without any failover. The first server is the primary."""
+        primary, *replicas = self.servers
+        for node in self.servers:
+            node.start_server("--replicaof", *(("no", "one") if node is primary else (primary.agent.ip, PORT)), *flags)
+        wait_until("the replicas follow", lambda: all(node.info()["master_link_status"] == "up" for node in replicas))
         return primary
 
     def boot(self, nodes):

@@ -1,0 +1,134 @@
+"""The same accidents under real Sentinels and under hearsay-failover with their converted configuration.
+
+Two clients write all the time: redis-py, and one that asks for the primary only when its connection closes, as Lettuce does.
+hearsay must lose no more of their writes than Sentinel, and both must end at the primary.
+"""
+import signal
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+
+import pytest
+
+from support import foreign
+from support.cluster import wait_until
+from support.namespaces import NetworkCluster
+from support.redis_group import PORT, Group, ask_sentinel, break_link, foreign_snapshot, run_endless_script
+
+pytestmark = pytest.mark.long
+DOWN_AFTER = 2
+CLIENTS = ("redis-py", "stubborn")
+CLIENT = """
+import itertools, sys, time
+sys.path.insert(0, sys.argv[1])
+import redis
+name, sentinel, primary = sys.argv[2], redis.Sentinel([("127.0.0.1", 26379)], socket_timeout=5), None
+for number in itertools.count():
+    time.sleep(0.03)
+    try:
+        if name == "redis-py":
+            primary = primary or sentinel.master_for("redis")
+            primary.sadd(name, number)
+        else:
+            primary = primary or redis.Connection(*sentinel.sentinels[0].sentinel_get_master_addr_by_name("redis"))
+            primary.send_command("SADD", name, number)
+            primary.read_response()
+        print(number, flush=True)
+    except redis.ResponseError:
+        pass
+    except redis.RedisError:
+        primary = None
+"""
+
+
+def role_at_start(group, *saved):
+    """Sentinel saves each server's role in its configuration. Under hearsay, all start as replicas of nobody."""
+    return () if group.config else ("--replicaof", *saved)
+
+
+def planned_switch(group, primary, replica, witness):
+    wait_until("it takes the order", lambda: ask_sentinel(witness, "SENTINEL", "FAILOVER", "redis"))
+    wait_until("it is demoted", lambda: primary.info()["role"] == "slave")
+
+
+def foreign_snapshot_on_a_replica(group, primary, replica, witness):
+    replica.restart_with(foreign_snapshot(replica), *role_at_start(group, primary.agent.ip, PORT))
+
+
+def primary_back_with_an_old_snapshot(group, primary, replica, witness):
+    primary.save()
+    time.sleep(2)
+    primary.server.terminate()
+    primary.server.wait()
+    primary.start_server(*role_at_start(group, "no", "one"))
+
+
+def restart_beside_a_stale_replica(group, primary, replica, witness):
+    repair = break_link(replica)
+    time.sleep(13 * DOWN_AFTER)
+    primary.shut_down()
+    time.sleep(2 * DOWN_AFTER)
+    primary.start_server(*role_at_start(group, "no", "one"))
+    repair()
+
+
+def endless_script(group, primary, replica, witness):
+    run_endless_script(primary)
+
+
+def primary_hangs(group, primary, replica, witness):
+    primary.server.send_signal(signal.SIGSTOP)
+    wait_until("it is replaced", lambda: replica.info()["role"] == "master")
+    primary.server.send_signal(signal.SIGCONT)
+
+
+def only_the_replica_is_cut_off(group, primary, replica, witness):
+    if group.config:  # the worst place for the coordinator
+        for node in (primary, witness):
+            node.program.kill()
+        group.coordinator([replica])
+        for node in (primary, witness):
+            node.start_program()
+        group.wait_for_ports(["redis"])
+    group.part([primary], [replica])
+    time.sleep(4 * DOWN_AFTER)
+    group.cluster.heal()
+    assert "MASTER MODE enabled" not in replica.log("server.log")
+
+
+def lost_writes(accident, is_hearsay, library, directory):
+    directory.mkdir()
+    with closing(NetworkCluster(directory)) as cluster, closing(Group(cluster, "ab", wait=0)) as group:
+        try:
+            witness, primary = group.add_machine("c"), group.start_replication()
+            group.start_sentinels({"redis": (primary.agent.ip, PORT)}, DOWN_AFTER)
+            if is_hearsay:
+                group.move_from_sentinels(["redis"])
+            group.processes += [witness.spawn(name, sys.executable, "-c", CLIENT, library, name) for name in CLIENTS]
+            all_write(group, witness)
+            accident(group, *group.nodes)
+            primary = all_write(group, witness)
+            return sum(len(set(witness.log(name).split()) - set(primary.call("SMEMBERS", name))) for name in CLIENTS)
+        finally:
+            group.dump_logs()
+
+
+def all_write(group, witness):
+    def find():
+        first, second = group.servers
+        return next((primary for primary, replica in ((first, second), (second, first)) if replica.info().get("master_link_status") == "up"), None)
+    wait_until("one follows the other", find)
+    before = {name: len(witness.log(name).split()) for name in CLIENTS}
+    wait_until("no client is stranded", lambda: all(len(witness.log(name).split()) > before[name] + 30 for name in CLIENTS))
+    return wait_until("one still follows the other", find)
+
+
+@pytest.mark.parametrize("accident", [planned_switch, foreign_snapshot_on_a_replica, primary_back_with_an_old_snapshot,
+                                      restart_beside_a_stale_replica, endless_script, primary_hangs, only_the_replica_is_cut_off])
+def test_hearsay_keeps_as_many_writes_as_sentinel_and_strands_no_client(accident, tmp_path):
+    library = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
+    with ThreadPoolExecutor() as threads:
+        ours, sentinel = threads.map(lambda name: lost_writes(accident, name == "hearsay", library, tmp_path / name), ("hearsay", "sentinel"))
+    print(f"lost writes: hearsay {ours}, Sentinel {sentinel}")
+    assert ours <= sentinel
