@@ -139,6 +139,9 @@ struct StepRollout {
   bool is_excluded = false;     // the changes of that version are only for other members
   bool is_unchanged = false;    // the last task had nothing to change
   bool keeps_fallback = false;  // see RolloutTask::fallback; without it, a late member cannot go back
+  // Only says that the program still works on its task. The next step must then come within 10 s. The answer is
+  // empty.
+  bool is_heartbeat = false;
 };
 std::optional<Error> fault_of(const StepRollout& step);
 

@@ -6,6 +6,7 @@ import shlex
 import signal
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 
@@ -397,3 +398,14 @@ def test_options_that_make_no_sense_are_refused(fleet):
             ("kv put web/conf 1 --wait applied", 1, "nothing was written"), ("rollout abort web", 1, "no member applies")]:
         assert cause in run(one, line, status)
     assert os.listdir(one.home / "web") == ["..lock"]
+
+
+@pytest.mark.long
+def test_a_slow_command_is_no_failure_but_a_sync_that_is_killed_in_it_is(fleet):
+    first, second = fleet.in_order(2, then=f"{FAILS_IF_BAD} || sleep 40")
+    run(second, "kv put web/conf bad")
+    wait_until("the command runs", lambda: "bad" in seen(first))
+    time.sleep(13)
+    assert rollout(second)["state"] == "running"
+    first.sync.kill()
+    assert "its sync has stopped" in run(second, "rollout status web --wait --timeout 60s", 1)

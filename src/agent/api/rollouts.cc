@@ -63,7 +63,8 @@ void step_rollout(Cluster& cluster, const api::RolloutStep& given, const ReplyWi
                    .prepared = given.prepared,
                    .is_excluded = given.excluded,
                    .is_unchanged = given.unchanged,
-                   .keeps_fallback = given.keeps_fallback};
+                   .keeps_fallback = given.keeps_fallback,
+                   .is_heartbeat = given.heartbeat};
   if (given.task_max_ms != 0) step.task_max = std::chrono::milliseconds(given.task_max_ms);
   cluster.ask(std::move(step), reply.with([](const RolloutTask& task) {
     return api::RolloutTask{task.id,   task.version, task.is_trial,    task.memory,

@@ -1,5 +1,7 @@
 #include "cli/sync/staged.h"
 
+#include <future>
+#include <thread>
 #include <utility>
 
 #include "agent/handlers/orphans.h"
@@ -18,6 +20,7 @@ using services::rollout::Follower;
 constexpr int kStepPauseMs = 500;
 constexpr std::chrono::minutes kWritingMax{10};
 constexpr std::chrono::seconds kLastStepMax{2};
+constexpr std::chrono::seconds kHeartbeatPause{2};
 constexpr std::chrono::seconds kStuckPause{5};
 // For --last-good.
 constexpr std::chrono::seconds kStuckMax{30};
@@ -32,6 +35,30 @@ Result<Files> values_of_version(const ApiClient& client, const StagedSource& sou
   for (const auto& [name, value] : answer->values) values[name] = value_of(value);
   return values;
 }
+
+// While it exists, it tells the agent that this process is alive, although a command keeps it from taking steps.
+class SyncHeartbeat {
+ public:
+  SyncHeartbeat(const ApiClient& client, const StagedSource& source, const DirSync& sync) {
+    api::RolloutStep step{.prefix = source.prefix, .stages = "1", .holder = sync.path()};
+    step.heartbeat = true;
+    thread_ = std::thread([client, step, ended = end_.get_future()] {
+      do {
+        static_cast<void>(client.call(api::kStepRollout, step, kHeartbeatPause));
+      } while (ended.wait_for(kHeartbeatPause) == std::future_status::timeout);
+    });
+  }
+  ~SyncHeartbeat() {
+    end_.set_value();
+    thread_.join();
+  }
+  SyncHeartbeat(const SyncHeartbeat&) = delete;
+  SyncHeartbeat& operator=(const SyncHeartbeat&) = delete;
+
+ private:
+  std::promise<void> end_;
+  std::thread thread_;
+};
 
 class SyncedMachine final : public services::rollout::Machine {
  public:
@@ -75,6 +102,7 @@ class SyncedMachine final : public services::rollout::Machine {
   }
 
   Result<Applied> apply(const std::string& version, bool is_trial) override {
+    const SyncHeartbeat heartbeat(client_, source_, sync_);
     auto values = values_of_version(client_, source_, version);
     if (!values) return Failure(values.error());
     const auto files = source_.prepare(*std::move(values));
@@ -86,13 +114,18 @@ class SyncedMachine final : public services::rollout::Machine {
     return sync_.dir().present() == before ? Applied::unchanged : Applied::changed;
   }
   void maybe_retry() override {
-    if (const auto due = sync_.again(); due && *due <= std::chrono::steady_clock::now()) sync_.try_again();
+    if (const auto due = sync_.again(); !due || *due > std::chrono::steady_clock::now()) return;
+    const SyncHeartbeat heartbeat(client_, source_, sync_);
+    sync_.try_again();
   }
   std::string error() const override { return sync_.fault(); }
 
   bool has_fallback() const override { return sync_.dir().has_fallback(); }
   void keep_as_fallback() override { sync_.dir().keep_as_fallback(); }
-  void go_back() override { sync_.go_back(); }
+  void go_back() override {
+    const SyncHeartbeat heartbeat(client_, source_, sync_);
+    sync_.go_back();
+  }
 
  private:
   const ApiClient& client_;

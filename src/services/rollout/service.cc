@@ -37,6 +37,12 @@ void Rollouts::publish(Context& context, const Report& report) {
 
 void Rollouts::on_command(Context& context, CommandId id, const StepRollout& step) {
   if (auto fault = fault_of(step)) return refuse(context, id, *std::move(fault));
+  if (step.is_heartbeat) {
+    const auto found = sessions_.find(step.prefix);
+    if (found != sessions_.end() && found->second.holder() == step.holder)
+      found->second.on_heartbeat(context.now.steady);
+    return done<StepRollout>(context, id, RolloutTask{});
+  }
   const std::string records = Ledger(*registry_, step.prefix).key("");
   if (!answer_in<kv::IsPermitted>(registry_->read(kv::IsPermitted{records, ""}, {})))
     return refuse(

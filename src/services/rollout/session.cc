@@ -90,6 +90,10 @@ void Session::judge_crash(const Input& in) {
   if (had_ended) report_.fallback = report_.passed;
 }
 
+void Session::on_heartbeat(Time now) {
+  if (deadline_ != kNever) deadline_ = std::min(task_deadline_, later(now, kStepMax));
+}
+
 void Session::on_silence(const std::string& good) {
   if (!has_finished(good)) fail_trial(report_, "its sync has stopped after it had applied the version");
   apply_event(report_, Event::withdrawal);
@@ -130,6 +134,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   const bool is_busy = !task_.id.empty() && !is_done(step);
   if (is_busy) report_.has.clear();
   deadline_ = step.is_stopping ? kNever : later(now, is_busy ? step.task_max : kStepMax);
+  task_deadline_ = later(now, step.task_max);
   task_.next = next_;
   task_.fallback = report_.fallback;
   task_.good = facts.good.version;

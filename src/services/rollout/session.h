@@ -30,6 +30,8 @@ class Session {
   Session(std::string self, const StepRollout& first);
 
   RolloutTask step(Time now, const StepRollout& step, const Facts& facts, const Verdicts& verdicts);
+  // Without heartbeats, a program that was killed during a task is missed only at the task's time limit.
+  void on_heartbeat(Time now);
   // The next step has not come by the deadline. `good` is the last good version.
   void on_silence(const std::string& good);
   Time deadline() const { return deadline_; }
@@ -75,6 +77,7 @@ class Session {
   RolloutTask task_;
   std::string next_;  // see RolloutTask::next
   Time deadline_ = kNever;
+  Time task_deadline_ = kNever;             // heartbeats do not move it
   Time since_{};                            // of the phase
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;
