@@ -69,7 +69,8 @@ struct Rollout {
     std::string version{};    // that it has; empty: not known
     std::string note{};
     MemberState status = MemberState::waiting;
-    bool has_tried = false;  // it has begun to apply the present version
+    bool has_tried = false;    // it has begun to apply the present version
+    bool is_on_trial = false;  // it would go back from its version if it lost its agent
   };
   struct Past {
     std::string version;

@@ -409,3 +409,12 @@ def test_a_slow_command_is_no_failure_but_a_sync_that_is_killed_in_it_is(fleet):
     assert rollout(second)["state"] == "running"
     first.sync.kill()
     assert "its sync has stopped" in run(second, "rollout status web --wait --timeout 60s", 1)
+
+
+def test_a_member_keeps_the_version_if_its_agent_stops_right_after_the_command(fleet):
+    agents = fleet.in_order(3)
+    run(agents[0], "kv put web/conf 3 --wait applied")
+    for agent in agents:
+        agent.process.terminate()
+    time.sleep(13)
+    assert list(map(has, agents)) == ["3"] * 3

@@ -119,6 +119,8 @@ class FollowedRollout {
       if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
         return tell(member.name + ": " + member.note);
     }
+    // Each hears with its next step that the rollout is done. A script may stop its agent right after this command.
+    if (std::ranges::any_of(last_.members, &api::RolloutMember::on_trial)) return;
     // The last good values need no stages, but their share all the same.
     if (const std::size_t have = members_with_good(last_).size(); have < last_.needed)
       return tell("only " + counted(have, "member is", "members are") + " known to have it, and it needs " +
