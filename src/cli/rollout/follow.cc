@@ -35,7 +35,9 @@ class FollowedRollout {
   void look(const ApiClient& client) {
     const auto read = read_state(client);
     if (has_ended_) return;
+    is_agent_away_ = !read;
     if (!read) {
+      tell("waiting: " + read.error().cause);
       if (Clock::now() - seen_at_ >= kAgentAwayMax) end(read.error());
       return;
     }
@@ -51,6 +53,9 @@ class FollowedRollout {
   }
 
   void give_up(Errc code, const std::string& why) {
+    if (is_agent_away_)
+      return end(Error{code, why + ", and this agent does not tell how the rollout of " + prefix_ + " is",
+                       "run `hearsay rollout status " + prefix_ + "` on another member"});
     if (is_taken_back(last_))
       return end(Error{code,
                        why + "; the rollout of " + prefix_ + " is " + last_.now.state +
@@ -137,6 +142,7 @@ class FollowedRollout {
   api::Rollout last_;
   std::string told_;
   bool has_ended_ = false;
+  bool is_agent_away_ = false;
   std::optional<Error> error_;
   Clock::time_point began_ = Clock::now();
   Clock::time_point seen_at_ = began_;

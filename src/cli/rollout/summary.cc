@@ -44,14 +44,16 @@ std::string notes_of_members(const api::Rollout& rollout) {
 
 // Those that `rollout skip` would help against.
 std::vector<std::string> members_awaited(const api::Rollout& rollout) {
+  const auto has_failed = [](const api::RolloutMember& member) { return is_in_state(member, MemberState::failed); };
+  const bool is_failure_reported = std::ranges::any_of(rollout.members, has_failed);
   return members_with(rollout, [&](const api::RolloutMember& member) {
     const bool is_down = is_in_state(member, MemberState::down);
     const bool has_turn = member.stage != 0 && member.stage <= rollout.now.stage;
     if (rollout.cause == name_of(Rollout::Cause::too_few_members)) return is_down;
     if (rollout.cause == name_of(Rollout::Cause::member_stuck)) return has_turn && !member.note.empty();
     if (rollout.cause == name_of(Rollout::Cause::member_silent)) return is_down && member.stage != 0;
-    if (is_after_stages(rollout)) return is_in_state(member, MemberState::failed);
-    return is_down && has_turn && !is_in_state(rollout, Rollout::State::running);
+    if (is_after_stages(rollout)) return has_failed(member);
+    return is_down && has_turn && !is_failure_reported && !is_in_state(rollout, Rollout::State::running);
   });
 }
 
@@ -97,10 +99,10 @@ std::string rollout_result(const api::Rollout& rollout) {
 
 std::string rollout_remarks(const api::Rollout& rollout) {
   const std::string prefix = printable(rollout.now.prefix);
-  std::string text =
-      notes_of_members(rollout) + remark("skipped or down", members_with(rollout, &is_left_out)) +
-      remark("their --stages differ, and are not used", rollout.other_stages) +
-      remark("not taking part (no sync with --stages, or an older hearsay)", rollout.not_taking_part);
+  std::string text = notes_of_members(rollout) + remark("skipped or down", members_with(rollout, &is_left_out)) +
+                     remark("their --stages differ, and are not used", rollout.other_stages) +
+                     remark("not taking part (no sync with --stages, no permission, or an older hearsay)",
+                            rollout.not_taking_part);
   const auto has_halted_version = [&](const api::RolloutMember& member) {
     const auto past = std::ranges::find(rollout.history, member.version, &api::PastRollout::version);
     return is_in_state(member, MemberState::down) && member.version != rollout.good &&
@@ -110,8 +112,9 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   if (is_taken_back(rollout) && is_after_stages(rollout))
     text += "the version had passed its stages, so those that have it keep it, and late members wait\n";
   if (const auto awaited = members_awaited(rollout); !awaited.empty())
-    text += (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
-            std::string(": hearsay rollout skip ") + prefix + " " + printable(awaited[0]) + "\n";
+    text += std::string(is_taken_back(rollout) ? "if the version is not the cause, " : "") +
+            (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +
+            ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
   if (is_taken_back(rollout))
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
   if (is_taken_back(rollout) && prefix.starts_with(kFileKeyPrefix))

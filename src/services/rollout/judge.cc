@@ -280,9 +280,10 @@ class Judge {
       return block(Cause::too_few_members, "no member is left that could try the version");
     std::vector<std::string> missing = queue_.counted;
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
-    block(Cause::too_few_members, "it needs " + std::to_string(std::max(queue_.needed(), queue_.reachable + 1)) +
-                                      " of " + std::to_string(queue_.counted.size()) +
-                                      " members, but these are down or cut off: " + base::listed(missing));
+    block(Cause::too_few_members,
+          "it needs " + std::to_string(std::max(queue_.needed(), queue_.reachable + 1)) + " of " +
+              std::to_string(queue_.counted.size()) +
+              " members, but these are down, cut off or without a sync: " + base::listed(missing));
   }
 
   void describe_stage(const std::vector<std::string>& open) {

@@ -136,7 +136,8 @@ TEST_F(RolloutJudge, it_needs_half_of_those_that_have_not_ended_in_order) {
   facts.sees_writer = true;
   set("c", Presence::down);
   EXPECT_EQ(verdict().rollout.line(),
-            "blocked in stage 2 of 3: it needs 3 of 6 members, but these are down or cut off: c, d, e, f");
+            "blocked in stage 2 of 3: it needs 3 of 6 members, but these are down, cut off or without a sync: c, "
+            "d, e, f");
   set("bcdef", Presence::departed);
   facts.present.plan = revise_plan(facts);
   EXPECT_EQ(verdict().due, Verdict::Due::good);

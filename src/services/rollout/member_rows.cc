@@ -51,7 +51,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
   if (!is_for_all && is_this(member.report.excluded)) {
     row.status = MemberState::skipped;
-    row.note = "the changes are for other members (--where)";
+    if (row.note.empty()) row.note = "the changes are for other members (--where)";
   }
   row.state = name_of(row.status);
   return row;
