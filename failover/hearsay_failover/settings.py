@@ -27,16 +27,17 @@ HOST = r"[\w.-]+|\[?[\w:.%]+]?"
 TEXT, TEXTS, NUMBER, SECONDS = "a text in quotes", "a list of texts", "a whole number", "a number of seconds"
 COUNT, PORT, PORTS = "a whole number above 0", "a port number", "a table of port numbers"
 HOSTS = 'a table of host names without ports, such as { n1 = "redis1.example.com" }'
-SENTINEL_TABLE, GROUP_TABLES = "one table: [sentinel]", "tables: [[group]]"
+SWITCH, SENTINEL_TABLE, GROUP_TABLES = "true or false", "one table: [sentinel]", "tables: [[group]]"
 LOGIN_KEYS = dict.fromkeys(("user", "password", "password_file", "tls_ca_file", "tls_cert_file", "tls_key_file"), TEXT)
 GROUP_KEYS = LOGIN_KEYS | {"name": TEXT, "members": TEXTS, "wait": NUMBER, "port": PORT, "ports": PORTS, "hosts": HOSTS,
                            "watchdog_port": PORT, "silence": SECONDS, "patience": SECONDS, "max_lag": SECONDS,
-                           "quorum": COUNT, "parallel_syncs": COUNT}
+                           "quorum": COUNT, "parallel_syncs": COUNT, "wait_for_restart": SWITCH}
 SENTINEL_KEYS = LOGIN_KEYS | {"listen": TEXTS, "tls_listen": TEXTS}
 TOP_KEYS = {"agent": TEXT, "token_file": TEXT, "sentinel": SENTINEL_TABLE, "group": GROUP_TABLES}
 KINDS: Table = {
     TEXT: lambda value: isinstance(value, str),
     TEXTS: lambda value: isinstance(value, list) and all(map(KINDS[TEXT], value)),
+    SWITCH: lambda value: type(value) is bool,
     NUMBER: lambda value: type(value) is int,
     COUNT: lambda value: type(value) is int and value > 0,
     SECONDS: lambda value: type(value) in (int, float) and value >= 0,
@@ -66,6 +67,7 @@ class Group:
     silence: float | None = None  # None: until the member is declared failed
     patience: float = PATIENCE_SECONDS
     max_lag: float = MAX_LAG_SECONDS
+    wait_for_restart: bool = False
     quorum: int | None = None
     parallel_syncs: int = 1
     watchdog_port: int = WATCHDOG_PORT
@@ -219,7 +221,8 @@ def make_group(table: Table, directory: Path = Path()) -> Group:
     if not 1 <= table.get("max_lag", MAX_LAG_SECONDS) <= 6000:
         raise ValueError(f"{option('max_lag')} must be 1 to 6000 seconds")
     hosts = {member: host.strip("[]") for member, host in table.get("hosts", {}).items()}
-    plain = {key: table[key] for key in ("max_lag", "quorum", "parallel_syncs", "watchdog_port") if key in table}
+    plain = {key: table[key] for key in ("max_lag", "wait_for_restart", "quorum", "parallel_syncs", "watchdog_port")
+             if key in table}
     return Group(name, members, wait, make_login(table), hosts, silence, patience, **plain)
 
 

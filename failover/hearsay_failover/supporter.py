@@ -1,8 +1,8 @@
 """What every program does for its group, because it may see or reach what the coordinator does not."""
 import time
 
-from hearsay_failover.agent.notes import REQUEST_SECONDS
 from hearsay_failover.decisions.facts import Address
+from hearsay_failover.decisions.liveness import Opinion
 from hearsay_failover.decisions.replicas import is_deposed
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.messages import log
@@ -18,7 +18,7 @@ class Supporter:
         self.view, self.agent = view, view.agent
         self.named: Address | None = None
         self.former: dict[Address, float] = {}  # primaries that this machine has named, and when to close their clients
-        self.doubt = self.opinion = ""
+        self.doubt, self.answered = "", ("", False)
         self.offer_after = 0.0
 
     def detach_deposed(self) -> None:
@@ -45,10 +45,11 @@ class Supporter:
         doubt, self.doubt = self.doubt, self.view.notes.get("doubt")
         if doubt != self.doubt:
             return self.view.servers.wake()  # the last poll may be from before the failure
-        opinion = f"{doubt} {'works' if self.view.working_primary() else 'failed'}"
-        if doubt and opinion != self.opinion:
-            self.view.notes.put(f"opinion/{self.agent.own_name()}", opinion, REQUEST_SECONDS)
-            self.opinion = opinion
+        works, samples, now = self.view.working_primary() is not None, self.view.progress.samples, time.monotonic()
+        if doubt and (doubt, works) != self.answered:
+            seen, position = samples[-1] if samples else (now, (0, 0))
+            self.view.notes.give(Opinion(doubt, works, position, round(now - seen, 3)))
+            self.answered = doubt, works
 
     def offer_relief(self) -> None:
         """If the primary's machine also coordinated, its loss would cost a lease. So it resigns when a successor is

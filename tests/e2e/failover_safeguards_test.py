@@ -84,6 +84,25 @@ def test_a_primary_gets_time_to_restart_if_the_replicas_lack_even_one_write(make
     assert group.verify(unconfirmed_too=True) is primary
 
 
+def test_a_coordinator_that_is_cut_off_with_the_replica_learns_what_that_lacks(make_group):
+    group = make_group(names="ab", wait=0)
+    group.add_machine("c")
+    primary = group.start_replication()
+    replica, = group.others(primary)
+    (primary.directory / "sentinel.conf").write_text(f"sentinel monitor redis {primary.agent.ip} {PORT} 2\n")
+    group.move_from_sentinels(["redis"])
+    group.let_coordinate(replica)
+    group.part([primary], [replica])
+    primary.call("CLIENT", "KILL", "TYPE", "replica")
+    primary.call("SET", "unseen", "x" * 5_000_000)  # more than the sockets hold
+    time.sleep(2.5)
+    primary.shut_down()
+    group.cluster.heal()
+    group.says(replica, "a promotion waits")
+    primary.start_server()
+    wait_until("the replica has the write", lambda: replica.call("EXISTS", "unseen"))
+
+
 def test_clients_are_closed_on_every_path_by_which_a_primary_is_demoted(make_group):
     group = make_group(wait=0, flags=["--silence", "2"])
     first = group.start()

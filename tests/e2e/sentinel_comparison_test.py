@@ -85,12 +85,7 @@ def primary_hangs(group, primary, replica, witness):
 
 def only_the_replica_is_cut_off(group, primary, replica, witness):
     if group.config:  # the worst place for the coordinator
-        for node in (primary, witness):
-            node.program.kill()
-        group.coordinator([replica])
-        for node in (primary, witness):
-            node.start_program()
-        group.wait_for_ports(["redis"])
+        group.let_coordinate(replica)
     group.part([primary], [replica])
     time.sleep(4 * DOWN_AFTER)
     group.cluster.heal()

@@ -10,7 +10,7 @@ from hearsay_failover.decisions.liveness import Silence, Symptom, Verdict, Witne
 from hearsay_failover.decisions.origin import with_origins
 from hearsay_failover.decisions.progress import Lag, Progress
 from hearsay_failover.decisions.promotion import Blocked, choose, chosen_by_operator
-from hearsay_failover.decisions.replicas import StrandedWriters, is_deposed, is_worth_storing, next_mark, next_to_follow
+from hearsay_failover.decisions.replicas import StrandedWriters, is_deposed, is_offset_due, is_worth_storing, next_mark, next_to_follow
 from hearsay_failover.decisions.setups import Inspection, warn_of_servers, warn_of_size, warn_of_voters
 from hearsay_failover.decisions.steps import Action, Situation, next_step
 from hearsay_failover.servers.marks import decode_mark, encode_mark
@@ -95,6 +95,7 @@ def test_origin(views, record, origins):
     "nobody watched, and its link has just broken": (0, 0, 0, unlinked("b", unheard_seconds=1), Lag.NONE),
     "nobody watched, but writes needed replicas": (1, 0, 0, unlinked("b", unheard_seconds=30), Lag.NONE),
     "the primary's last snapshot": (0, 1, 30, restarted("a", 130), Lag.NONE),
+    "a snapshot that has counted other writes": (0, 1, 30, with_file("b", MARK), Lag.STALE),
     "the primary's old snapshot": (0, 1, 30, restarted("a", 101), Lag.STALE),
     "the primary's append-only file": (0, 1, 30, restarted("a", 0, is_append_only=True), Lag.RECENT)})
 def test_lag(wait, writes, watched, view, lag):
@@ -105,6 +106,27 @@ def test_lag(wait, writes, watched, view, lag):
         later = replace(view, seen=now, unheard_seconds=view.unheard_seconds and view.unheard_seconds + now - 31)
         progress.observe({view.name: later}, now)
         assert progress.lag_of(later) is lag
+
+
+@pytest.mark.parametrize("settings, heard, lag", [
+    (group(0), ((5000, 100), 25, 25), Lag.NONE), (group(0), ((5000, 101), 2, 2), Lag.RECENT), (group(0), ((5000, 101), 25, 25), Lag.STALE),
+    (group(0, wait_for_restart=True), ((5000, 100), 1, 1), Lag.RECENT)])
+def test_lag_by_what_another_program_has_seen(settings, heard, lag):
+    progress = Progress(settings)
+    progress.observe({"a": primary()}, 0)
+    progress.observe({}, 1)
+    progress.hear_of(*heard)
+    assert progress.lag_of(replica("b")) is lag
+
+
+@pytest.mark.parametrize("witness, offsets", [(replica("b"), [100, 0]), (restarted("a"), [100, 0]), (restarted("b"), [0, 0])])
+def test_the_offset_of_a_snapshot_that_has_diverged_is_unknown(witness, offsets):
+    assert [view.offset for view in with_origins(group(), by_name([witness, with_file("c", MARK)]), RECORD, None).values()] == offsets
+
+
+@pytest.mark.parametrize("is_append_only, changes, seen, is_due", [(True, 1, 6, True), (False, 1, 6, False), (True, 0, 6, False), (True, 1, 4, False)])
+def test_append_only_files_get_an_offset_while_there_are_writes(is_append_only, changes, seen, is_due):
+    assert is_offset_due(group(), primary(changes=changes, seen=seen), {"b": replica("b", is_append_only=is_append_only)}, primary()) == is_due
 
 
 def test_a_new_program_learns_the_floor_from_the_record_of_its_own_group_only():
@@ -129,6 +151,8 @@ FORKED = {"replication_id": "fork", "parent_id": "stream", "parent_offset": 50}
     "a stale replica is all that is left": (0, [empty("a"), replica("b"), empty("c")], Lag.STALE, "b"),
     "a mark proves the file newer": (0, [restarted("a", 0, mark=replace(MARK, offset=101)), replica("b"), empty("c")], Lag.STALE, "a"),
     "nothing proves the file newer": (0, [restarted("a", 0), replica("b"), empty("c")], Lag.STALE, Blocked.INCOMPARABLE),
+    "the primary's log against a lagging replica": (0, [restarted("a", 0, is_append_only=True), replica("b"), empty("c")], Lag.RECENT, "a"),
+    "the primary's log is an old one": (1, [restarted("a", 0), *(restarted(name, 0, mark=replace(MARK, offset=9)) for name in "bc")], Lag.STALE, "b"),
     "append-only files": (1, [restarted(name, 0) for name in "bac"], Lag.STALE, "a"),
     "unknown data may be the newest": (1, [restarted("a"), empty("b"), with_file("c", Mark(), origin=Origin.UNKNOWN)], Lag.STALE, Blocked.INCOMPARABLE),
     "only foreign data is left": (1, [empty("a"), empty("b"), with_file("c", CACHE, origin=Origin.FOREIGN)], Lag.STALE, Blocked.INCOMPARABLE),
@@ -217,7 +241,7 @@ def test_who_is_told_to_follow(others, copying, told):
     "without a link": (primary(), unlinked("b", 99), [], 101),
     "without a link and without writes": (primary(), unlinked("b"), [], 0),
     "writes are not counted any more": (primary(backlog_start=None), unlinked("b"), [], 101),
-    "one is down": (primary(), replica("b"), [(5000, 99)], 101),
+    "one is down": (primary(), replica("b"), [(5000, 100)], 101),
     "once is enough": (primary(mark=replace(MARK, offset=60)), unlinked("b", 50), [], 60)})
 def test_the_mark_gets_an_offset_when_a_server_falls_behind(first, other, absent, offset):
     assert next_mark(first, by_name([first, other]), absent, (5000, 90)).offset == offset

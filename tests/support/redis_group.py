@@ -352,6 +352,16 @@ class Group:
             return flags == ["slave"] * (len(self.servers) - 1) and ask_sentinel(node, "SENTINEL", "ckquorum", name).startswith(f"OK {len(self.nodes)}")
         wait_until("all watch the servers", lambda: all(is_ready(node, name) for node in self.nodes for name in groups))
 
+    def let_coordinate(self, chosen):
+        """REQUIRES: the programs serve Sentinel's port, and the primary is on another machine."""
+        others = [node for node in self.nodes if node is not chosen]
+        for node in others:
+            end(node.program)
+        self.coordinator([chosen])
+        for node in others:
+            node.start_program()
+        self.wait_for_ports(["redis"])
+
     def start_replication(self, *flags):
         """Without any failover. The first server is the primary."""
         primary, *replicas = self.servers

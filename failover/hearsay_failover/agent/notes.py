@@ -17,6 +17,7 @@ from threading import Thread
 
 from hearsay_failover.agent.client import Agent
 from hearsay_failover.decisions.facts import Record
+from hearsay_failover.decisions.liveness import Opinion
 
 NOTED_SECONDS = 90 * 86400
 REQUEST_SECONDS = 30  # a request to other programs is dropped after this time
@@ -54,6 +55,16 @@ class Notes:
 
     def put(self, key: str, text: str, seconds: int | None = NOTED_SECONDS) -> None:
         self.agent.request("PUT", f"/v1/kv/{self.prefix}{key}", text, **({"ttl": f"{seconds}s"} if seconds else {}))
+
+    def opinion_of(self, member: str) -> Opinion | None:
+        with suppress(KeyError, TypeError, ValueError):
+            fields = json.loads(self.get(f"opinion/{member}"))
+            epoch, offset = map(int, fields["position"])
+            return Opinion(fields["doubt"], bool(fields["works"]), (epoch, offset), float(fields["seconds_ago"]))
+        return None
+
+    def give(self, opinion: Opinion) -> None:
+        self.put(f"opinion/{self.agent.own_name()}", json.dumps(asdict(opinion)), REQUEST_SECONDS)
 
     def record(self) -> Record:
         return decode_record(self.get("record"))

@@ -5,7 +5,7 @@ from contextlib import closing, suppress
 from hearsay_failover.agent.notes import REQUEST_SECONDS
 from hearsay_failover.decisions.facts import View
 from hearsay_failover.decisions.liveness import (
-    Silence, Symptom, Verdict, Witnesses, count_opinions, needs_opinions, reason_for_failure)
+    Opinion, Silence, Symptom, Verdict, Witnesses, count_opinions, needs_opinions, reason_for_failure)
 from hearsay_failover.decisions.progress import NEVER
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.messages import log
@@ -83,16 +83,23 @@ class Detector:
                 self.machine_answered[name] = time.monotonic()
 
     def ask_other_programs(self) -> Verdict:
+        """From the first silence on, because a coordinator that alone is cut off cannot know what replicas lack."""
         if not needs_opinions(self.group):
             return Verdict.FAILED
-        notes, voters = self.view.notes, self.view.agent.standing(self.group.election)["voters"]
-        works = []
+        voters = self.view.agent.standing(self.group.election)["voters"]
+        opinions, now = self.read_opinions(voters), time.monotonic()
+        for opinion in opinions:
+            if not opinion.works:
+                self.view.progress.hear_of(opinion.position, now - opinion.seconds_ago, now - opinion.seconds_ago)
+        works = [opinion.works for opinion in opinions]
+        return count_opinions(self.group, len(voters), works, now > self.doubted + OPINION_SECONDS)
+
+    def read_opinions(self, voters: list[str]) -> list[Opinion]:
+        notes = self.view.notes
         with suppress(OSError):  # a full disk must not stop a failover
             if time.monotonic() > self.doubted + REQUEST_SECONDS:
                 self.doubts, self.doubted = self.doubts + 1, time.monotonic()
                 notes.put("doubt", f"{self.term}.{self.doubts}", REQUEST_SECONDS)
-            for voter in voters:
-                doubt, _, opinion = notes.get(f"opinion/{voter}").partition(" ")
-                if doubt == f"{self.term}.{self.doubts}" and voter != self.view.agent.member:
-                    works.append(opinion == "works")
-        return count_opinions(self.group, len(voters), works, time.monotonic() > self.doubted + OPINION_SECONDS)
+            opinions = [notes.opinion_of(voter) for voter in voters if voter != self.view.agent.member]
+            return [opinion for opinion in opinions if opinion and opinion.doubt == f"{self.term}.{self.doubts}"]
+        return []

@@ -12,7 +12,8 @@ from hearsay_failover.decisions.origin import with_origins
 from hearsay_failover.decisions.progress import NEVER
 from hearsay_failover.decisions.promotion import Blocked, choose, chosen_by_operator
 from hearsay_failover.decisions.replicas import followers_of
-from hearsay_failover.decisions.status import CANNOT_SAVE, describe_block, describe_servers, describe_way_out
+from hearsay_failover.decisions.status import (
+    CANNOT_SAVE, describe_block, describe_choice, describe_servers, describe_way_out)
 from hearsay_failover.decisions.steps import Action, Situation, is_announced, next_step
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.messages import log
@@ -24,6 +25,7 @@ SETTLE_SECONDS = 1  # a coordinator stays for this time after a promotion, and p
 CATCH_UP_SECONDS = 1  # for a replica in a planned switch
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
 PROBE_PAUSE_SECONDS_MIN = 0.1
+UNWATCHED_SECONDS_MAX = 0.25  # without `wait`, a primary goes on taking writes when it has lost its replicas
 
 
 class Coordinator:
@@ -62,6 +64,8 @@ class Coordinator:
     def sleep(self, until: float) -> None:
         """Meanwhile it probes the primary, so that silence is measured to a tenth of its limit."""
         pause = max(self.group.down_after / 10, PROBE_PAUSE_SECONDS_MIN)
+        if not self.group.wait:
+            pause = min(pause, UNWATCHED_SECONDS_MAX)
         if primary := self.view.working_primary():
             while (due := time.monotonic() + pause) < until:
                 if not self.servers.sleep(due) or not self.detector.probe(primary):
@@ -118,8 +122,7 @@ class Coordinator:
     # ---- the primary has failed ----
 
     def suspect(self, name: str, views: Views) -> None:
-        reason = self.detector.reason_for_failure(name)
-        verdict = self.detector.ask_other_programs() if reason else Verdict.OPEN
+        verdict, reason = self.detector.ask_other_programs(), self.detector.reason_for_failure(name)
         outages = self.servers.describe_outages()
         if reason and verdict is Verdict.FAILED:
             self.fail_over(views, reason)
@@ -139,7 +142,7 @@ class Coordinator:
     def choose_or_obey(self, views: Views) -> tuple[View | Blocked, str]:
         """The server to promote, and the words for the history."""
         if isinstance(best := self.choose(views), View):
-            return best, "it has the newest data" if best.has_offset else "it should have the newest data"
+            return best, describe_choice(self.group, best, views, self.progress.lag_of(best))
         chosen = chosen_by_operator(views, self.read_note("accept-loss"), self.announcer.next_epoch)
         return chosen or best, "a loss was accepted"
 
@@ -198,9 +201,8 @@ class Coordinator:
         if refusal := next(filter(is_wrong_password, errors), None):
             announcer.give_up(f"servers refuse its password; {advice_for(refusal, 0)}")
         elif views:
-            may_work = is_named and blocked is not Blocked.BEHIND
             announcer.tell(f"no primary: {reason}, and {describe_block(self.group, blocked, views)}{outages}. "
-                           + describe_way_out(self.group, views, announcer.next_epoch, may_work))
+                           + describe_way_out(self.group, blocked, views, announcer.next_epoch, is_named))
         elif is_named and time.monotonic() > self.reached + BLIND_SECONDS:
             announcer.give_up(f"it reaches no server, but another program names a primary{outages}")
         else:

@@ -6,7 +6,8 @@ from dataclasses import replace
 from hearsay_failover.coordinator.announcer import Announcer
 from hearsay_failover.decisions.facts import Mark, Origin, Position, View, Views
 from hearsay_failover.decisions.liveness import Symptom
-from hearsay_failover.decisions.replicas import StrandedWriters, next_mark, next_positions, next_to_follow
+from hearsay_failover.decisions.replicas import (
+    StrandedWriters, is_offset_due, next_mark, next_positions, next_to_follow)
 from hearsay_failover.decisions.status import describe_primary
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.messages import log
@@ -20,6 +21,7 @@ class Upkeep:
     def __init__(self, view: GroupView, announcer: Announcer):
         self.view, self.group, self.servers, self.announcer = view, view.group, view.servers, announcer
         self.absent: dict[str, Position] = {}
+        self.marked: View | None = None  # the primary, just after its mark was last updated
         self.ordered: dict[str, float] = {}  # when each server was told to follow
         self.stranded: dict[str, StrandedWriters] = {}
         self.checked: dict[str, str] = {}  # the run of each server whose settings were checked
@@ -36,14 +38,21 @@ class Upkeep:
         self.log_wrong_settings(views)
         progress, self.absent = self.view.progress, next_positions(self.group, primary, views, self.absent)
         self.announcer.store_record([*self.absent.values(), *(view.position for view in views.values())])
-        mark = next_mark(primary, views, list(self.absent.values()), progress.position_at(primary.seen - 1))
-        mark = self.with_group(mark)
-        if mark != primary.mark and not self.servers.ask(primary.name, lambda server: server.write_mark(mark)):
+        if not self.update_mark(primary, views):
             status = f"{primary.name} is the primary, and takes no mark"
         else:
             stale = [name for name, view in views.items() if view.is_whole and view.position < progress.record.floor]
             status = describe_primary(self.group, primary, views, stale)
         self.announcer.tell(status + self.servers.describe_outages())
+
+    def update_mark(self, primary: View, views: Views) -> bool:
+        second_ago = self.view.progress.position_at(primary.seen - 1)
+        is_due = is_offset_due(self.group, primary, views, self.marked)
+        mark = self.with_group(next_mark(primary, views, list(self.absent.values()), second_ago, is_due))
+        if mark == primary.mark:
+            return True
+        self.marked = self.servers.ask(primary.name, lambda server: server.write_mark(mark))
+        return self.marked is not None
 
     def let_follow(self, primary: View, views: Views) -> None:
         if not (strays := next_to_follow(self.group, primary, views, self.count_copying(primary, views))):

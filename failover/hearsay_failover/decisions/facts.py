@@ -61,6 +61,7 @@ class View:
     backlog_start: int | None = None  # None: it has no backlog, so writes do not move its offset
     is_announced: bool = True  # to clients, as a replica
     refused_writes: int = 0  # how often it has answered READONLY
+    changes: int = 0  # since its last snapshot
     origin: Origin = Origin.OWN
 
     @property
@@ -90,6 +91,10 @@ class View:
         return self.follows == primary.address or (self.is_linked and self.replication_id == primary.replication_id)
 
     @property
+    def replication_ids(self) -> set[str]:
+        return {self.replication_id, self.parent_id} - {""}
+
+    @property
     def has_data(self) -> bool:
         return bool(self.keys or self.mark.epoch)
 
@@ -113,7 +118,8 @@ class View:
         if self.origin is Origin.FOREIGN:
             return f"{self.name} with {self.keys} keys of another group, named {self.mark.group}"
         if self.origin is Origin.UNKNOWN:
-            return f"{self.name} with {self.keys} keys of unknown origin"
+            whose = "with a mark that this group does not know" if self.mark.epoch else "of unknown origin"
+            return f"{self.name} with {self.keys} keys {whose}"
         place = self.offset if self.has_offset else f"unknown with {self.keys} keys"
         return f"{self.name} at {self.epoch}/{place}" + ("" if self.is_whole else " (not whole)")
 

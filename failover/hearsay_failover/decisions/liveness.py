@@ -2,7 +2,7 @@
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from hearsay_failover.decisions.facts import Views
+from hearsay_failover.decisions.facts import Position, Views
 from hearsay_failover.settings import Group
 
 WITNESS_SECONDS = 1.4  # a primary pings its replicas every second, which moves their offsets
@@ -44,6 +44,15 @@ def reason_for_failure(group: Group, name: str, silence: Silence) -> str | None:
     if silence.machine_seconds > group.silence:
         return f"the machine of {name} has been silent for {group.silence:g} s"
     return None
+
+
+@dataclass(frozen=True)
+class Opinion:
+    """Of another program, on the primary."""
+    doubt: str  # the question that it answers
+    works: bool
+    position: Position = (0, 0)  # where it last saw the primary
+    seconds_ago: float = 0
 
 
 class Verdict(Enum):

@@ -13,7 +13,7 @@ def are_related(first: View, second: View) -> bool:
 
 
 def random_ids(view: View) -> set[str]:
-    return {view.replication_id, view.parent_id, *view.mark.runs.values()} - {""}
+    return view.replication_ids | set(view.mark.runs.values())
 
 
 def names_other_group(group: Group, view: View) -> bool:
@@ -49,6 +49,15 @@ def origin_of(group: Group, view: View, trusted: list[View], healthy: View | Non
     return Origin.FOREIGN if has_other_id or names_other_group(group, view) else Origin.UNKNOWN
 
 
+def counts_other_writes(view: View, trusted: list[View]) -> bool:
+    """Its snapshot has this group's mark, but was saved after the server had run as a primary somewhere else."""
+    peers = [other for other in trusted if other.mark.epoch == view.mark.epoch > 0 and other.offset]
+    # The best witnesses of the epoch's replication ID are running servers, and then the file of its primary.
+    witnesses = ([other for other in peers if other.is_whole]
+                 or [other for other in peers if other.name == other.mark.primary] or peers)
+    return not view.is_whole and any(not view.replication_ids & other.replication_ids for other in witnesses)
+
+
 def with_origins(group: Group, views: Views, record: Record, named: Address | None) -> Views:
     """`named` is the primary that the cluster names. Leaves out servers that another group is using."""
     trusted = find_trusted(group, list(views.values()), record)
@@ -58,7 +67,7 @@ def with_origins(group: Group, views: Views, record: Record, named: Address | No
     for name, view in views.items():
         origin = origin_of(group, view, trusted, healthy)
         if origin is Origin.OWN:
-            result[name] = view
+            result[name] = replace(view, offset=0) if counts_other_writes(view, trusted) else view
         elif view.run not in view.mark.runs.values():
             result[name] = replace(view, origin=origin)
     return result

@@ -24,6 +24,7 @@ class Progress:
         self.group = group
         self.record = Record()  # the stored one, and what this program has seen since
         self.mark = Mark()  # as the primary last had it
+        self.replication_id = ""  # likewise
         self.samples: deque[tuple[float, Position]] = deque()  # of the primary's last `max_lag` seconds
         self.stopped: float | None = None  # since when there is no sign of writes; None: the primary works
 
@@ -40,7 +41,7 @@ class Progress:
             self.learn_mark(max(whole, key=lambda view: view.position).mark)
         primary = next((view for view in whole if view.is_marked_primary and view.epoch == self.record.epoch), None)
         if primary:
-            self.mark = primary.mark
+            self.mark, self.replication_id = primary.mark, primary.replication_id
         if primary and primary.works_as_primary:
             self.add_sample(primary.seen, primary.position)
             self.stopped = None
@@ -49,9 +50,14 @@ class Progress:
             self.stopped = now
         # The primary may go on working for its replicas.
         for view in [] if primary else whole:
-            if view.heard is not None and view.position > self.position_at(float("inf")):
-                self.add_sample(view.heard, view.position)
-                self.stopped = now
+            if view.heard is not None:
+                self.hear_of(view.position, view.heard, now)
+
+    def hear_of(self, position: Position, seen: float, stopped: float) -> None:
+        """A replica or another program has seen the primary for longer than this program."""
+        if position > self.position_at(float("inf")):
+            self.add_sample(seen, position)
+            self.stopped = max(self.stopped or NEVER, stopped)
 
     def learn_mark(self, mark: Mark) -> None:
         if mark.group_id and self.record.group_id not in ("", mark.group_id):
@@ -76,13 +82,16 @@ class Progress:
             return Lag.NONE
         if is_latest_epoch and view.is_append_only and view.mark == self.mark and view.name == self.mark.primary:
             return Lag.RECENT  # the primary's own log, which may lack its last second
+        if view.epoch == self.mark.epoch and not view.is_whole and self.replication_id not in view.replication_ids:
+            view = replace(view, offset=0)  # it counts other writes
         # With `wait`, a primary stops taking writes when its replicas stop hearing of it.
         unseen_seconds = 0 if self.group.wait else self.unseen_seconds(view)
         if view.position < self.record.floor or unseen_seconds > self.group.max_lag + READY_SECONDS:
             return Lag.STALE
         if view.position < self.position_at(float("inf")) or unseen_seconds > READY_SECONDS:
             return Lag.RECENT
-        return Lag.NONE
+        is_replica = view.name != view.mark.primary
+        return Lag.RECENT if self.group.wait_for_restart and is_replica and self.stopped is not None else Lag.NONE
 
     def unseen_seconds(self, view: View) -> float:
         """For how long the primary may have taken writes without this server, also while no program was looking."""

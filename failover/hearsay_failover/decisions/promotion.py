@@ -56,9 +56,18 @@ def surely_newest(views: Views) -> View | None:
         return best_of(latest)
     # The last primary had every write. After a restart, its file may lack the last ones, which a running replica has.
     last = next((view for view in latest if view.name == view.mark.primary), None)
-    if last and (last.is_whole or all(last.position > view.position for view in latest if view.has_offset)):
-        return last
-    return None
+    if not last:
+        return None
+    # If the marks show that its file is an old one, any other is better.
+    best = best_of(latest) if any(view.mark.offset > last.position[1] for view in latest) else last
+    known = [view for view in latest if view.has_offset]
+    return best if best is not last or last.is_whole or all(last.position > view.position for view in known) else None
+
+
+def restarted_with_its_log(views: list[View], best: View) -> View | None:
+    """The last primary, if its append-only file has the same mark as the best server."""
+    return next((view for view in views if view.name == best.mark.primary and view.mark == best.mark
+                 and view.is_append_only and not view.has_offset), None)
 
 
 def have_confirmed_writes(group: Group, views: Views) -> bool:
@@ -71,6 +80,10 @@ def choose_by_data(group: Group, views: Views, lags: dict[str, Lag], may_return:
     if not (own := comparable(views)):
         return Blocked.INCOMPARABLE if views else Blocked.TOO_FEW
     best = best_of(own, here)
+    if not group.wait and lags[best.name] is not Lag.NONE and (last := restarted_with_its_log(own, best)):
+        if are_all_here:
+            return last
+        best = last
     if not best.epoch or not have_confirmed_writes(group, views):
         blocked = Blocked.TOO_FEW
     elif lags[best.name] is Lag.STALE:

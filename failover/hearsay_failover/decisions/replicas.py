@@ -4,6 +4,8 @@ from dataclasses import dataclass, replace
 from hearsay_failover.decisions.facts import Mark, Position, Record, View, Views
 from hearsay_failover.settings import Group
 
+OFFSET_SECONDS_MAX = 5
+
 
 def followers_of(primary: View, views: Views) -> list[View]:
     return [view for view in views.values() if view.follows == primary.address]
@@ -32,17 +34,26 @@ def next_positions(group: Group, primary: View, views: Views, absent: dict[str, 
     return {name: absent.get(name, primary.position) for name in group.members if name not in views}
 
 
-def next_mark(primary: View, views: Views, absent: list[Position], second_ago: Position) -> Mark:
+def is_offset_due(group: Group, primary: View, views: Views, marked: View | None) -> bool:
+    """Only the offset in the mark tells an old append-only file from a new one. So it is renewed while there are
+    writes. `marked` is the primary just after the last time."""
+    if not any(view.is_append_only for view in views.values()):
+        return False
+    pause = min(group.max_lag / 2, OFFSET_SECONDS_MAX)
+    return not marked or (primary.changes != marked.changes and primary.seen > marked.seen + pause)
+
+
+def next_mark(primary: View, views: Views, absent: list[Position], second_ago: Position, is_due: bool = False) -> Mark:
     """Adds restarted followers: they are whole when that reaches them. Notes the offset if a server falls behind, so
     that the primary can prove after a restart that its file is newer. `second_ago` was the primary's position."""
     mark = primary.mark
     if restarted := {view.name: view.run for view in followers_of(primary, views) if not view.is_whole}:
         mark = replace(mark, runs=mark.runs | restarted)
     others = [view for view in views.values() if view is not primary]
-    unlinked = absent + [view.position for view in others if not view.is_linked]
+    unlinked = [view.position for view in others if not view.is_linked]
     behind = [position for position in unlinked if position < primary.position or primary.backlog_start is None]
-    behind += [view.position for view in others if view.position < second_ago]
-    if primary.works_as_primary and any(position >= (mark.epoch, mark.offset) for position in behind):
+    behind += absent + [view.position for view in others if view.position < second_ago]
+    if primary.works_as_primary and (is_due or any(position >= (mark.epoch, mark.offset) for position in behind)):
         mark = replace(mark, offset=primary.offset + 1)  # the mark is a write itself
     return mark
 

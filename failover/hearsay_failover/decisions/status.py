@@ -1,5 +1,6 @@
 """The sentences that `hearsay leader` shows."""
 from hearsay_failover.decisions.facts import View, Views
+from hearsay_failover.decisions.progress import Lag
 from hearsay_failover.decisions.promotion import Blocked, surely_newest
 from hearsay_failover.decisions.replicas import followers_of
 from hearsay_failover.messages import option
@@ -25,9 +26,20 @@ def describe_primary(group: Group, primary: View, views: Views, stale: list[str]
     return "; ".join(parts)
 
 
+def describe_choice(group: Group, best: View, views: Views, lag: Lag) -> str:
+    is_sure = all(view.has_offset for view in views.values() if view.epoch == best.epoch)
+    choice = "it has the newest data" if is_sure else "it should have the newest data"
+    if not best.epoch or not best.has_offset or lag is Lag.NONE:
+        return choice
+    limit = "up to" if lag is Lag.RECENT else "more than"
+    return f"it may lack the writes of {limit} {group.max_lag:g} s, but {choice}"
+
+
 def describe_block(group: Group, blocked: Blocked, views: Views) -> str:
     whole = ", ".join(name for name, view in views.items() if view.is_whole) or "none"
     servers = describe_servers(views)
+    if not any(view.epoch for view in views.values()) and len(views) < len(group.members):
+        return f"no server that answers has data from a primary of this group: {servers}"
     if blocked is Blocked.TOO_FEW and not surely_newest(views):
         blocked = Blocked.INCOMPARABLE  # the operator needs the details to choose
     return {
@@ -40,8 +52,10 @@ def describe_block(group: Group, blocked: Blocked, views: Views) -> str:
     }[blocked]
 
 
-def describe_way_out(group: Group, views: Views, epoch: int, is_named: bool) -> str:
+def describe_way_out(group: Group, blocked: Blocked, views: Views, epoch: int, is_named: bool) -> str:
     caution = "The last primary may still work for other machines, so check that first. " if is_named else ""
     first = "Choose one, and" if len(views) == len(group.members) else "Start the others, or"
+    if blocked is Blocked.BEHIND:
+        caution, first = "", "Wait, or"
     member = "" if surely_newest(views) else ":MEMBER"
     return f"{caution}{first} accept a loss: hearsay kv put leaders/{group.name}/accept-loss {epoch}{member}"

@@ -12,7 +12,7 @@ from hearsay_failover.agent.client import Agent
 from hearsay_failover.decisions.facts import Address, View, Views
 from hearsay_failover.decisions.progress import NEVER
 from hearsay_failover.servers.addresses import find_server
-from hearsay_failover.servers.errors import is_closed
+from hearsay_failover.servers.errors import Refusal, is_closed
 from hearsay_failover.servers.protocol import ANSWER_SECONDS
 from hearsay_failover.servers.server import Server
 from hearsay_failover.settings import Group
@@ -41,6 +41,7 @@ class Connections:
         self.addresses: dict[str, Address] = {}  # the last known ones
         self.outages: dict[str, Outage] = {}
         self.answered: dict[str, float] = {}  # in the background, however slowly
+        self.starting: set[str] = set()  # they have refused connections, and now accept one
         self.wakeup, self.waker = socket.socketpair()
 
     def set_term(self, term: int | None) -> None:
@@ -76,6 +77,8 @@ class Connections:
     def connect(self, name: str, term: int | None) -> Server:
         """Succeeds only if the server can be used."""
         server = Server(name, self.locate(name), self.group.login)
+        if isinstance(self.error_of(name), ConnectionRefusedError):
+            self.starting.add(name)
         with self.patiently(server):
             server.log_in()
             server.introduce(term)
@@ -110,7 +113,10 @@ class Connections:
         for name, attempt in list(self.connecting.items()):
             if not attempt.done():
                 self.outages.setdefault(name, Outage(TimeoutError("timed out"), began))
+                if name in self.starting:  # while it loads, it may take long to say so
+                    self.note_outage(name, Refusal("LOADING it has just started"), began)
                 continue
+            self.starting.discard(name)
             try:
                 self.servers[name] = self.connecting.pop(name).result()
             except OSError as error:

@@ -48,5 +48,6 @@ def make_view(name: str, address: Address, seen: float, text: str, mark: Mark, s
         parent_id=info["master_replid2"] if has_parent else "",
         parent_offset=int(info["second_repl_offset"]) - 1,
         backlog_start=int(info["repl_backlog_first_byte_offset"]) if has_backlog else None,
+        changes=int(info["rdb_changes_since_last_save"]),
         is_announced=info.get("replica_announced") != "0",
         refused_writes=int(parse_fields(info.get("errorstat_READONLY", "")).get("count", 0)))
