@@ -34,6 +34,8 @@ GROUP_FLAGS: list[tuple[str, type, str, str]] = [
 def print_elections(settings: Settings, voters: list[str]) -> None:
     if len(voters) in (0, 2) or len(voters) > 9 or len(set(voters)) < len(voters):
         raise ValueError("name three or five different members as voters, such as --print-elections n1,n2,n3")
+    if (quorum := max(group.quorum or 0 for group in settings.groups)) > len(voters):
+        raise ValueError(f"quorum is {quorum}, so name at least as many voters")
     for group in settings.groups:
         table = {"name": group.election, "voters": voters, "address": f"127.0.0.1:{group.watchdog_port}",
                  "stand": "while_listening"}

@@ -135,6 +135,8 @@ def inside(place: str) -> Iterator[None]:
 def advice_for_key(key: str, keys: dict[str, str]) -> str:
     if key in TOP_KEYS:
         return "move it above the first table"
+    if key in GROUP_KEYS:
+        return "it belongs in a [[group]]"
     similar = difflib.get_close_matches(key.lower()[:100], keys, 1, 0.7)
     return f"did you mean {similar[0]}?" if similar else f"use {', '.join(keys)}"
 
@@ -204,6 +206,15 @@ def ports_by_member(table: Table) -> dict[str, int]:
     return {member: ports.get(member, table.get("port", REDIS_PORT)) for member in members}
 
 
+def hosts_by_member(table: Table, ports: dict[str, int]) -> dict[str, str]:
+    hosts = {member: host.strip("[]") for member, host in table.get("hosts", {}).items()}
+    if twice := repeated(join_address(hosts[member].lower(), ports[member]) for member in hosts.keys() & ports.keys()):
+        raise ValueError(f"hosts gives two members the address {twice}; each needs a server of its own")
+    if local := {host.lower() for host in hosts.values()} & {"localhost", "0.0.0.0", "::", "127.0.0.1", "::1"}:
+        raise ValueError(f"hosts has {min(local)}, which means another machine to every client; use a name of its own")
+    return hosts
+
+
 def make_group(table: Table, directory: Path = Path()) -> Group:
     table = checked(table, GROUP_KEYS, directory)
     name, silence = table.get("name", "redis"), table.get("silence")
@@ -220,7 +231,7 @@ def make_group(table: Table, directory: Path = Path()) -> Group:
         raise ValueError(f"{option('silence')} must be 1 to 600 seconds, and no more than {option('patience')}")
     if not 1 <= table.get("max_lag", MAX_LAG_SECONDS) <= 6000:
         raise ValueError(f"{option('max_lag')} must be 1 to 6000 seconds")
-    hosts = {member: host.strip("[]") for member, host in table.get("hosts", {}).items()}
+    hosts = hosts_by_member(table, members)
     plain = {key: table[key] for key in ("max_lag", "wait_for_restart", "quorum", "parallel_syncs", "watchdog_port")
              if key in table}
     return Group(name, members, wait, make_login(table), hosts, silence, patience, **plain)

@@ -32,7 +32,9 @@ def test_it_has_the_version_of_hearsay_also_under_the_paths_of_earlier_releases(
     (GROUP + GROUP + 'name = "b"\nwatchdog_port = 2', "the server a:6379"), (GROUP + 'password_file = "none"', "/none: No such file"),
     (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\ntls_cert_file = "a"', "needs tls_listen"), (GROUP + "wait = 2\n", "line 4"),
     (GROUP + '[sentinel]\nlisten = ["0.0.0.0:1"]\npassword = ""', "empty"), (GROUP + "max_lag = 0", "1 to 6000"),
-    (GROUP + 'hosts = { a = "a:6379" }', "without ports"), (GROUP + "quorum = 0", "above 0"), (GROUP + "name = \u201ca\u201d", "curly quotes")])
+    (GROUP + 'hosts = { a = "a:6379" }', "without ports"), (GROUP + "quorum = 0", "above 0"), (GROUP + "quorum = 4", "as many voters"),
+    (GROUP + 'hosts = { a = "x", b = "X" }', "two members"), (GROUP + 'hosts = { a = "localhost" }', "every client"),
+    (GROUP + "[hosts]", "belongs in a [[group]]"), (GROUP + "name = \u201ca\u201d", "curly quotes")])
 def test_a_mistake_is_named(tmp_path, text, said):
     (tmp_path / "a.toml").write_text(text)
     done = run("--config", tmp_path / "a.toml", "--print-elections", "a")

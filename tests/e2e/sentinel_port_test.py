@@ -76,6 +76,18 @@ def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
         node.agent.kill()
     assert ask(first, "SENTINEL", "get-master-addr-by-name", "redis") == [third.agent.ip, "6379"]
 
+    # A port that knows nothing turns clients away, so that they try another one.
+    end(first.program)
+
+    def turns_away():
+        if first.program.poll() is not None:
+            first.start_program()
+        try:
+            ask(first, "PING")
+        except (ConnectionResetError, BrokenPipeError):
+            return first.log().count("watching redis") == 2
+    wait_until("it closes connections", turns_away)
+
 
 def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
     first = group.start()

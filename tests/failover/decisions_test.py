@@ -266,10 +266,10 @@ def test_a_client_that_never_stops_writing_to_a_replica_is_closed_ever_more_seld
     (group(0, "ab"), "abc", Inspection(replica("b")), ""), (group(1, "ab"), "abc", Inspection(replica("b")), "ends all writes"),
     (group(0, "ab"), "a", Inspection(replica("b")), "only voter"), (group(quorum=3), "abc", Inspection(replica("b")), "quorum is 3"),
     (group(0, "ab"), "abc", Inspection(replica("b", priority=0)), "replica-priority"), (group(), "abc", Inspection(unlinked("b")), "no link"),
-    (group(), "abc", Inspection(replica("b"), is_full=True), "refuse writes"), (group(), "abc", Inspection(replica("b"), {"default"}), "users app"),
+    (group(), "abc", Inspection(replica("b"), is_full=True), "refuse writes"), (group(), "abc", Inspection(replica("b"), {"app": {"off"}}), "users app"),
     (group(0), "abc", Inspection(replica("b", replicas=3)), "not among the members")])
 def test_warnings(settings, voters, second, said):
-    servers = [Inspection(primary(), {"default", "app"}), second]
+    servers = [Inspection(primary(), {"app": {"on"}}), second]
     warnings = [*warn_of_size(settings), *warn_of_voters(settings, list(voters)), *warn_of_servers(settings, servers)]
     assert [said in warning for warning in warnings] == [True] * bool(said)
 

@@ -7,7 +7,7 @@ from hearsay_failover.coordinator.announcer import Announcer
 from hearsay_failover.decisions.facts import Mark, Origin, Position, View, Views
 from hearsay_failover.decisions.liveness import Symptom
 from hearsay_failover.decisions.replicas import (
-    StrandedWriters, is_offset_due, next_mark, next_positions, next_to_follow)
+    StrandedWriters, has_misled_clients, is_offset_due, next_mark, next_positions, next_to_follow)
 from hearsay_failover.decisions.status import describe_primary
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.messages import log
@@ -62,7 +62,7 @@ class Upkeep:
             if view.origin is not Origin.OWN:
                 log(f"{view} is overwritten by a copy of {primary.name}")
         self.servers.ask_all([view.name for view in strays], lambda server: server.follow(
-            primary.address, closes_clients=not views[server.name].copies(primary)))
+            primary.address, closes_clients=has_misled_clients(views[server.name], primary)))
 
     def count_copying(self, primary: View, views: Views) -> int:
         self.ordered = {name: when for name, when in self.ordered.items()

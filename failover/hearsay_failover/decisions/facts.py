@@ -4,6 +4,7 @@ from enum import Enum, auto
 
 Address = tuple[str, int]
 Position = tuple[int, int]  # the epoch, and the replication offset; the greater one has the newer data
+NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica
 READY_SECONDS = 3  # a replica that has not heard of its primary for longer is not ready
 
 

@@ -1,7 +1,7 @@
 """Decides what the other servers and their clients need while there is a primary."""
 from dataclasses import dataclass, replace
 
-from hearsay_failover.decisions.facts import Mark, Position, Record, View, Views
+from hearsay_failover.decisions.facts import NOBODY, Mark, Position, Record, View, Views
 from hearsay_failover.settings import Group
 
 OFFSET_SECONDS_MAX = 5
@@ -27,6 +27,11 @@ def next_to_follow(group: Group, primary: View, views: Views, copying: int) -> l
               if view.is_whole and view.follows and view not in renamed and needs_full_copy(view, primary)]
     turns = max(max(group.parallel_syncs, group.wait - primary.good_replicas) - copying, 0)
     return [view for view in strays if view not in renamed[1:] + queued[turns:]]
+
+
+def has_misled_clients(view: View, primary: View) -> bool:
+    """Those of a detached server were closed a moment ago, and some clients do not survive that twice."""
+    return view.follows != NOBODY and not view.copies(primary)
 
 
 def next_positions(group: Group, primary: View, views: Views, absent: dict[str, Position]) -> dict[str, Position]:

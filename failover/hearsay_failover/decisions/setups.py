@@ -12,7 +12,7 @@ UNLISTED_REPLICA = "a replica that is not among the members follows the group"
 @dataclass(frozen=True)
 class Inspection:
     view: View
-    users: frozenset[str] | None = None  # of its ACL; None: it does not tell
+    users: dict[str, frozenset[str]] | None = None  # with their ACL rules; None: it does not tell
     is_full: bool = False  # a replica ignores its maxmemory
     evicts: bool = False
     can_kill_scripts: bool = True
@@ -61,5 +61,6 @@ def warn_of_server(server: Inspection, servers: list[Inspection]) -> Iterator[st
         yield f"it has more data than its maxmemory allows, so as the primary it would {effect}; raise maxmemory"
     if primary and not view.is_linked:
         yield "it has no link to the primary, so it cannot take over; if that lasts, read its log"
-    if primary and primary.users and server.users and (missing := primary.users - server.users):
-        yield f"it lacks the ACL users {', '.join(sorted(missing))}, whose clients could not log in; add them"
+    if primary and primary.users and server.users:
+        if names := ", ".join(name for name, rules in primary.users.items() if server.users.get(name) != rules):
+            yield f"the ACL users {names} are missing or differ from the primary's, so clients may fail; see ACL LIST"

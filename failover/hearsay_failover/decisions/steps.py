@@ -104,7 +104,7 @@ def reason_to_replace(group: Group, now: Situation, epoch: int, name: str) -> st
     if not primary.is_whole:
         return f"{name} has restarted"
     if primary.follows or primary.epoch != epoch:
-        return f"{name} is no primary any more"
+        return f"{name} had been made a replica"
     # With k followers, no coordinator can have detached N-k servers behind its back.
     followers = sum(view.copies(primary) for view in now.views.values())
     return None if followers >= group.wait or is_announced(primary, now.announced) else f"{name} has too few replicas"

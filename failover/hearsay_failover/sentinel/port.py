@@ -92,14 +92,17 @@ class SentinelPort:
 
     def tell_events(self, view: SentinelView) -> None:
         for channel, text in view.new_events():
+            # Those that subscribe during the delay have the new address already.
+            streams = [stream for stream, session in self.clients.items() if session.messages(channel, text)]
             if channel == SWITCH:
-                asyncio.get_running_loop().call_later(SWITCH_DELAY_SECONDS, self.publish, channel, text)
+                asyncio.get_running_loop().call_later(SWITCH_DELAY_SECONDS, self.publish, streams, channel, text)
             else:
-                self.publish(channel, text)
+                self.publish(streams, channel, text)
 
-    def publish(self, channel: str, text: str) -> None:
-        for stream, session in self.clients.items():
-            if stream.transport.is_closing() or not (messages := session.messages(channel, text)):
+    def publish(self, streams: list[Stream], channel: str, text: str) -> None:
+        for stream in streams:
+            session = self.clients.get(stream)
+            if not session or stream.transport.is_closing() or not (messages := session.messages(channel, text)):
                 continue
             if stream.transport.get_write_buffer_size():
                 stream.transport.abort()
@@ -108,6 +111,8 @@ class SentinelPort:
 
     async def on_client(self, port: int, tls: ssl.SSLContext | None, reader: asyncio.StreamReader,
                         writer: asyncio.StreamWriter) -> None:
+        if all(view.leaders.error and not view.primary for view in self.views.values()):
+            return writer.transport.abort()  # it could tell nothing, and a subscriber would wait here in vain
         if len(self.clients) >= self.clients_max:
             oldest, _ = min(self.clients.items(), key=lambda item: (item[1].is_allowed, item[1].subscriptions > 0))
             del self.clients[oldest]

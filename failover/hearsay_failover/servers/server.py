@@ -8,14 +8,13 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from hearsay_failover.decisions.facts import Address, Mark, View
+from hearsay_failover.decisions.facts import NOBODY, Address, Mark, View
 from hearsay_failover.servers.errors import Refusal
 from hearsay_failover.servers.info import Fields, make_view, parse_fields, parse_info
 from hearsay_failover.servers.marks import READ_MARK, decode_mark, encode_mark
 from hearsay_failover.servers.protocol import ANSWER_SECONDS, Command, Connection, encode
 from hearsay_failover.settings import Login
 
-NOBODY = ("127.0.0.1", 1)  # a replica of this address keeps its data, takes no writes and feeds no replica
 CLIENT_PREFIX = "hearsay-failover-"  # followed by the term, or by "watcher"
 # By the error with which a server refuses a write: the setting that causes it, and the value that would not.
 LIMITS = {"NOREPLICAS": ("min-replicas-to-write", "0"), "OOM": ("maxmemory", "0"),

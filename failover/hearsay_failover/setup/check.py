@@ -62,6 +62,7 @@ class GroupCheck:
         if self.group.wait and has_unlisted_replica(self.group, self.servers):
             self.errors.append(f"{UNLISTED_REPLICA}, and WAIT counts it; find it with ROLE, and add or detach it")
         self.check_replication()
+        self.check_addresses()
         self.warnings += warn_of_servers(self.group, self.servers)
         return self
 
@@ -92,6 +93,15 @@ class GroupCheck:
         self.replica_logins[server.name] = replica_login(server)
         self.servers.append(inspection := inspect(server))
         return ([] if inspection.view.can_save else [f"it {CANNOT_SAVE}"]) + wrong_settings(server, self.group.wait)
+
+    def check_addresses(self) -> None:
+        views = [server.view for server in self.servers]
+        ips = {view.name: self.agent.address_of(view.name)[0] for view in views}
+        for view, other in permutations(views, 2):
+            if view.run == other.run and view.name < other.name:
+                self.errors.append(f"{view.name} and {other.name} are the same server; correct hosts or ports")
+            elif view.address[0] == ips[other.name] != ips[view.name]:
+                self.errors.append(f"hosts gives {view.name} the address of {other.name}; correct it")
 
     def check_replication(self) -> None:
         """Any server may have to follow any other, with its own masteruser and masterauth."""

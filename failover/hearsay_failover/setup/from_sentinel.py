@@ -6,13 +6,12 @@ from pathlib import Path
 from typing import Any
 
 from hearsay_failover.agent.client import Agent
-from hearsay_failover.decisions.facts import Address
+from hearsay_failover.decisions.facts import NOBODY, Address
 from hearsay_failover.decisions.setups import warn_of_size
 from hearsay_failover.servers.addresses import resolve
 from hearsay_failover.servers.errors import advice_for
 from hearsay_failover.servers.info import parse_info, primary_in, replicas_in
 from hearsay_failover.servers.protocol import Connection
-from hearsay_failover.servers.server import NOBODY
 from hearsay_failover.settings import (
     GROUPS_MAX, WATCHDOG_PORT, Login, Table, inside, make_login, make_settings, split_address)
 from hearsay_failover.setup.sentinel_conf import OF_GROUPS, SentinelConf
@@ -31,10 +30,11 @@ def toml_table(head: str, table: Table) -> str:
 
 
 def is_host_name(host: str) -> bool:
+    """One that other machines can use."""
     with suppress(ValueError):
         ipaddress.ip_address(host)
         return False
-    return True
+    return host.lower() != "localhost"
 
 
 def member_at(host: str, members: Members, here: str) -> str:
@@ -42,7 +42,7 @@ def member_at(host: str, members: Members, here: str) -> str:
     is_loopback = bool(ips) and all(ipaddress.ip_address(ip).is_loopback for ip in ips)
     if found := [name for name, ip in members.items() if ip in ips] or [name for name in members if name == host]:
         return found[0]
-    if is_loopback and is_host_name(host) and host != "localhost":
+    if is_loopback and is_host_name(host):
         return here  # Debian gives a machine's own name a loopback address
     if is_loopback or not ips:
         raise ValueError(f"{host} {'is a loopback address' if ips else 'does not resolve'}; "
@@ -100,7 +100,7 @@ def safeguards_table(conf: SentinelConf, group: str) -> Table:
     if (quorum := conf.number(group, "monitor", 0)) > majority:
         table["quorum"] = quorum
     else:
-        conf.left_out[f"the quorum of {group}"] = "a majority of the voters decides"
+        conf.left_out[f"the quorum of {group}"] = "a majority of the voters decides, unless you set `quorum`"
     return table
 
 

@@ -36,7 +36,8 @@ def wrong_settings(server: Server, wait: int) -> list[str]:
     if login.tls and server.setting("tls-replication") != "yes":
         found.append("it would follow a primary without TLS; set tls-replication yes")
     if server.setting("masteruser") == login.user and server.setting("masterauth") != login.password:
-        found.append("masterauth is not the password, so it cannot follow a primary; set it like requirepass")
+        fix = "set it like requirepass" if login.password else "the servers have none, so clear it"
+        found.append(f"masterauth is not the password, so it cannot follow a primary; {fix}")
     if (has := server.setting("min-replicas-to-write")) != str(wait):
         found.append(f"min-replicas-to-write is {has}, and {option('wait')} is {wait}; make them equal")
     if wait and server.setting("min-replicas-max-lag") == "0":
@@ -51,7 +52,8 @@ def wrong_settings(server: Server, wait: int) -> list[str]:
 def inspect(server: Server) -> Inspection:
     memory, users = parse_info(server.call(("INFO", "memory"))[0]), None
     with suppress(Refusal):  # a failover does not need this command
-        users = frozenset(server.call(("ACL", "USERS"))[0])
+        lines = map(str.split, server.call(("ACL", "LIST"))[0])
+        users = {name: frozenset(rules) - {"sanitize-payload"} for _, name, *rules in lines}
     return Inspection(
         server.look(), users=users,
         is_full=0 < int(memory["maxmemory"]) < int(memory["used_memory"]) - int(memory["mem_not_counted_for_evict"]),
