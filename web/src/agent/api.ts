@@ -1018,6 +1018,7 @@ export interface RolloutMember {
   version: string;
   note: string;
   tried?: boolean;
+  on_trial?: boolean;
 }
 export interface RolloutNotice {
   kind: "rollout";
@@ -1053,6 +1054,7 @@ export interface RolloutStep {
   excluded?: boolean;
   unchanged?: boolean;
   keeps_fallback?: boolean;
+  heartbeat?: boolean;
 }
 export interface RolloutTask {
   id: string;
