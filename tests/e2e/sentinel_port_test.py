@@ -77,16 +77,17 @@ def test_real_clients_write_through_a_planned_switch_and_a_crash(group):
     assert ask(first, "SENTINEL", "get-master-addr-by-name", "redis") == [third.agent.ip, "6379"]
 
     # A port that knows nothing turns clients away, so that they try another one.
-    end(first.program)
+    port, = [pid for child in children(first.program.pid) for pid in children(child)]
+    os.kill(port, signal.SIGKILL)
 
-    def turns_away():
-        if first.program.poll() is not None:
-            first.start_program()
+    def refuses():
         try:
             ask(first, "PING")
-        except (ConnectionResetError, BrokenPipeError):
-            return first.log().count("watching redis") == 2
-    wait_until("it closes connections", turns_away)
+        except ConnectionRefusedError:
+            return True
+    wait_until("it refuses connections", refuses)
+    first.agent.start()
+    wait_until("it serves again", lambda: ask(first, "PING"))
 
 
 def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):

@@ -2,6 +2,7 @@
 import asyncio
 import os
 import resource
+import signal
 import socket
 import ssl
 from contextlib import suppress
@@ -36,6 +37,19 @@ def start_sentinel_port(settings: Settings, own: SentinelSettings) -> None:
                      lambda parent: asyncio.run(SentinelPort(own).serve(settings, listeners, parent)))
     for listener in listeners:
         listener.close()
+
+
+def stop_listening(listeners: list[socket.socket]) -> None:
+    """Unlike closing, this also holds for the copies in other processes."""
+    for listener in listeners:
+        with suppress(OSError):  # it has stopped already
+            listener.shutdown(socket.SHUT_RD)
+
+
+def end_process(listeners: list[socket.socket]) -> None:
+    """Clients reconnect at once. node-redis hangs for good if that connection is accepted, and then reset."""
+    stop_listening(listeners)
+    os._exit(0)
 
 
 def read_length(line: bytes, mark: bytes, most: int) -> int:
@@ -77,11 +91,19 @@ class SentinelPort:
         for follow in (voters.follow, *(view.follow for view in self.views.values())):
             Thread(target=follow, daemon=True).start()
 
+    async def await_agent(self, listeners: list[socket.socket]) -> None:
+        """Meanwhile it refuses connections. It could tell nothing, and a subscriber would wait here in vain."""
+        while any(view.leaders.error for view in self.views.values()):
+            stop_listening(listeners)
+            await asyncio.sleep(FIRST_LOOK_SECONDS)
+
     async def serve(self, settings: Settings, listeners: dict[socket.socket, ssl.SSLContext | None],
                     parent: int) -> None:
         os.nice(5)
-        asyncio.get_running_loop().add_reader(parent, os._exit, 0)
+        asyncio.get_running_loop().add_reader(parent, end_process, list(listeners))
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, end_process, list(listeners))
         self.watch_groups(settings)
+        await self.await_agent(list(listeners))
         await asyncio.sleep(FIRST_LOOK_SECONDS)
         servers = []
         for listener, tls in listeners.items():
@@ -111,8 +133,6 @@ class SentinelPort:
 
     async def on_client(self, port: int, tls: ssl.SSLContext | None, reader: asyncio.StreamReader,
                         writer: asyncio.StreamWriter) -> None:
-        if all(view.leaders.error and not view.primary for view in self.views.values()):
-            return writer.transport.abort()  # it could tell nothing, and a subscriber would wait here in vain
         if len(self.clients) >= self.clients_max:
             oldest, _ = min(self.clients.items(), key=lambda item: (item[1].is_allowed, item[1].subscriptions > 0))
             del self.clients[oldest]
