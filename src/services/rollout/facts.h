@@ -44,6 +44,8 @@ struct Run {
   std::optional<Plan> plan{};
   Orders orders{};
   std::optional<End> halt{};  // of the present attempt
+  // Trials of the same write, from before news of another good version made this run.
+  std::set<std::string> other_trials{};
 
   std::string trial() const { return id + "." + std::to_string(orders.attempt); }
 };

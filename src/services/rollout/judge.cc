@@ -110,6 +110,11 @@ class Judge {
     return (is_late_ ? run_.orders.left_out : run_.orders.skipped).contains(name);
   }
 
+  // What happened to a member counts even if the version has got another run since.
+  Phase phase_with_version(const Participant& member) const {
+    return run_.other_trials.contains(member.report.trial) ? member.report.phase : member.phase_in(trial_);
+  }
+
   End failure_of(const std::string& name, std::string text) const {
     const auto place = static_cast<std::size_t>(std::ranges::find(queue_.order, name) - queue_.order.begin());
     const std::uint32_t stage = is_late_ ? 0 : std::min(queue_.stage_at(place), queue_.stage());
@@ -122,7 +127,7 @@ class Judge {
 
   std::optional<End> find_reported_failure() const {
     for (const auto& [name, member] : facts_.members) {
-      if (member.phase_in(trial_) == Phase::failed && !is_skipped(name))
+      if (phase_with_version(member) == Phase::failed && !is_skipped(name))
         return failure_of(name, name + ": " + member.report.note);
       const Report& report = member.report;
       if (report.trial == trial_ && !report.failure.empty() && !is_skipped(report.lost))
@@ -138,7 +143,7 @@ class Judge {
 
   // Whether the version is to blame if this member falls silent.
   bool is_watched(const Participant& member) const {
-    const Phase phase = member.phase_in(trial_);
+    const Phase phase = phase_with_version(member);
     return has_begun(phase) && (!is_late_ || (member.report.is_late && phase != Phase::passed));
   }
 
@@ -212,10 +217,11 @@ class Judge {
     const auto open_end = queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open());
     const bool has_share = queue_.has_share;
     // A member that has begun, and is suspect now, may be dying of the version. One without a report may have died
-    // of it.
+    // of it. One that has begun in another run must show first that it is still there.
     const bool is_in_doubt = std::ranges::any_of(queue_.order, [this](const std::string& name) {
       const Participant& member = facts_.member(name);
-      return !member.is_known() || (member.presence == Presence::unsure && is_watched(member));
+      const bool is_in_other_run = member.is_up() && member.report.trial != trial_;
+      return !member.is_known() || ((member.presence == Presence::unsure || is_in_other_run) && is_watched(member));
     });
     if (run_.orders.is_at_once || (has_share && !is_in_doubt))
       verdict_.may_begin = {queue_.order.begin(), open_end};

@@ -44,6 +44,15 @@ TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_hear
   EXPECT_EQ(verdict().unheard, std::set<std::string>{"c"});
 }
 
+TEST_F(RolloutJudge, a_member_that_has_begun_in_another_run_of_the_version_is_still_watched) {
+  set("f", Phase::announced);
+  facts.present.other_trials = {facts.present.trial()};
+  facts.present.id = "3";
+  EXPECT_EQ(allowed(), "");
+  set("f", Presence::down);
+  EXPECT_EQ(verdict().failure.member, "f");
+}
+
 TEST_F(RolloutJudge, a_halt_is_shown_only_once_it_is_recorded_and_then_only_an_order_ends_it) {
   set("a", Phase::passed);
   for (const Presence presence : {Presence::down, Presence::removed}) {

@@ -127,6 +127,20 @@ std::optional<End> Ledger::halt_of_other_run(const Run& run, const KvVersion& wr
   return std::nullopt;
 }
 
+std::set<std::string> Ledger::trials_of_other_runs(const Run& run, const KvVersion& written) const {
+  std::set<std::string> trials;
+  if (run.orders.attempt > 0) return trials;
+  const std::string folder = key("plan/");
+  for (const KvEntry& entry : read(ListKv{.prefix = folder, .values = false})) {
+    Run other{.id = entry.key.substr(folder.size())};
+    if (entry.version < written || other.id == run.id) continue;
+    if (record<Plan>("plan/" + other.id).value_or(Plan{}).version != run.version) continue;
+    read_run(other);
+    trials.insert(other.trial());
+  }
+  return trials;
+}
+
 void Ledger::read_records(Facts& facts, const KvVersion& written) const {
   const Good good = record<Good>("last").value_or(Good{});
   facts.good = {good.version, good.run};
@@ -140,6 +154,7 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
     read_run(*run);
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
+  facts.present.other_trials = trials_of_other_runs(facts.present, written);
 }
 
 std::vector<KvEntry> Ledger::plans() const {

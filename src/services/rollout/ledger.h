@@ -48,6 +48,7 @@ class Ledger {
   std::vector<KvEntry> plans() const;
   // Whether this prefix has records, or one above or below it.
   bool overlaps_any_rollout() const;
+  std::set<std::string> trials_of_other_runs(const Run& run, const KvVersion& written) const;
   std::optional<End> halt_of_other_run(const Run& run, const KvVersion& written) const;
   KvChange plan_change(const Run& run, Plan plan) const;
   KvChange halt_change(const Run& run, const End& halt) const;
