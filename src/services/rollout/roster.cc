@@ -179,8 +179,20 @@ void Roster::observe(const Context& context, const std::string& name, Participan
   member.phase_age = now - seen.phase_at;
 }
 
+// A node may know of members only from a plan. If they block it, writing another version must not end that.
+void Roster::update_awaited(const Facts& facts) {
+  const Run& run = facts.present;
+  if (run.halt || facts.is_present_good()) return awaited_.clear();
+  if (!run.plan) return;
+  awaited_ = run.plan->absent;
+  awaited_.insert(run.plan->order.begin(), run.plan->order.end());
+  for (const std::string& name : run.orders.skipped) awaited_.erase(name);
+}
+
 void Roster::refresh(const Context& context, Facts& facts) {
-  const std::set<std::string> expected = expected_members(context, facts);
+  update_awaited(facts);
+  std::set<std::string> expected = expected_members(context, facts);
+  expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);
   for (auto& [name, member] : facts.members) observe(context, name, member);
   std::erase_if(facts.members, [&](const auto& entry) {

@@ -33,9 +33,11 @@ class Roster {
     bool has_said_farewell = false;   // and has not come back
     bool has_ended_in_order = false;  // since its last report
   };
+  void update_awaited(const Facts& facts);
   void observe(const Context& context, const std::string& name, Participant& member);
 
   std::map<std::string, Seen> seen_;
+  std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
   bool knows_fleet_ = false;
 };
 
