@@ -67,6 +67,7 @@ struct Facts {
   bool is_cut_off = false;      // it has lost all of them
   // False: it has restarted, and misses so many members that it cannot know who takes part.
   bool knows_fleet = true;
+  bool has_restarted = false;         // with its data directory, so it knows whom it misses
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
 
   const Participant& member(const std::string& name) const {

@@ -63,6 +63,7 @@ struct Report {
 
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
+  bool misses_members = false;          // ... and it has restarted, so that is not only because it is new
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::vector<std::string> confirms{};  // Verdict::stage_id, Verdict::announcements, and beginning_of()
@@ -93,6 +94,7 @@ struct Report {
     field("unknown_trial", unknown_trial);
     field("unknown_failure", unknown_failure);
     field("isolated", is_isolated);
+    field("misses_members", misses_members);
     field("lost", lost);
     field("failure", failure);
     field("confirms", confirms);

@@ -59,13 +59,17 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
     return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated;
   };
   if (std::ranges::any_of(facts.members, knows)) return true;
+  // In its first run it has forgotten nothing, but knows only as much as those that it has joined.
+  const auto misses = [&](const auto& entry) {
+    return entry.first != context.config.name && entry.second.is_up() && entry.second.report.misses_members;
+  };
+  if (!facts.has_restarted) return std::ranges::none_of(facts.members, misses);
   std::size_t seen = 0;
   for (const MemberId id : members.order()) {
     if (is_seen(members, id)) ++seen;
   }
   const std::size_t missed = members.arrival().missed + facts.missed.size();
-  // In its first run, it has forgotten nothing.
-  return seen > missed || context.config.first_incarnation <= Config{}.first_incarnation;
+  return seen > missed;
 }
 
 // Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.
@@ -203,6 +207,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
+  facts.has_restarted = context.config.first_incarnation > Config{}.first_incarnation;
   facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
