@@ -19,6 +19,17 @@ constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
 constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
+// A node without `join` is a complete cluster by itself. When others find it, their records are still on the way.
+bool was_just_found(const Context& context) {
+  constexpr Duration kFirstComparison = std::chrono::seconds(2);
+  const table::MemberTable& members = context.members;
+  if (!context.config.contact.seeds.empty() || members.up() <= 1) return false;
+  for (const MemberId id : members.order()) {
+    if (!members.is_self(id) && context.now.steady - members.row(id).status_since >= kFirstComparison) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 void Tracker::note_change(const Context& context) {
@@ -85,7 +96,8 @@ std::string Tracker::why_incomplete(const Context& context) const {
   const Time now = context.now.steady;
   const bool has_copy = answer_in<ReadCopyState>(services_.read(ReadCopyState{}, now)) == CopyState::complete;
   if (!has_copy && is_still_joining(context)) return " has not joined its cluster yet";
-  const bool is_copying = !has_copy && context.members.up() > 1;
+  const bool is_copying =
+      has_copy ? facts_.good.version.empty() && was_just_found(context) : context.members.up() > 1;
   if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
     return " is still comparing its keys with those of another member";
   if (facts_.lacks_room) return " has no room for all keys (kv.bytes_max)";
