@@ -9,7 +9,7 @@ from threading import Lock
 from hearsay_failover.agent.leaders import Leaders
 from hearsay_failover.agent.notes import Notes
 from hearsay_failover.decisions.facts import Address, View, Views
-from hearsay_failover.decisions.origin import with_origins
+from hearsay_failover.decisions.origin import is_taken, with_origins
 from hearsay_failover.decisions.progress import NEVER, Progress
 from hearsay_failover.servers.connections import Connections
 from hearsay_failover.servers.errors import Taken
@@ -54,7 +54,9 @@ class GroupView:
         answers = self.servers.poll()
         with suppress(OSError):  # the servers can be watched without the agent
             self.progress.learn(self.notes.record())
-        self.views = with_origins(self.group, answers, self.progress.record, self.primary)
+        free = {name: view for name, view in answers.items()
+                if not is_taken(self.group, view, lambda election: self.leaders.known.get(election, {}).get("leads"))}
+        self.views = with_origins(self.group, free, self.progress.record, self.primary)
         for name in answers.keys() - self.views.keys():
             self.servers.exclude(name, Taken("another group uses the server at its address; correct the port, "
                                              "or restart that server to move it here"))

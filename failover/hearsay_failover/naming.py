@@ -24,9 +24,9 @@ class Naming:
 
     def name_primary(self) -> None:
         view = self.view
+        if not view.primary:
+            return self.withdraw_saved()
         with view.lock:
-            if not view.primary:
-                return
             # When an epoch is over, the next one has no primary yet. That hides what a hanging program has registered.
             news = epoch, primary, is_named = view.epoch + (view.state == "resigned"), view.primary, view.is_named
         is_new, lost_connections = news != self.said, self.agent.lost_connections
@@ -39,6 +39,17 @@ class Naming:
             self.announce(epoch, primary, 0)  # takes back this member's word, and leaves the others'
         self.said, self.due, self.lost_connections = news, time.monotonic() + REPEAT_SECONDS, lost_connections
 
+    def withdraw_saved(self) -> None:
+        """After a power cut, the agent still has the instance, but nobody knows whether that server is the primary."""
+        if time.monotonic() > self.due:
+            self.report("critical")
+            self.due = time.monotonic() + REPEAT_SECONDS
+
+    def report(self, health: str) -> bool:
+        """False: the instance is not registered."""
+        check = f"service:{service_name(self.view.group.name)}-primary"
+        return bool(self.agent.call("PUT", f"/v1/checks/{check}", {"health": health}))
+
     def announce(self, epoch: int, primary: Address, seconds: int) -> None:
         try:
             self.view.leaders.announce(self.view.group.name, epoch, join_address(*primary), seconds)
@@ -49,10 +60,9 @@ class Naming:
     def register(self, epoch: int, primary: Address, health: str, is_new: bool) -> None:
         """Of all members that do so, the healthiest one with the highest epoch counts."""
         service, lasts = service_name(self.view.group.name), f"{ANNOUNCED_SECONDS}s"
-        report = ("PUT", f"/v1/checks/service:{service}-primary", {"health": health})
-        if is_new or not self.agent.call(*report):
+        if is_new or not self.report(health):
             self.agent.call("PUT", f"/v1/instances/{service}-primary", {
                 "name": service, "tags": ["primary"], "address": primary[0], "port": primary[1],
                 "meta": {"hearsay-epoch": str(epoch)},
                 "check": {"ttl": lasts, "status": health, "deregister_critical_service_after": lasts}})
-            self.agent.call(*report)
+            self.report(health)

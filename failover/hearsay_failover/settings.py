@@ -74,7 +74,7 @@ class Group:
 
     @property
     def election(self) -> str:
-        return f"{self.name}-failover"
+        return election_name(self.name)
 
     @property
     def down_after(self) -> float:
@@ -288,6 +288,10 @@ def make_settings(table: Table, directory: Path) -> Settings:
     if agent.token_file:
         read_text(agent.token_file)
     return Settings(agent, groups, sentinel)
+
+
+def election_name(group: str) -> str:
+    return f"{group}-failover"
 
 
 def service_name(group: str) -> str:

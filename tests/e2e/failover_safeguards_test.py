@@ -84,18 +84,19 @@ def test_a_primary_gets_time_to_restart_if_the_replicas_lack_even_one_write(make
     assert group.verify(unconfirmed_too=True) is primary
 
 
-def test_a_coordinator_that_is_cut_off_with_the_replica_learns_what_that_lacks(make_group):
+@pytest.mark.parametrize("from_all", [False, True])
+def test_a_primary_that_exits_while_it_is_cut_off_from_the_coordinator_keeps_its_writes(make_group, from_all):
     group = make_group(names="ab", wait=0)
-    group.add_machine("c")
-    primary = group.start_replication()
+    witness, primary = group.add_machine("c"), group.start_replication()
     replica, = group.others(primary)
     (primary.directory / "sentinel.conf").write_text(f"sentinel monitor redis {primary.agent.ip} {PORT} 2\n")
     group.move_from_sentinels(["redis"])
     group.let_coordinate(replica)
-    group.part([primary], [replica])
+    group.part([primary], [replica, witness] if from_all else [replica])
     primary.call("CLIENT", "KILL", "TYPE", "replica")
     primary.call("SET", "unseen", "x" * 5_000_000)  # more than the sockets hold
-    time.sleep(2.5)
+    wait_until("the coordinator has noticed", lambda: "does not answer the coordinator" in replica.log())
+    time.sleep(1)
     primary.shut_down()
     group.cluster.heal()
     group.says(replica, "a promotion waits")

@@ -85,6 +85,7 @@ def test_after_a_power_cut_all_wait_for_the_newest_data_unless_a_loss_is_accepte
     group.counter = Counter(group, group.counter)
     group.boot([other, stale])
     group.says(stale, "no primary", "too few servers")
+    wait_until("DNS names nobody", lambda: in_dns(stale) == [])
     group.boot([primary])
     primary.agent.join(stale.agent)
     assert group.verify() is primary

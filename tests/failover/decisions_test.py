@@ -7,7 +7,7 @@ import pytest
 
 from hearsay_failover.decisions.facts import Mark, Origin, Record, View
 from hearsay_failover.decisions.liveness import Silence, Symptom, Verdict, Witnesses, count_opinions, reason_for_failure
-from hearsay_failover.decisions.origin import with_origins
+from hearsay_failover.decisions.origin import is_taken, with_origins
 from hearsay_failover.decisions.progress import Lag, Progress
 from hearsay_failover.decisions.promotion import Blocked, choose, chosen_by_operator
 from hearsay_failover.decisions.replicas import StrandedWriters, is_deposed, is_offset_due, is_worth_storing, next_mark, next_to_follow
@@ -127,6 +127,20 @@ def test_the_offset_of_a_snapshot_that_has_diverged_is_unknown(witness, offsets)
 @pytest.mark.parametrize("is_append_only, changes, seen, is_due", [(True, 1, 6, True), (False, 1, 6, False), (True, 0, 6, False), (True, 1, 4, False)])
 def test_append_only_files_get_an_offset_while_there_are_writes(is_append_only, changes, seen, is_due):
     assert is_offset_due(group(), primary(changes=changes, seen=seen), {"b": replica("b", is_append_only=is_append_only)}, primary()) == is_due
+
+
+@pytest.mark.parametrize("unreachable_until, lag", [(0.5, Lag.NONE), (2, Lag.RECENT), (20, Lag.STALE)])
+def test_lag_if_the_primary_has_exited_while_it_was_cut_off(unreachable_until, lag):
+    progress = Progress(group(0))
+    progress.observe({"a": primary()}, 0)
+    progress.observe({}, 1)
+    progress.note_unseen_end(unreachable_until)
+    assert progress.lag_of(replica("b")) is lag
+
+
+@pytest.mark.parametrize("run, leaders, taken", [("elsewhere", {"cache-failover": True}, True), ("elsewhere", {}, False), ("new", {"cache-failover": True}, False)])
+def test_a_server_is_taken_while_its_other_group_runs(run, leaders, taken):
+    assert is_taken(group(), replica("c", mark=CACHE, run=run), leaders.get) == taken
 
 
 def test_a_new_program_learns_the_floor_from_the_record_of_its_own_group_only():

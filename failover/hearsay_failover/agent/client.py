@@ -121,7 +121,7 @@ class Agent:
     def find_member(self, name: str) -> tuple[Address, bool]:
         """Where its agent gossips, and whether it is up."""
         if not (found := self.call("GET", f"/v1/members/{name}")):
-            raise OSError("it is no member; let it join, or correct its name")
+            raise OSError("it is no member now; start its agent, let it join, or correct its name")
         return split_address(found["addr"]), found["status"] not in ("failed", "left")
 
     def address_of(self, member: str) -> Address:

@@ -26,6 +26,7 @@ class Detector:
         self.machine_answered: dict[str, float] = {}
         self.kill_tried: dict[str, float] = {}  # the outage in which it was, by its beginning
         self.script_killed: dict[str, float] = {}
+        self.cut_off = NEVER  # when the primary was last out of reach, and may have been working
         self.doubts, self.doubted = 0, NEVER
 
     def observe(self) -> None:
@@ -34,6 +35,10 @@ class Detector:
             self.maybe_kill_script(name)
         if self.view.working_primary():
             self.doubted = NEVER
+        last = self.view.progress.record.primary
+        is_back = last in self.view.views or symptom_of(self.servers.error_of(last)) is not Symptom.SILENT
+        if is_back and not self.group.wait:
+            self.view.progress.note_unseen_end(self.cut_off)
 
     def probe(self, primary: View) -> bool:
         """False: it is slow, or has changed."""
@@ -72,7 +77,7 @@ class Detector:
         if symptom is Symptom.SILENT and not is_heard:
             if self.group.silence is None:
                 is_member_gone = self.view.agent.is_gone(name)
-            else:
+            if self.group.silence or not self.group.wait:
                 self.knock_at(name)
         now, machine_since = time.monotonic(), max(since, self.machine_answered.get(name, NEVER))
         return Silence(symptom, now - since, now - machine_since, is_heard, is_member_gone)
@@ -81,15 +86,19 @@ class Detector:
         with suppress(OSError):  # it is no member any more
             if knock(self.view.agent.address_of(name)) is not None:  # no firewall closes the gossip port
                 self.machine_answered[name] = time.monotonic()
+            else:
+                self.cut_off = time.monotonic()
 
-    def ask_other_programs(self) -> Verdict:
+    def ask_other_programs(self, name: str) -> Verdict:
         """From the first silence on, because a coordinator that alone is cut off cannot know what replicas lack."""
         if not needs_opinions(self.group):
             return Verdict.FAILED
         voters = self.view.agent.standing(self.group.election)["voters"]
         opinions, now = self.read_opinions(voters), time.monotonic()
         for opinion in opinions:
-            if not opinion.works:
+            if opinion.works and symptom_of(self.servers.error_of(name)) is Symptom.SILENT:
+                self.cut_off = now
+            elif not opinion.works:
                 self.view.progress.hear_of(opinion.position, now - opinion.seconds_ago, now - opinion.seconds_ago)
         works = [opinion.works for opinion in opinions]
         return count_opinions(self.group, len(voters), works, now > self.doubted + OPINION_SECONDS)

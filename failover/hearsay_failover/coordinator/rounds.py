@@ -122,7 +122,7 @@ class Coordinator:
     # ---- the primary has failed ----
 
     def suspect(self, name: str, views: Views) -> None:
-        verdict, reason = self.detector.ask_other_programs(), self.detector.reason_for_failure(name)
+        verdict, reason = self.detector.ask_other_programs(name), self.detector.reason_for_failure(name)
         outages = self.servers.describe_outages()
         if reason and verdict is Verdict.FAILED:
             self.fail_over(views, reason)

@@ -121,8 +121,8 @@ class View:
         if self.origin is Origin.UNKNOWN:
             whose = "with a mark that this group does not know" if self.mark.epoch else "of unknown origin"
             return f"{self.name} with {self.keys} keys {whose}"
-        place = self.offset if self.has_offset else f"unknown with {self.keys} keys"
-        return f"{self.name} at {self.epoch}/{place}" + ("" if self.is_whole else " (not whole)")
+        place = f"{self.epoch}/{self.offset if self.has_offset else 'unknown'}"
+        return f"{self.name} at {place}" + ("" if self.is_whole else f" with {self.keys} keys (not whole)")
 
 
 Views = dict[str, View]  # of the servers that answer, by member

@@ -1,8 +1,9 @@
 """Decides whose data each server has. A server can start with any file, so its mark alone proves nothing."""
+from collections.abc import Callable
 from dataclasses import replace
 
 from hearsay_failover.decisions.facts import Address, Origin, Record, View, Views
-from hearsay_failover.settings import Group
+from hearsay_failover.settings import Group, election_name
 
 
 def are_related(first: View, second: View) -> bool:
@@ -18,6 +19,12 @@ def random_ids(view: View) -> set[str]:
 
 def names_other_group(group: Group, view: View) -> bool:
     return view.mark.group not in ("", group.name)
+
+
+def is_taken(group: Group, view: View, has_leader: Callable[[str], object]) -> bool:
+    """Another group has marked this very process, and still has a coordinator. A renamed group has none."""
+    is_marked_by_other = names_other_group(group, view) and view.run in view.mark.runs.values()
+    return is_marked_by_other and bool(has_leader(election_name(view.mark.group)))
 
 
 def find_trusted(group: Group, views: list[View], record: Record) -> list[View]:

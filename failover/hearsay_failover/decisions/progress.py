@@ -27,6 +27,7 @@ class Progress:
         self.replication_id = ""  # likewise
         self.samples: deque[tuple[float, Position]] = deque()  # of the primary's last `max_lag` seconds
         self.stopped: float | None = None  # since when there is no sign of writes; None: the primary works
+        self.ended_unseen = False
 
     def learn(self, other: Record) -> None:
         own = self.record
@@ -44,7 +45,7 @@ class Progress:
             self.mark, self.replication_id = primary.mark, primary.replication_id
         if primary and primary.works_as_primary:
             self.add_sample(primary.seen, primary.position)
-            self.stopped = None
+            self.stopped, self.ended_unseen = None, False
             return
         if self.stopped is None:
             self.stopped = now
@@ -58,6 +59,11 @@ class Progress:
         if position > self.position_at(float("inf")):
             self.add_sample(seen, position)
             self.stopped = max(self.stopped or NEVER, stopped)
+
+    def note_unseen_end(self, unreachable_until: float) -> None:
+        """The primary was cut off, and has exited meanwhile. It may have taken writes for all that time."""
+        if self.stopped is not None and unreachable_until > self.stopped:
+            self.stopped, self.ended_unseen = unreachable_until, True
 
     def learn_mark(self, mark: Mark) -> None:
         if mark.group_id and self.record.group_id not in ("", mark.group_id):
@@ -90,8 +96,8 @@ class Progress:
             return Lag.STALE
         if view.position < self.position_at(float("inf")) or unseen_seconds > READY_SECONDS:
             return Lag.RECENT
-        is_replica = view.name != view.mark.primary
-        return Lag.RECENT if self.group.wait_for_restart and is_replica and self.stopped is not None else Lag.NONE
+        is_in_doubt = self.ended_unseen or (self.group.wait_for_restart and self.stopped is not None)
+        return Lag.RECENT if is_in_doubt and view.name != view.mark.primary else Lag.NONE
 
     def unseen_seconds(self, view: View) -> float:
         """For how long the primary may have taken writes without this server, also while no program was looking."""

@@ -27,6 +27,8 @@ def describe_primary(group: Group, primary: View, views: Views, stale: list[str]
 
 
 def describe_choice(group: Group, best: View, views: Views, lag: Lag) -> str:
+    if not best.has_data:
+        return "all are empty, so it is as good as any"
     is_sure = all(view.has_offset for view in views.values() if view.epoch == best.epoch)
     choice = "it has the newest data" if is_sure else "it should have the newest data"
     if not best.epoch or not best.has_offset or lag is Lag.NONE:
@@ -37,7 +39,8 @@ def describe_choice(group: Group, best: View, views: Views, lag: Lag) -> str:
 
 def describe_block(group: Group, blocked: Blocked, views: Views) -> str:
     whole = ", ".join(name for name, view in views.items() if view.is_whole) or "none"
-    servers = describe_servers(views)
+    servers = ", ".join(f"{view} with {view.keys} keys (whole)" if view.is_whole else str(view)
+                        for view in views.values())
     if not any(view.epoch for view in views.values()) and len(views) < len(group.members):
         return f"no server that answers has data from a primary of this group: {servers}"
     if blocked is Blocked.TOO_FEW and not surely_newest(views):

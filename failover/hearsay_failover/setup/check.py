@@ -6,6 +6,7 @@ from itertools import permutations
 
 from hearsay_failover.agent.client import Agent
 from hearsay_failover.agent.notes import Notes
+from hearsay_failover.decisions.origin import is_taken
 from hearsay_failover.decisions.setups import (
     UNLISTED_REPLICA, Inspection, has_unlisted_replica, warn_of_servers, warn_of_size, warn_of_voters)
 from hearsay_failover.decisions.status import CANNOT_SAVE
@@ -92,6 +93,8 @@ class GroupCheck:
             return [f"it lacks {', '.join(missing)}; {ALLOW_COMMANDS}{version}"]
         self.replica_logins[server.name] = replica_login(server)
         self.servers.append(inspection := inspect(server))
+        if is_taken(self.group, inspection.view, lambda election: self.agent.leader(election).get("leads")):
+            return [f"the group {inspection.view.mark.group} uses this server; correct the port"]
         return ([] if inspection.view.can_save else [f"it {CANNOT_SAVE}"]) + wrong_settings(server, self.group.wait)
 
     def check_addresses(self) -> None:
