@@ -52,8 +52,7 @@ def test_paused_replicas_are_stale_also_for_new_programs_until_the_primary_retur
     def fail_with_stale_replicas():
         for node in replicas:
             node.call("CLIENT", "PAUSE", 100_000, "WRITE")  # its link stays up
-        primary.call("SETRANGE", "filler", 0, "x" * 20_000_000)  # more than the sockets hold
-        primary.call("CLIENT", "KILL", "TYPE", "replica")
+        primary.call("INCR", "missed")
         group.says(primary, f"unable to take over: {replicas[0].name}, {replicas[1].name}")
         for node in group.servers:
             end(node.program)

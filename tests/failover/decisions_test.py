@@ -166,6 +166,7 @@ FORKED = {"replication_id": "fork", "parent_id": "stream", "parent_offset": 50}
     "a mark proves the file newer": (0, [restarted("a", 0, mark=replace(MARK, offset=101)), replica("b"), empty("c")], Lag.STALE, "a"),
     "nothing proves the file newer": (0, [restarted("a", 0), replica("b"), empty("c")], Lag.STALE, Blocked.INCOMPARABLE),
     "the primary's log against a lagging replica": (0, [restarted("a", 0, is_append_only=True), replica("b"), empty("c")], Lag.RECENT, "a"),
+    "its last mark came after the replica's last write": (0, [restarted("a", 0, is_append_only=True, mark=replace(MARK, offset=99)), replica("b"), empty("c")], Lag.STALE, "a"),
     "the primary's log is an old one": (1, [restarted("a", 0), *(restarted(name, 0, mark=replace(MARK, offset=9)) for name in "bc")], Lag.STALE, "b"),
     "append-only files": (1, [restarted(name, 0) for name in "bac"], Lag.STALE, "a"),
     "unknown data may be the newest": (1, [restarted("a"), empty("b"), with_file("c", Mark(), origin=Origin.UNKNOWN)], Lag.STALE, Blocked.INCOMPARABLE),

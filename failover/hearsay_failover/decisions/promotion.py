@@ -65,9 +65,10 @@ def surely_newest(views: Views) -> View | None:
 
 
 def restarted_with_its_log(views: list[View], best: View) -> View | None:
-    """The last primary, if its append-only file has the same mark as the best server."""
-    return next((view for view in views if view.name == best.mark.primary and view.mark == best.mark
-                 and view.is_append_only and not view.has_offset), None)
+    """The last primary, if the mark in its append-only file is no older than that of the best server."""
+    last = next((view for view in views if view.name == best.mark.primary and view.epoch == best.epoch), None)
+    has_log = last and last.is_append_only and not last.has_offset and last.mark.offset >= best.mark.offset
+    return last if has_log else None
 
 
 def have_confirmed_writes(group: Group, views: Views) -> bool:
