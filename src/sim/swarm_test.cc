@@ -184,7 +184,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1240354, "after a power cut, a new version made two of six members forget the others, and finish alone"},
       {1262560, "a wiped member took its own write for the first version, just after the others had found it"},
       {1262451, "new machines joined a member that was cut off, and together they tried a halted version"},
-      {1265276, "the only member that had confirmed a first stage restarted, and the turn was given again"},
+      {1265276, "members that had been shut down counted as witnesses that a first stage had not begun"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

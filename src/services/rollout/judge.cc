@@ -237,7 +237,6 @@ class Judge {
     const std::size_t count = is_late_ ? queue_.open() : queue_.ends.front();
     const std::set<std::string> names(queue_.order.begin(),
                                       queue_.order.begin() + static_cast<std::ptrdiff_t>(count));
-    verdict_.first = queue_.order.front();
     verdict_.stage_id = trial_;
     // An announcement that was withdrawn and made again needs new confirmations.
     if (count == 1) verdict_.stage_id += " " + std::to_string(facts_.member(queue_.order.front()).report.turns);

@@ -67,14 +67,7 @@ class Revision {
     const std::size_t missing = std::max(queue_.counted.size(), queue_.order.size()) - queue_.reachable;
     const bool has_majority = count_witnesses() >= 2 * std::max<std::size_t>(missing, 1);
     return has_majority && queue_.begun == 0 && member.report.format >= kReportFormat &&
-           member.absent_for >= kAbsentWait && !was_heard_to_begin(queue_.order[place]);
-  }
-
-  bool was_heard_to_begin(const std::string& name) const {
-    const std::string beginning = beginning_of(name, trial_);
-    return std::ranges::any_of(facts_.members, [&](const auto& entry) {
-      return std::ranges::count(entry.second.report.confirms, beginning) > 0;
-    });
+           member.absent_for >= kAbsentWait;
   }
 
   // Those that have been there since before the version. A node that starts gets reports and keys at about the same

@@ -18,11 +18,6 @@ std::string id_of(std::initializer_list<std::string_view> texts);
 // The same of keys and their values; empty: there are none.
 std::string version_of(const std::map<std::string, std::string>& values);
 
-// In Report::confirms: this member was heard to begin the first stage. It is kept while that member is away.
-inline std::string beginning_of(const std::string& member, const std::string& trial) {
-  return id_of({trial, member});
-}
-
 // Release 0.4 writes no format. Its members neither confirm the first stage nor take turns after the last one.
 inline constexpr std::uint32_t kReportFormat = 2;
 // Stands for the files that a member had before it first took part.
@@ -66,7 +61,7 @@ struct Report {
   bool misses_members = false;          // ... and it has restarted, so that is not only because it is new
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
-  std::vector<std::string> confirms{};  // Verdict::stage_id, Verdict::announcements, and beginning_of()
+  std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
 
   bool operator==(const Report&) const = default;
   void each(auto field) {

@@ -152,6 +152,8 @@ void Roster::observe(const Context& context, const std::string& name, Participan
 
   if (id.valid()) {
     const table::Row& row = members.row(id);
+    // Behind a partition, it may have been down without a gap in what this node has of it.
+    if (is_there && !member.may_be_up() && row.incarnation != seen.incarnation) seen.reporting_since = now;
     if (is_there) seen.incarnation = row.incarnation;
     // The leave of a member that was silent before is an operator's word, and that of a later run says nothing
     // about the run that had begun.

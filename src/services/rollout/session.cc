@@ -315,15 +315,8 @@ void Session::bear_witness(const Input& in) {
   const bool is_unrecorded = is_same_trial && present.due == Verdict::Due::halt && !present.failure.is_by_silence;
   report_.failure = is_unrecorded ? present.failure.failure : "";
   report_.lost = is_unrecorded ? present.failure.member : present.lost;
-  const std::vector<std::string> before = std::exchange(report_.confirms, {});
+  report_.confirms.clear();
   if (present.witness == self_) report_.confirms = present.announcements;
-  // After a restart, only the saved report tells that a member which is away had begun.
-  for (const auto& [name, member] : in.facts.members) {
-    const bool is_first = name == present.first;
-    if (!is_first && (member.is_up() || before.empty())) continue;
-    const std::string beginning = beginning_of(name, in.facts.present.trial());
-    if (is_first || std::ranges::count(before, beginning) > 0) report_.confirms.push_back(beginning);
-  }
   for (const Verdict* verdict : {&in.verdicts.present, &in.verdicts.late}) {
     if (!verdict->stage_id.empty()) report_.confirms.push_back(verdict->stage_id);
   }
