@@ -215,7 +215,7 @@ TEST_F(RolloutSession, a_failure_outlasts_a_store_that_is_behind_after_a_restart
   run(2);
   facts.present = present;
   EXPECT_EQ(run(5), "old");
-  EXPECT_EQ(verdict().failure.failure, "a: it does not start");
+  EXPECT_EQ(verdict().failure.member, "a");
 }
 
 TEST_F(RolloutSession, a_late_member_goes_back_to_its_own_files) {

@@ -95,7 +95,8 @@ void Tracker::read_values(const Context& context) {
 std::string Tracker::why_incomplete(const Context& context) const {
   const Time now = context.now.steady;
   const bool has_copy = answer_in<ReadCopyState>(services_.read(ReadCopyState{}, now)) == CopyState::complete;
-  if (!has_copy && is_still_joining(context)) return " has not joined its cluster yet";
+  // A node counts as complete until its driver has asked for a copy, and a sync may come before that.
+  if ((!has_copy || lacks_seed(context)) && is_still_joining(context)) return " has not joined its cluster yet";
   const bool is_copying =
       has_copy ? facts_.good.version.empty() && was_just_found(context) : context.members.up() > 1;
   if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
