@@ -135,13 +135,15 @@ class KeyChanges final : public Feature {
     }
     for (const FormerMember& member : agents_.node(place).info().missed) names.insert(member.name);
   }
-  // This member, those that it knows, those that they know, and so on.
+  // This member, those that it knows, those that they know, and so on. One that a command has named as left out
+  // has told it nothing.
   Names known_through(const std::string& member) {
     Names names{member};
     for (std::size_t before = 0; before != names.size();) {
       before = names.size();
       for (Place place = 0; place < agents_.cluster().size(); ++place) {
-        if (is_up(place) && names.contains(name_of(place))) add_known(place, names);
+        if (is_up(place) && names.contains(name_of(place)) && !named_.contains(name_of(place)))
+          add_known(place, names);
       }
     }
     return names;
