@@ -276,9 +276,9 @@ class Judge {
   bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
   void describe_isolation() {
     if (!facts_.has_restarted)
-      return block(
-          Cause::too_few_members,
-          "this agent has joined members that miss half of their cluster or more; the status there names them");
+      return block(Cause::too_few_members,
+                   "this agent has joined members that miss half of their cluster or more; see the status there, "
+                   "or use `hearsay force-leave` if they are gone");
     const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
     block(Cause::too_few_members,
           "since its restart, this agent misses half of its cluster or more" + names +

@@ -61,7 +61,8 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   if (std::ranges::any_of(facts.members, knows)) return true;
   // In its first run it has forgotten nothing, but knows only as much as those that it has joined.
   const auto misses = [&](const auto& entry) {
-    return entry.first != context.config.name && entry.second.is_up() && entry.second.report.misses_members;
+    return entry.first != context.config.name && entry.second.report.misses_members &&
+           (entry.second.is_up() || std::ranges::count(facts.missed, entry.first) > 0);
   };
   if (!facts.has_restarted) return std::ranges::none_of(facts.members, misses);
   std::size_t seen = 0;
