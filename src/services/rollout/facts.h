@@ -56,7 +56,8 @@ struct Facts {
   Run good{};                         // of the last version that has passed all stages
   std::set<std::string> once_good{};  // the versions in the history that have passed all stages
   Duration version_age{};
-  std::string writer{};  // of the latest value
+  Duration written_ago{};  // by wall clocks, so it may only make a decision more careful
+  std::string writer{};    // of the latest value
   bool sees_writer = true;
   Duration records_age{};                            // since one of them has changed
   Rollout::Cause blocked_by = Rollout::Cause::none;  // nothing can be decided

@@ -74,8 +74,10 @@ class Revision {
   // time.
   std::size_t count_witnesses() const {
     constexpr Duration kMargin = std::chrono::seconds(2);
+    // This node may have got the version late, after a partition.
+    const Duration age = std::max(facts_.version_age, facts_.written_ago);
     return static_cast<std::size_t>(std::ranges::count_if(queue_.counted, [&](const std::string& name) {
-      return facts_.member(name).is_up() && facts_.member(name).reporting_for > facts_.version_age + kMargin;
+      return facts_.member(name).is_up() && facts_.member(name).reporting_for > age + kMargin;
     }));
   }
 

@@ -81,6 +81,8 @@ void Tracker::read_values(const Context& context) {
   facts_.lacks_room = answer_in<ReadKvOverflow>(services_.read(ReadKvOverflow{}, now));
   facts_.writer = written_.writer;
   facts_.version_age = now - version_since_;
+  facts_.written_ago =
+      std::clamp<WallTime::duration>(context.now.wall - written_.written(), {}, std::chrono::hours(24));
   facts_.records_age = now - records_since_;
   facts_.blocked_by = limit_fault_.empty() ? Rollout::Cause::none : Rollout::Cause::too_large;
   facts_.blocked_reason = limit_fault_;
