@@ -22,6 +22,7 @@ SHORTEST_PAUSE, FAILOVER_PAUSE, UNSETTLED_PAUSE, CALM_PAUSE = 0.02, 0.1, 0.3, 1.
 
 class GroupView:
     """One thread polls. Others may read."""
+    calm_pause = CALM_PAUSE
 
     def __init__(self, group: Group, leaders: Leaders):
         self.group, self.leaders, self.agent = group, leaders, leaders.agent
@@ -75,7 +76,7 @@ class GroupView:
     def next_poll(self) -> float:
         """One change is often followed by another, so the pause grows with the time since the last one."""
         is_failing_over = self.servers.term and not self.working_primary()
-        longest = FAILOVER_PAUSE if is_failing_over else CALM_PAUSE if self.is_calm else UNSETTLED_PAUSE
+        longest = FAILOVER_PAUSE if is_failing_over else self.calm_pause if self.is_calm else UNSETTLED_PAUSE
         return self.polled + min(max((self.polled - self.changed) / 2, SHORTEST_PAUSE), longest)
 
     def working_primary(self) -> View | None:

@@ -15,6 +15,8 @@ CHANNELS = (SWITCH, "+slave", "+slave-reconf-done", "+sdown", "-sdown")
 
 
 class SentinelView(GroupView):
+    calm_pause = 2.0  # no decision rests on its polls
+
     def __init__(self, group: Group, leaders: Leaders, voters: Voters, on_change: Callable[["SentinelView"], object]):
         super().__init__(group, leaders)
         self.voters, self.on_change = voters, on_change
