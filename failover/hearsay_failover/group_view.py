@@ -60,7 +60,8 @@ class GroupView:
         self.views = with_origins(self.group, free, self.progress.record, self.primary)
         for name in answers.keys() - self.views.keys():
             self.servers.exclude(name, Taken("another group uses the server at its address; correct the port, "
-                                             "or restart that server to move it here"))
+                                             "restart that server to move it here, "
+                                             "or after a rename remove the old [[leader]] from the agents"))
         self.progress.observe(self.views, self.polled)
         self.update_primary()
         if roles_of(self.views) != before:

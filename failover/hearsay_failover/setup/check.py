@@ -94,7 +94,8 @@ class GroupCheck:
         self.replica_logins[server.name] = replica_login(server)
         self.servers.append(inspection := inspect(server))
         if is_taken(self.group, inspection.view, lambda election: self.agent.leader(election).get("leads")):
-            return [f"the group {inspection.view.mark.group} uses this server; correct the port"]
+            return [f"the group {inspection.view.mark.group} uses this server; correct the port, "
+                    "or after a rename remove its [[leader]] from the agents"]
         return ([] if inspection.view.can_save else [f"it {CANNOT_SAVE}"]) + wrong_settings(server, self.group.wait)
 
     def check_addresses(self) -> None:
