@@ -62,7 +62,7 @@ REQUESTS = [
 VARYING = re.compile(r"\.(\w+_(ms|us)|\w*(at|since|addr|id)|started|written|version|checked|line|cause|cure|upload|hash|store|life"
                      r"|address|targets|notes|bytes|unsaved|(release|addresses)\.value|checks\[\]\.(name|output))(\[\])?$")
 # The description of the API has sentences for people, too. They must say what is true today.
-PROSE = re.compile(r"^\.(paths\..*\.summary|components\..*\.description)$")
+PROSE = re.compile(r"^\.(paths\..*\.(summary|parameters\[\]\.description)|components\..*\.description)$")
 # Of these only the types are compared, and the first item of each list.
 BUSY = re.compile(r"/v1/(info|settings|timeline)")
 
@@ -107,7 +107,18 @@ def send(agent, ids, method, target, body):
     return response.status, answer
 
 
+def without_additions(old, new, place):
+    """Like further fields, these break no caller: an optional parameter, and a line in the text that a sync hands back."""
+    if place.endswith(".parameters") and isinstance(new, list):
+        names = {parameter["name"] for parameter in old}
+        return [parameter for parameter in new if parameter["name"] in names or parameter["required"]]
+    if place == ".memory" and isinstance(new, str):
+        return "".join(line for line in new.splitlines(True) if line in old.splitlines(True))
+    return new
+
+
 def differences(old, new, is_busy, place=""):
+    new = without_additions(old, new, place)
     if isinstance(old, dict) and isinstance(new, dict):
         return [one for key in old for one in differences(old[key], new.get(key, ...), is_busy, f"{place}.{key}")]
     if isinstance(old, list) and isinstance(new, list) and (is_busy or len(old) == len(new)):
