@@ -93,10 +93,10 @@ run = ["/bin/sh", "-c", "{leaves_a_child} 3"]
 
     a.ask("kv", "put", "app/a", "1")
     done = cluster.directory / "done"
-    sync = subprocess.Popen([*container, HEARSAY, "kv", "sync", cluster.directory / "files", "--then", f"touch {done}; {leaves_a_child} 0"],
+    sync = subprocess.Popen([*container, HEARSAY, "kv", "sync", cluster.directory / "files", "--then", f"(sleep 1; touch {done}) &"],
                             env=a.environment(), stdout=subprocess.DEVNULL)
     try:
-        wait_until("it ran", done.exists)
+        wait_until("what a successful command has started runs to its end", done.exists)
         wait_until("and left nothing either", lambda: not children_of_the_first(sync))
     finally:
         sync.send_signal(signal.SIGKILL)
