@@ -1,6 +1,7 @@
 #include "cli/rollout/summary.h"
 
 #include "base/listed.h"
+#include "cli/client/api_client.h"
 #include "cli/command.h"
 #include "hearsay/files.h"
 
