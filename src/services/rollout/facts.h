@@ -70,9 +70,9 @@ struct Facts {
   bool knows_fleet = true;
   bool has_restarted = false;         // with its data directory, so it knows whom it misses
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
+  Participant unknown{};              // what member() returns for any other name; the core has no static objects
 
   const Participant& member(const std::string& name) const {
-    static const Participant unknown;
     const auto found = members.find(name);
     return found == members.end() ? unknown : found->second;
   }
