@@ -74,7 +74,7 @@ def table(columns, rows):
     "the name decides without a record": ([restarted("b"), with_file("c", CACHE)], Record(), "OWN FOREIGN"),
     "nothing decides": ([restarted("b"), with_file("c", STAGING)], Record(), "UNKNOWN UNKNOWN"),
     "a running server outweighs the record": ([replica("b"), with_file("c", STAGING)], Record("other", 9000, "c"), "OWN FOREIGN"),
-    "only a stranger answers": ([with_file("c", STAGING)], RECORD, "UNKNOWN"),
+    "only a server with other data answers": ([with_file("c", STAGING)], RECORD, "UNKNOWN"),
     "a new group is seeded": ([empty("b"), with_file("c", CACHE)], Record(), "OWN OWN"),
     "a backup is restored": ([empty("a"), empty("b"), with_file("c", Mark())], RECORD, "OWN OWN OWN"),
     "two sets of data without marks": ([with_file("b", Mark()), with_file("c", Mark())], Record(), "UNKNOWN UNKNOWN"),

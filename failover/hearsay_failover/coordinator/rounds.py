@@ -25,7 +25,7 @@ SETTLE_SECONDS = 1  # a coordinator stays for this time after a promotion, and p
 CATCH_UP_SECONDS = 1  # for a replica in a planned switch
 SWITCH_PAUSE_SECONDS = 10  # after a planned switch for which no replica has caught up
 PROBE_PAUSE_SECONDS_MIN = 0.1
-UNWATCHED_SECONDS_MAX = 0.25  # without `wait`, a primary goes on taking writes when it has lost its replicas
+UNWATCHED_SECONDS_MAX = 0.25  # without `wait`, a primary still takes writes when it has lost its replicas
 
 
 class Coordinator:

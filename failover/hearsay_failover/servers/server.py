@@ -86,7 +86,7 @@ class Server(Connection):
         return self.finish_look()
 
     def detach(self) -> View:
-        """From now on it neither takes nor confirms a write, so its position stands still."""
+        """From now on it neither takes nor confirms a write, so its position cannot change."""
         return self.look(("REPLICAOF", *NOBODY), *CLOSE_ALL, ("CLIENT", "UNPAUSE"))
 
     def follow(self, primary: Address, closes_clients: bool) -> View:
