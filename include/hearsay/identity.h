@@ -111,7 +111,7 @@ struct Certify {
   bool admitter = false;
   OwnerSignature owner{};
   // A random number that an owner gives with both commands. It tells a restriction from an equal one that was
-  // lifted. With 0, the member picks one of only 1,024.
+  // lifted. With 0, the member picks it, and must be up for the second command.
   std::uint64_t nonce = 0;
 };
 // Shuts a member out for good. If it is an admitter, what it has signed stays valid as far as this member knows it.

@@ -78,7 +78,7 @@ constexpr Entry kAll[] = {
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,
           JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
-          identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_redeem}),
+          identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_offers}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
     entry<Readiness, AwaitReady, ReadCopyState>("readiness", {}),
 };

@@ -98,6 +98,18 @@ bool unpack(const IdentityFields& fields, AdoptionAnswer& answer) {
   return true;
 }
 
+Bytes pack(const OffersRequest& request) { return encode_fields({.numbers = {request.subject}}); }
+bool unpack(const IdentityFields& fields, OffersRequest& request) {
+  request = {fields.number(0)};
+  return true;
+}
+
+Bytes pack(const OffersAnswer& answer) { return encode_fields({answer.nonces}); }
+bool unpack(const IdentityFields& fields, OffersAnswer& answer) {
+  answer = {fields.numbers};
+  return true;
+}
+
 Bytes pack(const IdentityHello& hello) {
   const std::span all(hello.records);
   const auto listed = all.last(std::min(all.size(), kHelloRecordsListed));
@@ -196,6 +208,8 @@ HEARSAY_IDENTITY_MESSAGE(RecordsRequest)
 HEARSAY_IDENTITY_MESSAGE(RecordsAnswer)
 HEARSAY_IDENTITY_MESSAGE(AdoptionVisit)
 HEARSAY_IDENTITY_MESSAGE(AdoptionAnswer)
+HEARSAY_IDENTITY_MESSAGE(OffersRequest)
+HEARSAY_IDENTITY_MESSAGE(OffersAnswer)
 HEARSAY_IDENTITY_MESSAGE(IdentityHello)
 HEARSAY_IDENTITY_MESSAGE(NewcomerRequest)
 HEARSAY_IDENTITY_MESSAGE(NewcomerAnswer)

@@ -37,6 +37,17 @@ struct AdoptionAnswer {
   std::string_view refusal{};
 };
 
+// "Which nonces have you offered owners for a certificate of this member?"
+struct OffersRequest {
+  static constexpr HearsayType kType = HearsayType::identity_offers;
+  KeyId subject = 0;
+};
+struct OffersAnswer {
+  static constexpr HearsayType kType = HearsayType::identity_offers;
+  static constexpr std::size_t kNoncesMax = 255;
+  std::vector<std::uint64_t> nonces{};
+};
+
 // Introduces the sender's certificate, or tells the receiver that its own is no longer valid.
 struct IdentityHello {
   static constexpr HearsayType kType = HearsayType::identity_hello;

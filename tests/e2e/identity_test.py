@@ -1,4 +1,5 @@
 """Identities with real agents: invitations, roles, revocation, and the move from a shared key."""
+import base64
 import http.client
 import json
 import os
@@ -105,18 +106,27 @@ def test_a_signature_without_its_owner_is_named_as_ignored(cluster):
     assert (answer.status, answer.getheader("Hearsay-Ignored")) == (200, "signature")
 
 
-def test_an_owner_is_warned_of_a_restriction_without_a_nonce(cluster):
-    n1, _ = closed_cluster(cluster, "full")
-    request = {"member": "n2", "role": "web", "write": ["kv:web/*"], "owner": n1.json("identity", "list")["owners"][0]}
+def test_an_owner_without_a_nonce_signs_offline_and_sends_it_to_another_agent_after_a_restart(cluster, tmp_path):
+    n1, n2, n3 = closed_cluster(cluster, "full", "full")
+    request = {"member": "n3", "role": "web", "write": ["kv:web/*"], "owner": n1.json("identity", "list")["owners"][0]}
 
-    def certify(**fields):
-        with closing(http.client.HTTPConnection(n1.ip, 7980, timeout=ANSWER_SECONDS)) as connection:
+    def certify(agent, **fields):
+        with closing(http.client.HTTPConnection(agent.ip, 7980, timeout=ANSWER_SECONDS)) as connection:
             connection.request("POST", "/v1/identity/certify", json.dumps(request | fields), {"Content-Type": "application/json"})
-            return json.load(connection.getresponse())
+            answer = connection.getresponse()
+            return answer.status, json.load(answer)
 
-    assert "nonce" in certify()["warning"]
-    assert list(certify(nonce=1)) == ["to_sign"]
-    assert certify(nonce=1) != certify(nonce=2)
+    assert certify(n1, nonce=1) == certify(n1, nonce=1) != certify(n1, nonce=2)
+    first, second = (certify(n1)[1]["to_sign"] for _ in range(2))
+    assert first != second
+    (tmp_path / "text").write_bytes(base64.b64decode(first))
+    signature = subprocess.check_output(["openssl", "pkeyutl", "-sign", "-rawin", "-inkey", cluster.directory / "owner.pem",
+                                         "-in", tmp_path / "text"])
+    n1.kill()
+    n1.start()
+    cluster.agree({one.name: "alive" for one in cluster.agents})
+    assert certify(n2, signature=base64.b64encode(signature).decode(), wait="all")[0] == 200
+    assert [one["role"] for one in n3.json("identity", "list")["members"] if one["name"] == "n3"] == ["web"]
 
 
 def test_a_write_that_is_refused_after_its_role_was_narrowed_does_not_count_as_deleted(cluster):

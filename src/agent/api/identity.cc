@@ -25,11 +25,6 @@ api::Invitation invitation_view(const Invitation& one) {
           one.text, one.issuer};
 }
 
-constexpr const char* kNoNonce =
-    "if this agent has missed that you set and lifted the same restriction earlier, this one is undone in 1 of "
-    "1,024 "
-    "cases; to rule that out, give both requests the same random number as \"nonce\"";
-
 // A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
 // and let the admitter sign.
 OwnerSignature owner_of(const api::OwnerSignature& by, const AnyReply& reply) {
@@ -90,10 +85,8 @@ class IdentityRoutes {
       role = *typed;
     }
     if (!request.admitter && request.write.empty() && !find_role(request.role, role, reply)) return;
-    // It cannot be refused, because programs for release 0.4 send no nonce.
-    const bool lacks_nonce = !request.by.owner.empty() && request.nonce == 0 && role != MemberRole{};
     change(Certify{request.member, role, request.admitter, owner_of(request.by, reply), request.nonce},
-           request.waiting, reply, lacks_nonce ? kNoNonce : "");
+           request.waiting, reply);
   }
 
   void invite(const api::InviteRequest& request, const ReplyWith<api::Invitation>& reply) const {
@@ -138,17 +131,16 @@ class IdentityRoutes {
   }
 
   // The answer of `command` is an IdentityChange.
-  void change(std::any command, const api::WaitFor& waiting, const ChangeReply& reply,
-              const char* warning = "") const {
+  void change(std::any command, const api::WaitFor& waiting, const ChangeReply& reply) const {
     const auto wait = read_wait(waiting);
     if (!wait) return reply.fail(wait.error());
-    const auto done = [&cluster = cluster_, reply, wait, warning](const Result<AnyAnswer>& answer) {
+    const auto done = [&cluster = cluster_, reply, wait](const Result<AnyAnswer>& answer) {
       if (!answer) return reply.fail(answer.error());
       const IdentityChange made = answer_in<Revoke>(**answer);
-      if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign), {}, warning});
+      if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign), {}});
       reply->on_gone(cluster.ask(WatchIdentityChange{made.id, *wait->wanted, wait->timeout},
-                                 [reply, warning](const Result<QueryEnd>& end) {
-                                   reply.send({"", wait_view(end, "saved it"), warning});
+                                 [reply](const Result<QueryEnd>& end) {
+                                   reply.send({"", wait_view(end, "saved it")});
                                  }));
     };
     cluster_.ask_any(std::move(command), done, nullptr);

@@ -60,7 +60,7 @@ HEARSAY_STRUCT(CertifyRequest, "Another certificate for a member.",
   (List<Text>, write, "The permissions of `role`, which then need not be configured.", kOmitEmpty),
   (Count, nonce,
    "A random number from 1 to 2^63 - 1, the same in both requests of an owner. It tells a restriction "
-   "from an equal one that was lifted. Without it, or with 0, the agent picks one of only 1,024.", kOmitEmpty));
+   "from an equal one that was lifted. Without it, or with 0, the agent picks it, and must be up for the second request.", kOmitEmpty));
 
 HEARSAY_STRUCT(RevokeRequest, "A member to shut out.",
   (Text, member, "Its name or key."),
@@ -77,8 +77,7 @@ HEARSAY_STRUCT(OwnerChange, "An owner to add or remove.",
 
 HEARSAY_STRUCT(IdentityChange, "A change is saved, or waits for its owner's signature.",
   (Text, to_sign, "Nothing has changed yet: sign these bytes (base64) with Ed25519.", kOmitEmpty),
-  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty),
-  (Text, warning, "Why this change may not last, and what to do.", kOmitEmpty));
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(Adopted, "The members have been visited.",
   (List<Text>, missing, "Those without an identity, each with the reason."));

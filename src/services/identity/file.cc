@@ -53,6 +53,15 @@ void write_later_records(base::ByteWriter& out, const trust::Records& records) {
   }
 }
 
+void write_offers(base::ByteWriter& out, const std::vector<Offer>& offers) {
+  if (offers.empty()) return;
+  out.u32(static_cast<std::uint32_t>(offers.size()));
+  for (const Offer& offer : offers) {
+    out.u64(offer.subject);
+    out.u64(offer.nonce);
+  }
+}
+
 OldInvitation read_old_invitation(wire::CheckedReader& in) {
   wire::Record record{.kind = wire::Record::Kind::invitation, .subject = {wire::read_identity_key(in)}};
   record.name = in.name();
@@ -73,9 +82,15 @@ std::vector<ByteView> merge_later_records(wire::CheckedReader& in, const std::ve
   return all;
 }
 
+std::vector<Offer> read_offers(wire::CheckedReader& in) {
+  std::vector<Offer> offers;
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) offers.push_back({in.u64(), in.u64()});
+  return offers;
+}
+
 }  // namespace
 
-Bytes write_file(const trust::Keys& keys) {
+Bytes write_file(const trust::Keys& keys, const std::vector<Offer>& offers) {
   Bytes file = to_bytes(as_bytes(kFileMark));
   base::ByteWriter out(file);
   out.u8(kFileFormat);
@@ -85,11 +100,12 @@ Bytes write_file(const trust::Keys& keys) {
   write_old_records(out, keys.records);
   write_old_invitations(out, keys);
   write_later_records(out, keys.records);
+  write_offers(out, offers);
   out.raw(keys.crypto.hash(file));
   return file;
 }
 
-Result<std::vector<OldInvitation>> read_file(ByteView file, trust::Keys& keys) {
+Result<FileExtras> read_file(ByteView file, trust::Keys& keys) {
   const auto damaged = fail(Errc::invalid_config, "the file \"identity\" in the data directory is damaged",
                             "restore it from a backup; or remove it, and join with `hearsay invite --replace`");
   const auto too_new =
@@ -105,16 +121,18 @@ Result<std::vector<OldInvitation>> read_file(ByteView file, trust::Keys& keys) {
   keys.set_root(wire::read_block(in));
   std::vector<ByteView> records;
   for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) records.push_back(wire::read_block(in));
-  std::vector<OldInvitation> invitations;
-  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left) invitations.push_back(read_old_invitation(in));
+  FileExtras extras;
+  for (std::uint32_t left = in.u32(); left > 0 && in.good(); --left)
+    extras.old_invitations.push_back(read_old_invitation(in));
   if (in.good() && in.left() > 0) {
-    invitations.clear();  // the records have them, too
+    extras.old_invitations.clear();  // the records have them, too
     records = merge_later_records(in, records);
   }
+  if (in.good() && in.left() > 0) extras.offers = read_offers(in);
   if (!in.good()) return damaged;
   if (!keys.records.load(records)) return too_new;
   keys.records.clear_changes();
-  return invitations;
+  return extras;
 }
 
 }  // namespace hearsay::services::identity

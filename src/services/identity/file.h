@@ -14,9 +14,20 @@ struct OldInvitation {
   bool is_cancelled = false;
 };
 
-Bytes write_file(const trust::Keys& keys);
-// Fills `keys`. The result is empty unless release 0.4 has written the file. Errors: invalid_config (it is damaged,
-// or of a later version).
-Result<std::vector<OldInvitation>> read_file(ByteView file, trust::Keys& keys);
+// The nonce of a certificate that this member has offered an owner for signing (offers.h).
+struct Offer {
+  wire::KeyId subject = 0;
+  std::uint64_t nonce = 0;
+};
+
+// What the file has beside the keys and the records.
+struct FileExtras {
+  std::vector<OldInvitation> old_invitations;  // empty unless release 0.4 has written the file
+  std::vector<Offer> offers;
+};
+
+Bytes write_file(const trust::Keys& keys, const std::vector<Offer>& offers = {});
+// Fills `keys`. Errors: invalid_config (it is damaged, or of a later version).
+Result<FileExtras> read_file(ByteView file, trust::Keys& keys);
 
 }  // namespace hearsay::services::identity

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 
 #include "base/listed.h"
 #include "services/identity/listing.h"
@@ -75,7 +76,9 @@ trust::Keys* IdentityService::open(const Config& config, const Resources& resour
   if (!can_have_identity(config, resources)) return nullptr;
   parts_.reset(new Parts{{*resources.identity, *resources.aead, *resources.nonces}, rng_});
   trust::Keys& keys = parts_->keys;
-  if (resources.saved_identity) old_invitations_ = read_file(*resources.saved_identity, keys).value();
+  FileExtras saved = resources.saved_identity ? read_file(*resources.saved_identity, keys).value() : FileExtras{};
+  old_invitations_ = std::move(saved.old_invitations);
+  parts_->offers.start(std::move(saved.offers), std::bind_front(&IdentityService::publish, this));
   is_invited_ = !config.invitation.empty();
   version_ = keys.version();
   reported_cluster_ = keys.records.cluster();
@@ -104,7 +107,8 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
 }
 
 void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
-  publish(context, id, sign(parts_->keys, certify, rng_.fork("certificates").next()));
+  if (parts_->offers.is_responsible_for(certify)) return parts_->offers.on_command(context, id, certify);
+  publish(context, id, sign(parts_->keys, context.config.name, certify));
 }
 
 void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {
@@ -175,8 +179,9 @@ void IdentityService::run(Context& context, CommandId id, const IdentitySaved& s
 bool IdentityService::on_message(Context& context, const Origin& origin, wire::HearsayType type, ByteView body) {
   using wire::HearsayType;
   const bool is_rumor = type == HearsayType::identity_news;
-  // Only a newcomer shares no key with us.
-  if (!parts_ || origin.is_stream() == is_rumor || (!origin.sealed && type != HearsayType::identity_redeem)) {
+  // Only a newcomer shares no key with us. The engine has taken every hello that was expected.
+  if (!parts_ || origin.is_stream() == is_rumor || (!origin.sealed && type != HearsayType::identity_redeem) ||
+      type == HearsayType::identity_hello) {
     context.counters.add(Count::dropped_unexpected);
     return false;
   }
@@ -199,6 +204,11 @@ bool IdentityService::on_request(Context& context, const Origin& origin, wire::H
       parts_->adoption.on_visit(context, origin.stream, visit);
       return true;
     });
+  if (type == wire::OffersRequest::kType)
+    return decode_and<wire::OffersRequest>(context, body, [&](const auto& request) {
+      parts_->offers.on_request(context, origin.stream, request);
+      return true;
+    });
   return decode_and<wire::NewcomerRequest>(context, body, [&](const auto& request) {
     parts_->admitting.on_request(context, origin, request);
     return true;
@@ -212,6 +222,10 @@ bool IdentityService::on_answer(Context& context, const Origin& origin, wire::He
   if (type == wire::AdoptionAnswer::kType)
     return decode_and<wire::AdoptionAnswer>(context, body, [&](const auto& answer) {
       return parts_->adoption.on_answer(context, origin.stream, answer);
+    });
+  if (type == wire::OffersAnswer::kType)
+    return decode_and<wire::OffersAnswer>(context, body, [&](const auto& answer) {
+      return parts_->offers.on_answer(context, origin.stream, answer);
     });
   return decode_and<wire::NewcomerAnswer>(
       context, body, [&](const auto& answer) { return parts_->joining.on_answer(context, origin.stream, answer); });
@@ -231,6 +245,7 @@ void IdentityService::on_stream_end(Context& context, StreamId stream, const std
   parts_->spreading.on_stream_end(stream);
   parts_->joining.on_stream_end(context, stream, why);
   parts_->adoption.on_stream_end(context, stream, why);
+  parts_->offers.on_stream_end(context, stream);
 }
 
 void IdentityService::on_identities_changed(Context& context) {
@@ -275,6 +290,7 @@ void IdentityService::drop_obsolete() {
   drop_at_ = kNever;
   parts_->keys.drop_obsolete();
   parts_->spreading.forget_former_members();
+  parts_->offers.forget_former_members();
   parts_->absences.forget_names_without_identity(parts_->keys.records);
 }
 
@@ -312,7 +328,7 @@ IdentityRecords IdentityService::read(const ReadIdentityRecords& /*question*/, T
 }
 
 Bytes IdentityService::read(const ReadIdentityFile& /*question*/, Time /*now*/) const {
-  return parts_ && parts_->keys.own_id() != 0 ? write_file(parts_->keys) : Bytes();
+  return parts_ && parts_->keys.own_id() != 0 ? write_file(parts_->keys, parts_->offers.all()) : Bytes();
 }
 
 void IdentityService::fill(NodeInfo& info) const {

@@ -9,6 +9,7 @@
 #include "services/identity/admitting.h"
 #include "services/identity/adoption.h"
 #include "services/identity/joining.h"
+#include "services/identity/offers.h"
 #include "services/identity/retiring.h"
 #include "services/identity/signing.h"
 
@@ -72,6 +73,7 @@ class IdentityService final : public Service {
     Joining joining{keys, saving, rng.fork("joining")};
     Retiring retiring{keys, absences, spreading, rng.fork("retiring")};
     Adoption adoption{keys, saving, spreading};
+    Offers offers{keys, saving};
   };
 
   // InitIdentities and Revoke.

@@ -1,6 +1,7 @@
 #include "services/identity/signing.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/listed.h"
 #include "membership/trust/changes.h"
@@ -54,24 +55,6 @@ Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const
   return Signed{*entry};
 }
 
-// Programs for release 0.4 bring no nonce, and may hand in their signature at another member, or after a restart.
-// So the nonce is one of so few that any member can find out which one was signed.
-std::uint64_t nonce_for_owner(const trust::Keys& keys, wire::Record record, const OwnerSignature& owner,
-                              std::uint64_t random) {
-  constexpr std::uint64_t kNonces = 1024;
-  const auto nonce_at = [random](std::uint64_t offset) { return 1 + (random + offset) % kNonces; };
-  const auto key = trust::read_owner_key(owner.key);
-  if (!key || owner.signature.size() != sizeof(Signature)) return nonce_at(0);
-  record.issuer = *key;
-  for (std::uint64_t offset = 0; offset < kNonces; ++offset) {
-    record.number = nonce_at(offset);
-    const Bytes text =
-        trust::text_for(trust::Purpose::record, keys.records.cluster(), wire::unsigned_bytes(record));
-    if (keys.crypto.verify(*key, text, owner.signature)) return record.number;
-  }
-  return 0;  // the owner has built the text itself, or its signature is wrong
-}
-
 // A record that all members accept, and that says as much as this revocation or removal. Null: there is none.
 const trust::Entry* earlier_ending(const Records& records, const wire::Record& ending) {
   for (const trust::Entry* entry : records.revocations_of(wire::key_id(ending.subject.signing))) {
@@ -122,18 +105,25 @@ Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdenti
   return Signed{&keys.records.log().begin()->second};
 }
 
+// It comes from the source of keys, because the node's own generator repeats itself in a resumed snapshot.
+std::uint64_t random_nonce(trust::Keys& keys) {
+  std::array<std::uint8_t, sizeof(std::uint64_t)> bytes{};
+  keys.random.fill(bytes);
+  return base::ByteReader(bytes).u64().value_or(0) | 1;  // 0 stands for none
+}
+
 // A member that is behind, or was restored, could make the very certificate that a wider one has already replaced.
 // The restriction would end as soon as that one arrives. A nonce tells the two apart.
-Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t random) {
+Result<Signed> sign(trust::Keys& keys, const std::string& /*self*/, const Certify& certify) {
   auto record = trust::record_for(keys.records, certify);
-  if (record && certify.nonce == 0) {
-    if (certify.owner.key.empty()) {
-      record->number = random;
-    } else if (record->role != MemberRole{}) {
-      record->number = nonce_for_owner(keys, *record, certify.owner, random);
-    }
-  }
+  if (record && certify.nonce == 0 && certify.owner.key.empty()) record->number = random_nonce(keys);
   return sign_record(keys, std::move(record), certify.owner);
+}
+
+Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify) {
+  auto made = sign_record(keys, trust::record_for(keys.records, certify), {certify.owner.key});
+  if (!made) return Failure(made.error());
+  return std::move(made->to_sign);
 }
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke) {

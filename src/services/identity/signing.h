@@ -18,9 +18,12 @@ struct Signed {
 };
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdentities& init);
-// `random` is the same for as long as this node runs.
-Result<Signed> sign(trust::Keys& keys, const Certify& certify, std::uint64_t random);
+Result<Signed> sign(trust::Keys& keys, const std::string& self, const Certify& certify);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const ChangeOwner& change);
+
+// What the owner has to sign for this command. It changes nothing. REQUIRES: the command names an owner.
+Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify);
+std::uint64_t random_nonce(trust::Keys& keys);
 
 }  // namespace hearsay::services::identity

@@ -1,6 +1,8 @@
 // A cluster with two admitters, n0 and n1, through partitions, restored backups and machines that come and go.
 #include <gmock/gmock.h>
 
+#include <set>
+
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
 #include "hearsay/rollouts.h"
@@ -39,6 +41,12 @@ class Admitters : public sim::IdentityCluster {
     cluster.command(place, Leave{CommandId{}});
     cluster.run_for(4s);
     cluster.crash(place);
+  }
+  // The second command of an owner who brings no nonce, with the signature of the text that this member offers.
+  Certify signed_offer(Place place, Certify certify) {
+    certify.owner.key = base::to_base64(crypto.signing_key(sim::kToyOwner));
+    certify.owner.signature = to_bytes(crypto.sign(sim::kToyOwner, ask(place, certify).to_sign));
+    return certify;
   }
   bool is_forbidden(const CommandDone& done) { return done.error && done.error->is_forbidden; }
 
@@ -161,13 +169,49 @@ TEST_P(Admitters, a_restriction_stays_even_if_an_equal_one_was_lifted_where_its_
   EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
 }
 
+TEST_P(Admitters, no_two_texts_for_the_same_restriction_are_equal) {
+  std::set<Bytes> signatures;
+  for (Place round = 0; round < 400; ++round)
+    signatures.insert(signed_offer(round % 2, {"n3", web}).owner.signature);
+  EXPECT_EQ(signatures.size(), 400u);
+}
+
 TEST_P(Admitters, an_owner_can_hand_its_signature_to_another_member_than_the_one_that_it_asked) {
-  Certify certify{"n3", web};
-  certify.owner.key = base::to_base64(crypto.signing_key(sim::kToyOwner));
-  certify.owner.signature = to_bytes(crypto.sign(sim::kToyOwner, ask(0, certify).to_sign));
-  ask(2, certify);
+  ask(2, signed_offer(0, {"n3", web}));
   cluster.run_for(10s);
   EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
+}
+
+TEST_P(Admitters, an_offered_text_outlasts_a_restart_and_later_offers) {
+  const Certify first = signed_offer(2, {"n3", web});
+  signed_offer(2, {"n3", web});
+  cluster.crash(2);
+  cut_off(2);
+  cluster.restart(2, Incarnation{100});
+  ask(2, first);
+  cluster.network().heal();
+  cluster.run_for(90s);
+  EXPECT_TRUE(is_forbidden(attempt(3, WriteKv{{"db/a", "1"}})));
+}
+
+TEST_P(Admitters, a_signature_is_refused_until_the_member_that_made_its_text_can_be_asked) {
+  const Certify certify = signed_offer(0, {"n3", web});
+  cut_off(0);
+  const auto error = attempt(2, certify, 3s).error;
+  ASSERT_TRUE(error);
+  EXPECT_THAT(error->cause, HasSubstr("no text of a member that can be reached"));
+  cluster.network().heal();
+  cluster.run_for(90s);
+  ask(2, certify);
+}
+
+TEST_P(Admitters, a_wrong_signature_is_refused_without_holding_up_a_right_one) {
+  const Certify right = signed_offer(0, {"n3", web});
+  Certify wrong = right;
+  wrong.owner.signature[0] ^= 1;
+  EXPECT_EQ(attempt(2, wrong).error.value_or(Error{}).code, Errc::refused);
+  cluster.command(2, Ask(CommandId{}, wrong));
+  ask(2, right);
 }
 
 TEST_P(Admitters, a_writer_is_not_retired_while_its_last_write_is_with_a_member_that_is_away) {

@@ -378,7 +378,6 @@ export interface Identity {
 export interface IdentityChange {
   to_sign?: string;
   wait?: WaitResult;
-  warning?: string;
 }
 export interface IdentityInit {
   owner?: string;
