@@ -31,6 +31,16 @@ bool allows_all_keys(const MemberRole& role) {
   return !base::first_missing(scopes_of(role), base::Mode::write, {Resource::kv});
 }
 
+bool allows_keys_of(const MemberRole& role, const MemberRole& other) {
+  if (role.write == other.write || allows_all_keys(role)) return true;
+  if (allows_all_keys(other)) return false;
+  const std::vector<Scope> allowed = scopes_of(role);
+  return std::ranges::none_of(scopes_of(other), [&](const Scope& scope) {
+    const bool is_for_entries = scope.resource == Resource::kv || scope.resource == Resource::file;
+    return is_for_entries && base::first_missing(allowed, base::Mode::write, scope);
+  });
+}
+
 // Of two permissions, either one covers the other, or they have nothing in common.
 MemberRole intersection(const MemberRole& first, const MemberRole& second) {
   MemberRole both{first.name, {}};

@@ -20,6 +20,8 @@ Subject kv_subject(std::string_view key);
 std::optional<base::Scope> missing_permission(const MemberRole& role, const Subject& subject);
 inline bool allows(const MemberRole& role, const Subject& subject) { return !missing_permission(role, subject); }
 bool allows_all_keys(const MemberRole& role);
+// Whether `role` may write every key and file that `other` may.
+bool allows_keys_of(const MemberRole& role, const MemberRole& other);
 // What both roles allow.
 MemberRole intersection(const MemberRole& first, const MemberRole& second);
 // The role as certificates have it: a name that ends in "/" is a prefix, as for tokens.

@@ -54,7 +54,7 @@ bool HolderQueries::holds(std::string_view payload, bool same) const {
   if (same) return in.u64().value_or(0) == store_->tree().all().hash;
   const std::uint32_t life = in.u32().value_or(0);
   const std::uint64_t time = in.u64().value_or(0);
-  return store_->knows(as_text(in.rest()), life, time);
+  return store_->has_taken(as_text(in.rest()), life, time);
 }
 
 bool HolderQueries::can_answer(Asked& asked) const {

@@ -51,6 +51,11 @@ bool has_write(const KnownKv& row, std::uint64_t time) {
   return time <= row.until || std::ranges::binary_search(row.later, time, {}, &KnownKv::Later::time);
 }
 
+bool Known::has(std::string_view name, std::uint32_t life, std::uint64_t time) const {
+  const Writer writer = find(name, life);
+  return writer != kNobody && has(writer, time);
+}
+
 bool Known::has_all_of(const KnownKv& theirs) const {
   if (theirs.is_empty()) return true;
   const Writer writer = find(theirs.writer, theirs.life);

@@ -55,6 +55,7 @@ class Known {
   // ---- writes ----
 
   bool has(Writer writer, std::uint64_t time) const { return has_write(row(writer), time); }
+  bool has(std::string_view name, std::uint32_t life, std::uint64_t time) const;
   bool has_all_of(const KnownKv& theirs) const;
   bool has_all_of(const Known& other) const;
   // `before`: the writer's previous write; 0: there was none.

@@ -32,6 +32,17 @@ Known without_forgotten_writers(const Known& before, const Known& after, std::ui
   return rest;
 }
 
+// What this store has taken from each writer of which the peer knows more.
+std::vector<KnownKv> writers_with_more(const Known& theirs, const Store& store) {
+  Known taken = store.known;
+  taken.merge(store.second_opinion.waiting().all(), UINT64_MAX);
+  std::vector<KnownKv> rows;
+  for (const KnownKv& row : theirs.all()) {
+    if (!taken.has_all_of(row)) rows.push_back(taken.row_to_save({row.writer, row.life}));
+  }
+  return rows;
+}
+
 }  // namespace
 
 void Repair::begin(Context& context, const Store& store, MemberId peer, CommandId command,
@@ -368,11 +379,8 @@ void Repair::begin_next_stage(const Context& context, const Store& store) {
   switch (stage_) {
     case Stage::values:
       stage_ = Stage::deletions;
-      if (!trust_.has_proofs || theirs_stage_ != Theirs::told || theirs_.hash() == store.known.hash()) return;
-      for (const KnownKv& row : theirs_.all()) {
-        if (!store.known.has_all_of(row))
-          deletions_beyond_.push_back(store.known.row_to_save({row.writer, row.life}));
-      }
+      if (trust_.has_proofs && theirs_stage_ == Theirs::told && theirs_.hash() != store.known.hash())
+        deletions_beyond_ = writers_with_more(theirs_, store);
       return;
     case Stage::deletions:
       stage_ = Stage::proofs;
@@ -393,8 +401,9 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
     drop(store, key, changed);
   }
   found_.differs = store.tree().all().hash != their_hash;
-  if (complete_ && !peer_was_new_) store.second_opinion.on_all_entries_of(peer_, store.known);
   if (complete_ && theirs_stage_ == Theirs::told) learn_known(store, latest);
+  if (complete_ && !peer_was_new_)
+    store.second_opinion.on_all_entries_of(peer_, context.now.steady, now_ms_, store.known);
   std::erase_if(doubts_, [&](const auto& doubt) {
     const Entry* entry = store.find(doubt.first);
     return entry == nullptr || !Store::is_visible(*entry) || !doubt.second.is_about(*entry);
@@ -409,8 +418,11 @@ void Repair::learn_known(Store& store, std::uint64_t latest) {
   std::vector<KnownKv> rows = theirs_.all();
   // A write that is known and not held counts as deleted, so a limited member is believed only about its own.
   const auto is_claim = [&](const KnownKv& row) {
-    return trust_.role && (row.writer != peer_ || store.second_opinion.is_awaited_for(peer_));
+    return trust_.role && (row.writer != peer_ || store.second_opinion.is_awaited_for(peer_, ours));
   };
+  for (const KnownKv& row : rows) {
+    if (row.writer == peer_ && is_claim(row)) store.second_opinion.keep_waiting(row, latest);
+  }
   std::ranges::copy_if(rows, std::back_inserter(claims_),
                        [&](const KnownKv& row) { return is_claim(row) && !ours.has_all_of(row); });
   std::erase_if(rows, is_claim);

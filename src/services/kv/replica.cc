@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/listed.h"
+#include "membership/trust/authorship.h"
 #include "services/kv/missing_proofs.h"
 
 namespace hearsay::services::kv {
@@ -39,11 +40,10 @@ void Replica::on_identities_changed(const Context& context) {
   const bool has_limited = std::ranges::any_of(records.limited(), is_limited);
   store.keep_old_deletions(has_limited);
   // Of two members, each has nobody else to ask.
-  const bool had_limited_writers = std::exchange(has_limited_writers_, has_limited && records.holders().size() > 2);
-  const bool may_be_narrowed = std::ranges::any_of(records.changes(), [&](const trust::Records::Change& change) {
-    return !change.is_new && is_limited(change.key);
-  });
-  if (has_limited_writers_ && (!had_limited_writers || may_be_narrowed)) store.second_opinion.require();
+  const bool may_have_narrowed = has_limited && records.holders().size() > 2;
+  store.second_opinion.set_narrowed(
+      may_have_narrowed ? trust::narrowed_writers(records) : SecondOpinion::Narrowed(),
+      context.after(context.config.serf.forget_after));
 }
 
 std::vector<std::string> Replica::expire(const Context& context) {

@@ -49,9 +49,6 @@ class Replica {
   Store store;
   SharedSettings shared_settings;
   Newcomer newcomer;
-
- private:
-  bool has_limited_writers_ = false;  // and more than two members, at the last change of the identities
 };
 
 }  // namespace hearsay::services::kv

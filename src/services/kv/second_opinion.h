@@ -1,63 +1,54 @@
-// A writer says which writes it has made: in each signature it names its previous write, and in a comparison all of
-// them. A write that is known and missing counts as deleted. So a member that has lost a permission could delete
-// what it wrote before, by keeping it back from a node that lacks it (docs/decisions/0076).
+// A writer says which writes it has made: each signature has the write's version and names the previous write, and
+// a comparison lists all of them. A write that is known and missing counts as deleted. So a member that has lost a
+// permission could delete what it wrote before, at a node that lacks it: by keeping it back, or by giving its
+// version to another write (docs/decisions/0076).
 //
-// Therefore, after a start or a change of a limited role, a writer's word waits until this node has all entries of
-// a different member.
+// Therefore the word of such a writer waits until this node has all that it wrote before. That is so when every
+// member has had the time to return, and this node then has all entries of a different member. The end of the wait
+// is noted among the known writes. So it is saved with them, and reaches other nodes only together with all
+// entries.
 #pragma once
 
-#include <optional>
+#include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "hearsay/time.h"
 #include "services/kv/known.h"
 
 namespace hearsay::services::kv {
 
 class SecondOpinion {
  public:
-  // Beyond this, the gaps in the known writes stay until a comparison closes them.
-  static constexpr std::size_t kWaitingMax = 65536;
+  // Of all narrowed writers together. Beyond this, their word is dropped, and a later comparison brings it again.
+  static constexpr std::size_t kLivesMax = 1024;
 
-  // What the signature of a write says.
-  struct Succession {
-    Known::Id writer;
-    std::uint64_t time = 0;
-    std::uint64_t before = 0;
-  };
+  // The members that have lost a permission for keys, each with a number that stands for its present certificates.
+  using Narrowed = std::map<std::string, std::uint32_t>;
+  // `all_back_by`: for the waits that begin now.
+  void set_narrowed(const Narrowed& narrowed, Time all_back_by);
+  bool is_awaited_for(std::string_view writer, const Known& known) const;
 
-  void require() {
-    is_required_ = true;
-    first_peer_.reset();
-  }
-  bool is_awaited_for(std::string_view writer) const {
-    return is_required_ && (!first_peer_ || *first_peer_ == writer);
-  }
-  void wait(Succession succession) {
-    if (waiting_.size() < kWaitingMax) waiting_.push_back(std::move(succession));
-  }
-  void drop_waiting() { waiting_.clear(); }
+  // As Known::add, now or at the end of the wait.
+  void add_to(Known& known, Known::Writer writer, std::uint64_t time, std::uint64_t before);
+  // Keeps a writer's own list until the end of the wait. `latest`: as for Known::merge.
+  void keep_waiting(const KnownKv& row, std::uint64_t latest);
+  const Known& waiting() const { return waiting_; }
+  void drop_waiting() { waiting_ = Known(); }
 
   // This node has all entries of this member, which is not catching up itself.
-  void on_all_entries_of(std::string_view peer, Known& known) {
-    if (!is_required_ || first_peer_ == peer) return;
-    is_required_ = !first_peer_;
-    first_peer_ = peer;
-    for (Succession& next : std::exchange(waiting_, {})) {
-      if (is_awaited_for(next.writer.first)) {
-        waiting_.push_back(std::move(next));
-      } else {
-        known.add(known.writer(next.writer.first, next.writer.second), next.time, next.before);
-      }
-    }
-  }
+  void on_all_entries_of(std::string_view peer, Time now, std::uint64_t now_ms, Known& known);
 
  private:
-  bool is_required_ = false;
-  std::optional<std::string> first_peer_;  // whose entries this node has got since require()
-  std::vector<Succession> waiting_;
+  struct Wait {
+    std::uint32_t certificates = 0;  // as in Narrowed
+    Time all_back_by{};
+  };
+  bool has_room_for(std::string_view writer, std::uint32_t life) const;
+
+  std::map<std::string, Wait, std::less<>> waits_;
+  Known waiting_;
 };
 
 }  // namespace hearsay::services::kv

@@ -1,6 +1,7 @@
 #include "services/kv/spreading.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "services/kv/authors.h"
 #include "services/kv/missing_proofs.h"
@@ -197,7 +198,8 @@ void Spreading::on_view(Context& context, MemberId sender, const wire::KvView& t
   if (theirs.asks) replica_->tell_view(context, sender, false);
   const std::uint64_t ours = replica_->store.tree().all().hash;
   if (theirs.hash == ours && !theirs.behind)
-    replica_->store.second_opinion.on_all_entries_of(theirs.sender, replica_->store.known);
+    replica_->store.second_opinion.on_all_entries_of(theirs.sender, context.now.steady, replica_->now_ms(context),
+                                                     replica_->store.known);
   unsigned& passed_over = context.members.is_far(sender) ? passed_over_far_ : passed_over_near_;
   if (theirs.hash == ours && theirs.known == replica_->store.known.hash()) {
     passed_over = 0;
@@ -250,6 +252,9 @@ bool Spreading::on_ask(Context& context, const Origin& origin, wire::KvAsk ask, 
   answer.with_proofs = context.keys != nullptr;
   answer.has_all_proofs = has_all_proofs(context, replica_->store);
   answer.known.insert(answer.known.end(), standing.copied.begin(), standing.copied.end());
+  // A member that ends only wants to know what has arrived, and concludes no deletion from it.
+  if (ask.hands_over)
+    std::ranges::copy(replica_->store.second_opinion.waiting().all(), std::back_inserter(answer.known));
   Bytes message;
   base::ByteWriter writer(message);
   encode(writer, answer);

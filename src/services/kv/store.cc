@@ -180,7 +180,8 @@ void Store::set_proof(std::string_view key, std::string proof) {
 }
 
 void Store::make_known(const Entry& entry) {
-  if (!entry.is_partial) known.add(entry.writer, entry.time);
+  if (!entry.is_partial && !known.has(entry.writer, entry.time))
+    second_opinion.add_to(known, entry.writer, entry.time, entry.time - 1);
 }
 
 bool Store::would_change(std::span<const wire::KvRecord> write) const {
@@ -296,18 +297,15 @@ Store::Taken Store::take(std::span<const wire::KvRecord> write, std::optional<st
     if (is_ancient && !next.deleted && before_it == nullptr) ancient_.emplace_back(key_of_people(record->key));
     put(record->key, std::move(next), from);
   }
-  if (before && from == From::others && second_opinion.is_awaited_for(first.writer)) {
-    known.add(writer, first.time);
-    second_opinion.wait({{std::string(first.writer), first.life}, first.time, *before});
-  } else if (before) {
+  if (from == From::us && before) {
     known.add(writer, first.time, *before);
-  } else if (is_older && !first.is_partial) {
-    known.add(writer, first.time);
+  } else if (before || (is_older && !first.is_partial)) {
+    second_opinion.add_to(known, writer, first.time, before.value_or(first.time - 1));
   }
   if (!news.empty()) return Taken::news;
   if (has_ended || is_held) return has_ended ? Taken::dead : Taken::held;
   // A writer behind the horizon is forgotten at once. Its rumor would be new each time, and circulate for ever.
-  return known.has(writer, first.time) ? Taken::older : Taken::dead;
+  return has_taken(first.writer, first.life, first.time) ? Taken::older : Taken::dead;
 }
 
 void Store::put(std::string_view key, Entry next, From from) {
@@ -460,8 +458,11 @@ std::vector<std::string_view> Store::together_with(const std::string& key, const
 }
 
 bool Store::knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const {
-  const Known::Writer found = known.find(writer, life);
-  return found != Known::kNobody && known.has(found, time);
+  return known.has(writer, life, time);
+}
+
+bool Store::has_taken(std::string_view writer, std::uint32_t life, std::uint64_t time) const {
+  return knows(writer, life, time) || second_opinion.waiting().has(writer, life, time);
 }
 
 bool Store::has_applied(std::span<const wire::KvRecord> write) const {
@@ -469,7 +470,7 @@ bool Store::has_applied(std::span<const wire::KvRecord> write) const {
     const Entry* held = record.deleted ? find(record.key) : nullptr;
     return held != nullptr && !held->deleted && outranks(record, *held);
   };
-  return knows(write.front().writer, write.front().life, write.front().time) &&
+  return has_taken(write.front().writer, write.front().life, write.front().time) &&
          std::ranges::none_of(write, removes_a_value);
 }
 

@@ -172,8 +172,10 @@ class Store {
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t bytes_max() const { return bytes_max_; }
   std::uint64_t deleted() const { return entries_.size() - tree_.all().count; }
-  // Whether this write is here, or was.
+  // Whether this write is among the known ones.
   bool knows(std::string_view writer, std::uint32_t life, std::uint64_t time) const;
+  // Whether this write is here, or was, even if it waits for a second opinion before it becomes known.
+  bool has_taken(std::string_view writer, std::uint32_t life, std::uint64_t time) const;
   // Whether taking it again would change nothing. A deletion may be known while a value that it removes is here.
   bool has_applied(std::span<const wire::KvRecord> write) const;
   // The keys that were deleted since this time, the latest first, and at most `most` of them.

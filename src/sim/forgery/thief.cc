@@ -31,6 +31,24 @@ Bytes encoded(const Message& message) {
   return bytes;
 }
 
+// A question or an answer of a comparison whose entries `change` has edited. None: it is another kind of message,
+// or `change` has returned false.
+template <class Change>
+std::optional<Bytes> changed_comparison(const wire::StreamMessage& message, Change change) {
+  const auto* user = std::get_if<wire::User>(&message);
+  if (user == nullptr || user->payload.size() < 2 || user->payload[0] != wire::kHearsayUserType)
+    return std::nullopt;
+  const auto changed = [&](auto decoded) -> std::optional<Bytes> {
+    if (!decoded || !change(decoded->records)) return std::nullopt;
+    const Bytes whole = encoded(*decoded);
+    return encoded(wire::OnStream{ByteView(whole).subspan(1)});
+  };
+  const auto type = static_cast<wire::HearsayType>(user->payload[1]);
+  if (type == wire::HearsayType::kv_ask) return changed(wire::decode_kv_ask(user->payload.subspan(2)));
+  if (type == wire::HearsayType::kv_answer) return changed(wire::decode_kv_answer(user->payload.subspan(2)));
+  return std::nullopt;
+}
+
 }  // namespace
 
 Thief::Thief(const IdentityCrypto& crypto, Aead& aead, NonceSource& nonces, ByteView file)
@@ -139,33 +157,35 @@ std::optional<Bytes> Thief::table_with_removals(const wire::StreamMessage& messa
 std::optional<Bytes> Thief::comparison_with_lies(const wire::StreamMessage& message, const std::string& self,
                                                  const MemberRole& role, std::string_view forged_key,
                                                  WallTime now) const {
-  const auto* user = std::get_if<wire::User>(&message);
-  if (user == nullptr || user->payload.size() < 2 || user->payload[0] != wire::kHearsayUserType)
-    return std::nullopt;
-  const auto with_lies = [&](auto decoded) -> std::optional<Bytes> {
-    if (!decoded) return std::nullopt;
-    std::vector<wire::KvRecord>& records = decoded->records;
+  std::deque<std::string> proofs;
+  return changed_comparison(message, [&](std::vector<wire::KvRecord>& records) {
     const std::size_t kept_back = std::erase_if(records, [&](const wire::KvRecord& record) {
       return record.writer == self && !trust::allows(role, trust::kv_subject(record.key));
     });
-    if (forged_key.empty() && kept_back == 0) return std::nullopt;
+    if (forged_key.empty()) return kept_back > 0;
     const auto ms = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::milliseconds(1));
-    std::deque<std::string> proofs;
     for (const std::string_view writer : {std::string_view(self), std::string_view("n0")}) {
-      if (forged_key.empty()) break;
       wire::KvRecord record{forged_key, "1", false, false, 0, writer, 1, ms << 16};
       const bool is_countersigned = writer != self;
       record.proof = proofs.emplace_back(
           services::kv::WriteToSign(keys.crypto, {&record, 1}, 0, is_countersigned).sign(keys)[0]);
       records.push_back(record);
     }
-    const Bytes whole = encoded(*decoded);
-    return encoded(wire::OnStream{ByteView(whole).subspan(1)});
-  };
-  const auto type = static_cast<wire::HearsayType>(user->payload[1]);
-  if (type == wire::HearsayType::kv_ask) return with_lies(wire::decode_kv_ask(user->payload.subspan(2)));
-  if (type == wire::HearsayType::kv_answer) return with_lies(wire::decode_kv_answer(user->payload.subspan(2)));
-  return std::nullopt;
+    return true;
+  });
+}
+
+std::optional<Bytes> Thief::comparison_with_key(const wire::StreamMessage& message, std::string_view key,
+                                                std::string_view other_key) const {
+  std::string proof;
+  return changed_comparison(message, [&](std::vector<wire::KvRecord>& records) {
+    const auto record = std::ranges::find(records, key, &wire::KvRecord::key);
+    if (record == records.end()) return false;
+    record->key = other_key;
+    proof = services::kv::WriteToSign(keys.crypto, {&*record, 1}, 0).sign(keys)[0];
+    record->proof = proof;
+    return true;
+  });
 }
 
 Thief::Messages Thief::twisted(const Mask& as, ByteView seen) {

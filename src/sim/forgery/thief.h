@@ -41,6 +41,9 @@ class Thief {
   std::optional<Bytes> comparison_with_lies(const wire::StreamMessage& message, const std::string& self,
                                             const MemberRole& role, std::string_view forged_key,
                                             WallTime now) const;
+  // The same message with another key in the place of its own write of `key`, signed with the same version.
+  std::optional<Bytes> comparison_with_key(const wire::StreamMessage& message, std::string_view key,
+                                           std::string_view other_key) const;
 
   // No honest election reaches it.
   static constexpr std::uint64_t kEpoch = 1'000'000;

@@ -14,11 +14,13 @@ using namespace std::chrono_literals;
 using sim::Place;
 
 constexpr Place kFull = 0, kWriter = 1, kRelay = 2, kLate = 3;
+constexpr Duration kForgetAfter = 10min;
 
 // n0 is the admitter, and n1 may write the keys that begin with "app/". n2 and n3 may write none of them.
 class SignedWrites : public sim::IdentityCluster {
  protected:
   void SetUp() override {
+    settings.serf.forget_after = kForgetAfter;
     found();
     add(ask(kFull, Invite{"n1", {"app", {"kv:app/*"}}}).text);
     for (const char* name : {"n2", "n3"}) add(ask(kFull, Invite{name, reader}).text);
@@ -162,29 +164,80 @@ TEST_P(SignedWrites, a_narrowed_member_brings_its_earlier_writes_when_all_other_
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(entries_at(place), 202u);
 }
 
-TEST_P(SignedWrites, a_narrowed_member_cannot_delete_its_earlier_write_by_keeping_it_back) {
-  ask(kWriter, WriteKv{{"app/a", "1"}});
+// Its word about its own writes waits for a while, and that must not be noticed.
+TEST_P(SignedWrites, a_narrowed_member_still_gets_its_writes_confirmed_and_is_believed_again_after_the_wait) {
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/b"}}});
   cluster.run_for(10s);
-  const MemberRole narrower{"narrower", {"kv:app/b"}};
-  ask(kFull, Certify{"n1", narrower});
-  cluster.run_for(10s);
-  ask(kWriter, WriteKv{{"app/b", "1"}});
-  sim::SeededNonces nonces{base::Rng(1)};
-  const sim::Thief thief(crypto, aead, nonces, *files[kWriter]);
-  cluster.on_stream_write = [&](Place from, Place, Bytes& bytes) {
-    if (from != kWriter) return;
-    forger.rewrite(bytes, [&](const wire::StreamMessage& message) {
-      return thief.comparison_with_lies(message, "n1", narrower, {}, {});
-    });
-  };
-  // The admitter returns without any entries, and finds only the thief. All would believe it about a deletion.
-  cluster.crash(kFull);
-  for (const Place place : {kRelay, kLate}) cut_off(place);
-  cluster.restart(kFull, Incarnation{100});
-  cluster.run_for(60s);
-  ASSERT_EQ(value_at(kFull, "app/a") + value_at(kFull, "app/b"), "(none)1");
+  cut_off(kLate);
+  const KvVersion replaced = ask(kWriter, WriteKv{{"app/b", large}});
+  ask(kWriter, WriteKv{{"app/b", std::nullopt}});
   cluster.network().heal();
-  cluster.run_for(300s);
+  cluster.run_for(30s);
+  EXPECT_EQ(answer_in<FindKvHolders>(attempt(kWriter, FindKvHolders{replaced}, 10s).answer).answered, 4u);
+  EXPECT_FALSE(attempt(kWriter, HandOverWrites{}, 10s).error);
+
+  const auto knows_its_writes = [this](Place place) {
+    return cluster.node(place).info().of<KvFigures>().past_writers > 0;
+  };
+  EXPECT_FALSE(knows_its_writes(kFull));
+  cluster.run_for(kForgetAfter);
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_TRUE(knows_its_writes(place));
+}
+
+// n1 has written "app/a", and may now write only "app/b". A thief controls it.
+class NarrowedThief : public SignedWrites {
+ protected:
+  void SetUp() override {
+    SignedWrites::SetUp();
+    ask(kWriter, WriteKv{{"app/a", "1"}});
+    cluster.run_for(10s);
+    ask(kFull, Certify{"n1", narrower});
+    cluster.run_for(10s);
+    thief.emplace(crypto, aead, nonces, *files[kWriter]);
+  }
+
+  // The admitter returns without any entries, and finds only the thief. All would believe it about a deletion.
+  // `wiped` also return without entries, and `away` stay cut off meanwhile.
+  void deceive_the_admitter(sim::StreamForger::Lie lie, const std::vector<Place>& wiped = {kFull},
+                            const std::vector<Place>& away = {kRelay, kLate}) {
+    cluster.on_stream_write = [this, lie](Place from, Place, Bytes& bytes) {
+      if (from == kWriter) forger.rewrite(bytes, lie);
+    };
+    for (const Place place : wiped) cluster.crash(place);
+    for (const Place place : away) cut_off(place);
+    for (const Place place : wiped) cluster.restart(place, Incarnation{100});
+    cluster.run_for(60s);
+    EXPECT_EQ(value_at(kFull, "app/a"), "(none)");
+    EXPECT_FALSE(cluster.node(kFull).read(ReadKvHistory{"app/b"}).empty()) << "it has heard nothing of the thief";
+    cluster.network().heal();
+    cluster.run_for(300s);
+  }
+
+  const MemberRole narrower{"narrower", {"kv:app/b"}};
+  sim::SeededNonces nonces{base::Rng(1)};
+  std::optional<sim::Thief> thief;
+};
+
+TEST_P(NarrowedThief, it_cannot_delete_its_earlier_write_by_keeping_it_back) {
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  deceive_the_admitter([this](const wire::StreamMessage& message) {
+    return thief->comparison_with_lies(message, "n1", narrower, {}, {});
+  });
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
+}
+
+TEST_P(NarrowedThief, two_members_that_lack_its_earlier_write_do_not_vouch_for_each_other) {
+  ask(kWriter, WriteKv{{"app/b", "1"}});
+  const auto lie = [this](const wire::StreamMessage& message) {
+    return thief->comparison_with_lies(message, "n1", narrower, {}, {});
+  };
+  deceive_the_admitter(lie, {kFull, kLate}, {kRelay});
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
+}
+
+TEST_P(NarrowedThief, it_cannot_delete_its_earlier_write_by_giving_its_version_to_another) {
+  deceive_the_admitter(
+      [this](const wire::StreamMessage& message) { return thief->comparison_with_key(message, "app/a", "app/b"); });
   for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(value_at(place, "app/a"), "1");
 }
 
@@ -243,5 +296,6 @@ TEST_P(SignedWrites, a_limited_member_hands_over_to_a_limited_one) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SignedWrites, testing::Values(1, 2, 3));
+INSTANTIATE_TEST_SUITE_P(Seeds, NarrowedThief, testing::Values(1, 2, 3));
 
 }  // namespace hearsay::signed_writes_test
