@@ -38,7 +38,10 @@ class Run {
       };
     }
     injector_.on_start = [this](Place place) {
-      for (const auto& checker : checkers_) checker->on_start(place);
+      for (const auto& checker : checkers_) {
+        checker->on_moment(cluster_.elapsed());
+        checker->on_start(place);
+      }
     };
     injector_.on_crash = [this](Place place) {
       traffic_.take(cluster_, place);
@@ -363,6 +366,7 @@ class Run {
     const auto* change = std::get_if<MemberChange>(&notice.body);
     if (change == nullptr) return;
     for (const auto& checker : checkers_) {
+      checker->on_moment(cluster_.elapsed() - cluster_.input_delay(observer));
       const auto wrong = checker->on_change(observer, *change);
       if (!wrong.empty()) found(*checker, observer, wrong + ", says: " + describe(notice));
     }

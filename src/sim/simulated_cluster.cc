@@ -256,6 +256,7 @@ void SimulatedCluster::on_arrival(std::uint32_t number) {
     return set_alarm(place);
   }
   actor.busy_until = now_ + actor.takes;
+  actor.input_delay = {};
   if (hand_over(actor, number)) perform(place);
   free_arrival(number);
 }
@@ -265,6 +266,7 @@ void SimulatedCluster::hold(Actor& actor, std::uint32_t number) {
     network_.count_overrun();
     return free_arrival(number);
   }
+  arrivals_[number].held_at = now_;
   actor.held.push_back(number);
 }
 
@@ -276,6 +278,7 @@ void SimulatedCluster::tell_time(Place place) {
     const std::uint32_t number = actor.held.front();
     actor.held.pop_front();
     ++actor.drained;
+    actor.input_delay = now_ - arrivals_[number].held_at;
     actor.busy_until = now_ + actor.takes;
     if (hand_over(actor, number)) {
       perform(place);
@@ -287,6 +290,7 @@ void SimulatedCluster::tell_time(Place place) {
   actor.drained = 0;
   if (!actor.held.empty() && cluster_time(actor, actor.node->next_deadline()) > now_) return set_alarm(place);
   actor.busy_until = now_ + actor.takes;
+  actor.input_delay = {};
   tell(actor, place, Recorder::Tick{});
   perform(place);
 }

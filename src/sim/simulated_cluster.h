@@ -84,6 +84,8 @@ class SimulatedCluster {
   void resume(Place place);
   // Each input of this node takes this long, and the next ones wait; zero: it is fast again.
   void set_slow(Place place, Duration takes);
+  // How long the last input of this node has waited, because the node was slow or paused.
+  Duration input_delay(Place place) const { return actors_[place].input_delay; }
   // From now on, both of its clocks run fast by this many millionths (slow: < 0).
   void set_drift(Place place, std::int64_t ppm);
   // It has no file descriptors left, so it cannot open streams.
@@ -150,7 +152,8 @@ class SimulatedCluster {
     std::map<std::uint16_t, bool> ports;  // see set_listening
     Duration takes{};                     // for each input, if the processor is slow
     Time busy_until{};                    // with the last input
-    std::size_t drained = 0;              // inputs since its last on_time
+    Duration input_delay{};
+    std::size_t drained = 0;  // inputs since its last on_time
     // Its steady clock showed `local_from` when the cluster's showed `drift_from`.
     Time drift_from;
     Time local_from;
@@ -169,6 +172,7 @@ class SimulatedCluster {
     Address from;    // of a datagram
     Bytes datagram;  // unless there is another input
     std::function<void(Actor&)> input{};
+    Time held_at{};
   };
   // Kept small, because a heap moves its entries.
   struct Event {

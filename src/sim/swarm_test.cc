@@ -184,6 +184,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1240354, "after a power cut, a new version made two of six members forget the others, and finish alone"},
       {1262560, "a wiped member took its own write for the first version, just after the others had found it"},
       {1262451, "new machines joined a member that was cut off, and together they tried a halted version"},
+      {1262753, "the checker overlooked that a slow node reads of a member's second run long after it has ended"},
       {1265276, "members that had been shut down counted as witnesses that a first stage had not begun"},
   };
   for (const auto& [seed, why] : kFound) {

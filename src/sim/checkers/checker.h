@@ -35,6 +35,8 @@ class Checker {
  public:
   virtual ~Checker() = default;
   virtual const char* name() const = 0;
+  // When the next start happens, or when the input for the next change has arrived. A slow node reads it later.
+  virtual void on_moment(Duration) {}
   // This node's process starts with empty memory.
   virtual void on_start(Place) {}
   // Its process has ended.

@@ -137,6 +137,23 @@ TEST(Checkers, a_run_that_an_observer_has_missed_is_news_only_once) {
   EXPECT_NE(checker->on_change(0, change(What::joined, Status::alive, 1)), "");
 }
 
+TEST(Checkers, a_slow_observer_has_missed_only_the_runs_that_began_after_its_input_arrived) {
+  auto forgotten = change(What::forgotten, Status::left, 1);
+  forgotten.evidence.source = Evidence::Source::own_timer;
+  for (const int leave_arrived : {5, 15}) {
+    const auto checker = nothing_forgotten_returns();
+    for (const int started : {0, 10}) {
+      checker->on_moment(std::chrono::seconds(started));
+      checker->on_start(1);
+      checker->on_end(1);
+    }
+    checker->on_moment(std::chrono::seconds(leave_arrived));
+    EXPECT_EQ(checker->on_change(0, change(What::left, Status::left, 1)), "");
+    EXPECT_EQ(checker->on_change(0, forgotten), "");
+    EXPECT_EQ(checker->on_change(0, change(What::joined, Status::alive, 1)).empty(), leave_arrived < 10);
+  }
+}
+
 NodeState state_of(std::uint32_t generation, std::uint64_t version, std::vector<StateItem> items) {
   return {"n1", generation, version, std::move(items), 7};
 }

@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <map>
 #include <set>
+#include <vector>
 
 #include "sim/checkers/checker.h"
 
@@ -11,11 +13,12 @@ class NothingForgottenReturns final : public Checker {
  public:
   const char* name() const override { return "nothing forgotten comes back"; }
 
+  void on_moment(Duration moment) override { moment_ = moment; }
   void on_start(Place place) override {
     forgotten_[place].clear();
     runs_when_left_[place].clear();
     for (auto& [observer, forgotten] : forgotten_) forgotten.erase("n" + std::to_string(place));
-    ++starts_["n" + std::to_string(place)];
+    starts_["n" + std::to_string(place)].push_back(moment_);
     up_.insert("n" + std::to_string(place));
   }
   void on_end(Place place) override { up_.erase("n" + std::to_string(place)); }
@@ -31,7 +34,7 @@ class NothingForgottenReturns final : public Checker {
     if (change.what == MemberChange::What::forgotten) {
       // A prune may be overtaken by a join that its node had not heard of. sim/features/removals checks those.
       const bool is_prune = change.evidence.source != Evidence::Source::own_timer;
-      if (is_prune && starts_[name] > 1) return {};
+      if (is_prune && starts_[name].size() > 1) return {};
       // A run without a disk has the incarnation of the one that left, and its first news may still be on the way.
       if (has_missed_a_run) return {};
       forgotten[name] = change.member.incarnation;
@@ -44,18 +47,22 @@ class NothingForgottenReturns final : public Checker {
   }
 
  private:
-  // Returns whether the observer's previous change of this member was a leave, and the member has started since.
+  // Returns whether the observer's previous change of this member was a leave, and the member has started since
+  // that news arrived.
   bool note_leave(Place observer, const MemberChange& change) {
     const std::string& name = change.member.name;
     const auto previous = runs_when_left_[observer].extract(name);
-    if (change.what == MemberChange::What::left) runs_when_left_[observer][name] = starts_[name];
-    return previous && previous.mapped() < starts_[name];
+    const std::vector<Duration>& starts = starts_[name];
+    if (change.what == MemberChange::What::left)
+      runs_when_left_[observer][name] = std::ranges::upper_bound(starts, moment_) - starts.begin();
+    return previous && previous.mapped() < std::ssize(starts);
   }
 
-  std::map<Place, std::map<std::string, unsigned>> runs_when_left_;
+  std::map<Place, std::map<std::string, std::ptrdiff_t>> runs_when_left_;
   std::map<Place, std::map<std::string, Incarnation>> forgotten_;
   std::set<std::string> up_;
-  std::map<std::string, unsigned> starts_;
+  std::map<std::string, std::vector<Duration>> starts_;
+  Duration moment_{};
 };
 
 }  // namespace
