@@ -186,6 +186,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1262451, "new machines joined a member that was cut off, and together they tried a halted version"},
       {1262753, "the checker overlooked that a slow node reads of a member's second run long after it has ended"},
       {1265276, "members that had been shut down counted as witnesses that a first stage had not begun"},
+      {1313973, "a member died of a version while the others were shut down, and those made a second plan"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -70,7 +70,11 @@ struct Facts {
   bool knows_fleet = true;
   bool has_restarted = false;         // with its data directory, so it knows whom it misses
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
-  Participant unknown{};              // what member() returns for any other name; the core has no static objects
+  // The present version has no plan here, and is older than this node's run. So members that were left alone may
+  // have tried it, and died of it.
+  bool awaits_reports = false;         // some members may yet turn out to be such ones
+  std::vector<std::string> unheard{};  // these are down, and this node has no report of them
+  Participant unknown{};               // what member() returns for any other name; the core has no static objects
 
   const Participant& member(const std::string& name) const {
     const auto found = members.find(name);

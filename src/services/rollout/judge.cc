@@ -100,7 +100,12 @@ class Judge {
   void ask_for_plan() {
     if (std::ranges::none_of(facts_.members, [](const auto& member) { return member.second.is_up(); }))
       return block(Cause::too_few_members, "no member that takes part is up");
-    verdict_.due = Due::plan;
+    if (!facts_.unheard.empty() && !run_.orders.is_at_once)
+      return block(Cause::member_silent,
+                   "these members are down, and may have tried the version before this agent started: " +
+                       base::listed(facts_.unheard) +
+                       "; use `hearsay rollout skip` if the version is not the cause");
+    if (!facts_.awaits_reports || run_.orders.is_at_once) verdict_.due = Due::plan;
     say(State::running, "it begins in a moment");
   }
 

@@ -44,6 +44,19 @@ TEST_F(RolloutJudge, a_member_of_the_second_stage_waits_until_the_first_has_hear
   EXPECT_EQ(verdict().unheard, std::set<std::string>{"c"});
 }
 
+TEST_F(RolloutJudge, a_version_from_before_a_restart_gets_no_plan_while_a_member_may_have_tried_it_alone) {
+  facts.present.plan.reset();
+  facts.awaits_reports = true;
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  facts.awaits_reports = false;
+  facts.unheard = {"g"};
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::member_silent);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_TRUE(run_after({"web/", ControlRollout::Action::skip, "g"}, facts, verdict()));
+  facts.unheard.clear();
+  EXPECT_EQ(verdict().due, Verdict::Due::plan);
+}
+
 TEST_F(RolloutJudge, a_member_that_has_begun_in_another_run_of_the_version_is_still_watched) {
   set("f", Phase::announced);
   facts.present.other_trials = {facts.present.trial()};

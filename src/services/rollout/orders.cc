@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <algorithm>
-
 #include "base/utf8.h"
 #include "services/rollout/plan.h"
 
@@ -35,8 +33,9 @@ Result<Run> after_abort(Run run, const Facts& facts) {
 
 Result<Run> after_skip(Run run, const Facts& facts, const std::string& member) {
   const bool has_halted_it = run.halt && !member.empty() && run.halt->member == member && !run.orders.is_aborted;
-  const bool is_gone =
-      (run.plan && run.plan->gone.contains(member)) || std::ranges::count(facts.missed, member) > 0;
+  const bool is_gone = (run.plan && run.plan->gone.contains(member)) ||
+                       std::ranges::count(facts.missed, member) > 0 ||
+                       std::ranges::count(facts.unheard, member) > 0;
   if (!facts.members.contains(member) && !has_halted_it && !is_gone)
     return fail(Errc::not_found, base::in_quotes(member) + " does not take part",
                 "`hearsay rollout status " + facts.prefix + "` lists the members");

@@ -73,6 +73,24 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   return seen > missed;
 }
 
+// Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
+// the returning ones would repeat with a second first stage.
+void find_unheard_members(const Context& context, Facts& facts) {
+  const table::MemberTable& members = context.members;
+  const Duration uptime = context.now.steady - members.self_row().status_since;
+  facts.awaits_reports = false;
+  facts.unheard.clear();
+  if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
+  const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
+  facts.unheard = missed_members(context, facts);
+  std::erase_if(facts.unheard, has_reported);
+  const auto may_report = [&](MemberId id) {
+    return !members.is_self(id) && is_seen(members, id) && !has_reported(std::string(members.name(id)));
+  };
+  facts.awaits_reports =
+      members.arrival().missed > 0 || (uptime < kReportWait && std::ranges::any_of(members.order(), may_report));
+}
+
 // Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.
 void replace_one_that_is_down(Facts& facts) {
   Participant* latest = nullptr;
@@ -214,6 +232,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
+  find_unheard_members(context, facts);
 }
 
 }  // namespace hearsay::services::rollout

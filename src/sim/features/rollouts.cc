@@ -232,9 +232,10 @@ class StagedVersions final : public Feature {
       return order(place, status, {kRolledPrefix, Action::resume});
     if (status.state != Rollout::State::blocked) return;
     for (const Member& member : agents_.node(place).members()) {
-      if (status.cause != Rollout::Cause::too_few_members || member.status == Status::left ||
-          !is_gone(place, member.name))
-        continue;
+      // Without a plan, the status has no row for the members that it misses.
+      const bool is_missed = status.cause == Rollout::Cause::too_few_members ||
+                             (status.cause == Rollout::Cause::member_silent && status.stages == 0);
+      if (!is_missed || member.status == Status::left || !is_gone(place, member.name)) continue;
       // A limited role may not remove members.
       if (agents_.plan().limited_roles && skipped_.emplace(place, status.version, member.name).second)
         return order(place, status, {kRolledPrefix, Action::skip, member.name});
