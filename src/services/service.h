@@ -95,7 +95,7 @@ class Service {
   // These published values of a member, or of this node, have changed (hearsay/state.h).
   virtual void on_published(Context& /*context*/, std::string_view /*member*/,
                             const std::vector<std::string>& /*keys*/) {}
-  // These keys of the shared configuration have changed. It must not give commands now.
+  // These keys of the shared configuration have changed, or were read from the disk. It must not give commands now.
   virtual void on_kv_changed(Context& /*context*/, const std::vector<std::string>& /*keys*/) {}
   // This peer is about to get the first published values of a member, so it may have missed the rumors about it.
   virtual void on_first_values(Context& /*context*/, std::string_view /*member*/, MemberId /*peer*/) {}

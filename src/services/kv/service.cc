@@ -88,6 +88,9 @@ void Kv::on_command(Context& context, CommandId id, const RestoreKv& restored) {
   hand_over_.on_write();
   ends_ = replica_.next_end(context);
   spreading_.wake(context);
+  std::vector<std::string> keys;
+  for (const KeptKv& entry : restored.what->entries) keys.emplace_back(key_of_people(entry.key));
+  if (registry_ != nullptr) registry_->on_kv_changed(context, keys);
   done<RestoreKv>(context, id, {});
 }
 

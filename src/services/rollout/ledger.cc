@@ -42,6 +42,19 @@ std::vector<WriteKv> split_into_writes(std::vector<KvChange> changes) {
 
 }  // namespace
 
+std::string prefix_of_halt(std::string_view key) {
+  if (!is_rollout_key(key)) return {};
+  const std::size_t end = key.find("///");
+  if (end < kRolloutKeyPrefix.size() || !key.substr(end).starts_with("///halt/")) return {};
+  return std::string(key.substr(0, end + 1).substr(kRolloutKeyPrefix.size()));
+}
+
+bool Ledger::has_key(std::string_view name) const {
+  return name.starts_with(prefix_) || (is_rollout_key(name) && name.starts_with(key("")));
+}
+
+bool Ledger::has_halts() const { return !read(ListKv{.prefix = key("halt/"), .most = 1, .values = false}).empty(); }
+
 template <class Record>
 std::optional<Record> Ledger::record(const std::string& rest) const {
   const auto entry = read(ReadKv{key(rest)});

@@ -9,11 +9,19 @@ namespace hearsay::services::rollout {
 
 inline constexpr std::size_t kRunsKept = 20;
 
+// The prefix for which this key records a halt; empty: it is another key.
+std::string prefix_of_halt(std::string_view key);
+
 class Ledger {
  public:
   Ledger(const ServiceRegistry& services, std::string prefix) : services_(services), prefix_(std::move(prefix)) {}
 
   std::string key(const std::string& rest) const { return std::string(kRolloutKeyPrefix) + prefix_ + "//" + rest; }
+
+  // Whether this is a value under the prefix, or one of its records.
+  bool has_key(std::string_view name) const;
+  // Of any run in the history.
+  bool has_halts() const;
 
   struct Values {
     std::map<std::string, std::string> all;  // by key without the prefix

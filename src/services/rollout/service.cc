@@ -30,6 +30,20 @@ Tracker* Rollouts::track(const std::string& prefix) {
   return &trackers_.try_emplace(key, *registry_, prefix).first->second;
 }
 
+void Rollouts::track_halted_prefixes(const std::vector<std::string>& changed_keys) {
+  for (const std::string& key : changed_keys) {
+    const std::string prefix = prefix_of_halt(key);
+    if (prefix.empty() || fault_of(StepRollout{prefix, "1"})) continue;
+    once_halted_.erase(prefix);
+    if (once_halted_.size() < kRolloutsMax && Ledger(*registry_, prefix).has_halts()) once_halted_.insert(prefix);
+  }
+  for (const std::string& prefix : once_halted_) {
+    const Ledger ledger(*registry_, prefix);
+    if (std::ranges::any_of(changed_keys, [&](const std::string& key) { return ledger.has_key(key); }))
+      track(prefix);
+  }
+}
+
 void Rollouts::publish(Context& context, const Report& report) {
   const StateWrite write{report_key(report.prefix), encode(report), report.is_stopped ? kStoppedShown : Duration{}};
   registry_->on_command(context, Ask(CommandId{}, WriteState{{write}, true, true}));
@@ -91,6 +105,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
   for (auto& [key, tracker] : trackers_) {
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
+    if (tracker.is_deserted()) continue;
     Rollout& one = all.emplace_back(tracker.shown().rollout);
     one.history = tracker.ledger.history(tracker.facts(), one);
     for (const MemberId member : context.members.order()) {
@@ -145,6 +160,7 @@ void Rollouts::on_identities_changed(Context& context) {
 }
 
 void Rollouts::on_kv_changed(Context& context, const std::vector<std::string>& keys) {
+  track_halted_prefixes(keys);
   for (auto& [name, tracker] : trackers_) {
     for (const std::string& key : keys) tracker.on_key(context, key);
   }

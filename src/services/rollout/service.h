@@ -1,6 +1,6 @@
 // Rollouts (hearsay/rollouts.h). They have no messages: members publish reports, and records are in the shared
-// configuration. This class keeps a Tracker for each prefix that any member reports on, and a Session for each in
-// which this one takes part.
+// configuration. This class keeps a Tracker for each prefix that any member reports on, or that is halted, and a
+// Session for each in which this one takes part.
 #pragma once
 
 #include "services/rollout/session.h"
@@ -31,11 +31,15 @@ class Rollouts final : public Service {
  private:
   // Null: there are too many.
   Tracker* track(const std::string& prefix);
+  // No report leads to a prefix whose members are all gone, so its keys must. Such a tracker ends again unless the
+  // present version is halted.
+  void track_halted_prefixes(const std::vector<std::string>& changed_keys);
   void publish(Context& context, const Report& report);
 
   ServiceRegistry* registry_ = nullptr;
   std::map<std::string, Tracker> trackers_;  // by the key of its reports
   std::map<std::string, Session> sessions_;  // by prefix
+  std::set<std::string> once_halted_;        // the prefixes with a halt in their history
 };
 
 }  // namespace hearsay::services::rollout

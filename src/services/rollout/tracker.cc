@@ -51,8 +51,10 @@ void Tracker::on_member(const Context& context, MemberId member) {
 }
 
 bool Tracker::is_deserted() const {
+  // A halt is shown until an operator or a new version ends it, also when the fleet is scaled to zero.
+  const bool is_halted = facts_.shown().halt || shown().due == Verdict::Due::halt;
   const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
-  return !is_stale_ && shown().due != Verdict::Due::halt && std::ranges::none_of(facts_.members, is_reporting);
+  return !is_stale_ && !is_halted && std::ranges::none_of(facts_.members, is_reporting);
 }
 
 void Tracker::on_key(const Context& context, const std::string& key) {
@@ -236,6 +238,7 @@ void Tracker::on_time(Context& context) {
                           std::ranges::none_of(facts_.members, is_unsure);
   due_ = is_at_rest ? kNever : context.after(kReview);
   announce_missed_halt(context);
+  if (is_deserted()) return;
   announce(context);
   if (has_duty() && table::is_up(context.members.self_row().verdict)) write_records(context);
 }

@@ -28,7 +28,7 @@ class Tracker {
   const Verdict& shown() const { return verdicts_.shown(facts_); }
   // Fills in Participant::zone, which only a new plan needs.
   void read_zones(const Context& context);
-  // No member takes part any more.
+  // No member takes part any more, and there is no halt to show.
   bool is_deserted() const;
 
   const Ledger ledger;
