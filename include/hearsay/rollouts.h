@@ -71,6 +71,7 @@ struct Rollout {
     MemberState status = MemberState::waiting;
     bool has_tried = false;    // it has begun to apply the present version
     bool is_on_trial = false;  // it would go back from its version if it lost its agent
+    bool is_excluded = false;  // the changes of the present version are only for other members
   };
   struct Past {
     std::string version;

@@ -233,7 +233,7 @@ def test_a_member_that_a_file_is_not_for_does_not_pass_with_it_and_still_goes_ba
     for one in (n1, n2):
         fleet.sync(one, kind="file")
     fleet.settle()
-    put("2", "--where r=1 --wait applied")
+    assert "done: 1 member has applied it\nits changes are not for these (--where): n2\n" in put("2", "--where r=1 --wait applied")
     assert (seen(n1), seen(n2)) == ("12", "1")
     put("bad", "")
     run(n1, "rollout skip web n1")

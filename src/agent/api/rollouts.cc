@@ -12,8 +12,8 @@ namespace {
 
 api::Rollout rollout_view(const Rollout& one) {
   const auto member = [](const Rollout::Member& row) {
-    return api::RolloutMember{row.name, row.stage,     row.state,      row.version,
-                              row.note, row.has_tried, row.is_on_trial};
+    return api::RolloutMember{row.name, row.stage,     row.state,       row.version,
+                              row.note, row.has_tried, row.is_on_trial, row.is_excluded};
   };
   const auto past = [](const Rollout::Past& row) {
     return api::PastRollout{row.version, time_text(row.began), name_of(row.state), row.reason};

@@ -16,7 +16,8 @@ HEARSAY_STRUCT(RolloutMember, "A member that takes part in a rollout.",
   (Text, version, "The version that it has. Empty: it is changing, or that has failed. `local`: files from before it took part. `partial`: it lacks a file that its new tags call for."),
   (Text, note, "What is wrong there, or empty."),
   (bool, tried, "It has begun to apply the present version.", kOmitEmpty),
-  (bool, on_trial, "It would go back from its version if it lost its agent.", kOmitEmpty));
+  (bool, on_trial, "It would go back from its version if it lost its agent.", kOmitEmpty),
+  (bool, excluded, "The changes of the present version are only for other members.", kOmitEmpty));
 
 HEARSAY_STRUCT(PastRollout, "One version that was rolled out.",
   (Text, version, "The version."),

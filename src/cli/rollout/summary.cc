@@ -43,6 +43,16 @@ std::string notes_of_members(const api::Rollout& rollout) {
   return text;
 }
 
+// A member that `--where` excludes has the version, too, but says nothing about whether its changes work.
+std::string success_text(const api::Rollout& rollout) {
+  const std::vector<std::string> excluded = members_with(rollout, [&](const api::RolloutMember& member) {
+    return member.excluded && !is_left_out(member) && member.version == rollout.good;
+  });
+  const std::size_t applied = members_with_good(rollout).size() - excluded.size();
+  return "done: " + counted(applied, "member has", "members have") + " applied it\n" +
+         remark("its changes are not for these (--where)", excluded);
+}
+
 // Those that `rollout skip` would help against.
 std::vector<std::string> members_awaited(const api::Rollout& rollout) {
   const auto has_failed = [](const api::RolloutMember& member) { return is_in_state(member, MemberState::failed); };
@@ -84,8 +94,8 @@ std::vector<std::string> members_not_back(const api::Rollout& rollout) {
 std::string rollout_result(const api::Rollout& rollout) {
   if (rollout.good.empty())
     return "the cluster has no good version; members go back only if they had files before\n";
+  if (!is_taken_back(rollout)) return success_text(rollout);
   const std::string have = counted(members_with_good(rollout).size(), "member has", "members have");
-  if (!is_taken_back(rollout)) return "done: " + have + " applied it\n";
   if (is_after_stages(rollout))
     return have + " this version\n" + remark("without it", members_lacking_good(rollout));
   const auto spared = members_with(rollout, [&](const auto& member) {

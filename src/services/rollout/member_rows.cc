@@ -49,7 +49,8 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
       member.is_up() && is_trying(member.report.phase) && member.report.fallback != member.report.tried;
   row.status = member.is_up() ? reported_state(facts, member, is_for_all) : MemberState::down;
   if ((is_for_all ? run.orders.left_out : run.orders.skipped).contains(name)) row.status = MemberState::skipped;
-  if (!is_for_all && is_this(member.report.excluded)) {
+  row.is_excluded = is_this(member.report.excluded);
+  if (!is_for_all && row.is_excluded) {
     row.status = MemberState::skipped;
     if (row.note.empty()) row.note = "the changes are for other members (--where)";
   }

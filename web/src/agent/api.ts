@@ -1018,6 +1018,7 @@ export interface RolloutMember {
   note: string;
   tried?: boolean;
   on_trial?: boolean;
+  excluded?: boolean;
 }
 export interface RolloutNotice {
   kind: "rollout";
