@@ -148,6 +148,41 @@ def test_a_halt_outlasts_restarts_and_a_newcomer_gets_the_last_good_version(flee
     assert "done: 4 members" in run(new, "kv put web/conf 2 --wait applied")
 
 
+def test_a_halt_stays_in_sight_when_the_fleet_is_scaled_to_zero(fleet):
+    (server,) = fleet.in_order(1)
+    operator = fleet.add()
+    wait_until("the operator sees the server", lambda: rollout(operator)["members"])
+    run(operator, "kv put web/conf bad --wait applied", 1)
+    server.sync.terminate()
+    server.sync.wait()
+    run(server, "leave")
+    wait_until("the server has left", lambda: operator.status_of(server.name) == "left")
+    run(operator, f"force-leave {server.name} --prune")
+    assert rollout(operator)["state"] == "halted"
+    operator.end(signal.SIGTERM)
+    for one in (operator.start(), fleet.add()):
+        wait_until("the metric counts it", lambda: one.info()["node"]["rollouts"]["halted"] == 1)
+        assert "exited with status 1" in run(one, "rollout status web/")
+    run(operator, "kv put web/conf 3")
+    wait_until("a new version ends it", lambda: operator.json("rollout", "status")["rollouts"] == [])
+
+
+def test_the_deletion_of_a_file_is_followed_like_any_version(fleet, tmp_path):
+    agents = n1, _ = fleet.add(), fleet.add()
+    (tmp_path / "file").write_text("1")
+    for name in ("conf", "extra"):
+        run(n1, f"file put {tmp_path}/file --as web/{name} --wait 2")
+    for one in agents:
+        fleet.sync(one, kind="file", then="cat $HEARSAY_DIR/conf")
+    fleet.settle()
+    assert "--wait" in run(n1, "file delete web/extra --wait all", 2)
+    assert "done: 2 members" in run(n1, "file delete web/extra --wait applied")
+    assert not any((one.home / "web/extra").exists() for one in agents)
+    run(n1, f"file put {tmp_path}/file --as web/extra --wait applied")
+    assert "halted in stage 1" in run(n1, "file delete web/conf --wait applied", 1)
+    assert [has(one) for one in agents] == ["1", "1"]
+
+
 def test_a_sync_goes_back_by_itself_if_the_records_are_deleted(fleet):
     first, second = fleet.in_order(2)
     wait_until("the trial is over", lambda: "phase" not in (first.home / "web/..rollout").read_text())

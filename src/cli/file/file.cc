@@ -3,6 +3,7 @@
 #include <boost/json/value.hpp>
 
 #include "cli/file/client.h"
+#include "cli/rollout/follow.h"
 #include "hearsay/files.h"
 #include "http/json.h"
 
@@ -123,17 +124,39 @@ void declare_file_delete(CLI::App& app, FileOptions& options) {
   app.add_option("NAME", options.name, "the file's name in the cluster")->required()->type_name("");
   app.add_option("--key", options.key_file, "sign the deletion with this private key, for kv.signers")
       ->type_name("FILE");
+  auto* wait = app.add_option("--wait", options.wait, "follow the rollout of the deletion to its end")
+                   ->check(CLI::IsMember({"applied"}, CLI::ignore_case).description(""))
+                   ->type_name("applied");
+  app.add_option("--timeout", options.timeout, "how long to wait (default: no limit)")
+      ->type_name("TIME")
+      ->needs(wait);
+}
+
+Result<void> delete_file(const ApiClient& client, const FileOptions& options) {
+  if (options.key_file.empty()) return client.call(api::kDeleteFile, {options.name}).without_answer();
+  if (const auto file = client.call(api::kGetFile, {options.name}); !file) return Failure(file.error());
+  return write_signed_key(client, options.key_file, std::string(kFileKeyPrefix) + options.name, std::nullopt);
+}
+
+int delete_file_in_stages(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
+  auto wait = RolloutWait::of_keys(client, {std::string(kFileKeyPrefix) + options.name}, options.timeout);
+  if (!wait) return report(terminal, "file delete", wait.error());
+  if (const auto deleted = delete_file(client, options); !deleted)
+    return report(terminal, "file delete", deleted.error());
+  wait->is_still_written = [&](const std::string& /*prefix*/) -> Result<bool> {
+    const auto file = client.call(api::kGetFile, {options.name});
+    if (!file && file.error().code != Errc::not_found) return Failure(file.error());
+    return !file;
+  };
+  return wait->follow(client, "file delete", options.json, terminal);
 }
 
 int run_file_delete(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
   if (const auto fault = fault_of_file_name(options.name))
     return wrong_usage(terminal, "file delete", fault->cause, fault->cure);
-  const bool signs = !options.key_file.empty();
-  auto deleted = signs ? client.call(api::kGetFile, {options.name}).without_answer()
-                       : client.call(api::kDeleteFile, {options.name}).without_answer();
-  if (deleted && signs)
-    deleted = write_signed_key(client, options.key_file, std::string(kFileKeyPrefix) + options.name, std::nullopt);
-  if (!deleted) return report(terminal, "file delete", deleted.error());
+  if (options.wait) return delete_file_in_stages(client, options, terminal);
+  if (const auto deleted = delete_file(client, options); !deleted)
+    return report(terminal, "file delete", deleted.error());
   terminal.out(options.json ? http::pretty(json::object{{"deleted", true}}) + "\n"
                             : "deleted " + printable(options.name) + "\n");
   return kDone;
