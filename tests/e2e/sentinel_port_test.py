@@ -30,7 +30,7 @@ const client = new (require(process.argv[1]))({ sentinels: [{ host: "127.0.0.1",
 setInterval(() => client.incr("ioredis").catch(console.log), 100);
 """
 NODE_REDIS = """
-const client = require(process.argv[1]).createSentinel({ name: "redis", sentinelRootNodes: [{ host: "127.0.0.1", port: 26379 }],
+const client = require(process.argv[1]).createSentinel({ name: "redis", sentinelRootNodes: [{ host: process.argv[2], port: 26379 }],
                                                          sentinelClientOptions: { password: "pw" } });
 client.on("error", console.log).connect().then(() => setInterval(() => client.incr("node-redis").catch(console.log), 100));
 """
@@ -111,7 +111,7 @@ def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
     wait_until("it is hidden", lambda: len(ask(node, "SENTINEL", "replicas", "redis")) == 1)
 
     # Nothing closes its connection, and it does not subscribe to +switch-master.
-    group.processes.append(node.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis"))
+    group.processes.append(node.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis", "127.0.0.1"))
     wait_until("node-redis writes", lambda: first.call("GET", "node-redis"))
     group.part([first], [node, other])
     second = group.settled([node, other])
@@ -119,6 +119,21 @@ def test_subscribers_hear_of_replicas_and_of_a_lost_machine(group):
     wait_until("node-redis writes again", lambda: second.call("GET", "node-redis") != before)
     end(other.program)
     wait_until("only one program counts", lambda: ask(node, "SENTINEL", "ckquorum", "redis").startswith("OK 1 usable"))
+
+
+def test_node_redis_leaves_a_former_primary_although_its_port_cannot_reach_the_new_one(group):
+    first = group.start()
+    second = group.coordinator()
+    split, = group.others(first, second)
+    split.call("CONFIG", "SET", "replica-priority", 0)
+    group.processes.append(first.spawn("clients.log", "node", "-e", NODE_REDIS, foreign.npm("redis", "5.8.2") / "redis", split.agent.ip))
+    wait_until("node-redis writes", lambda: first.call("GET", "node-redis"))
+    group.part([split], [second])
+    wait_until("that port misses the next primary", lambda: any("s-down-time" in one for one in ask(split, "SENTINEL", "replicas", "redis")))
+    wait_until("it takes the order", lambda: ask(first, "SENTINEL", "FAILOVER", "redis"))
+    wait_until("it is promoted", lambda: second.info()["role"] == "master")
+    before = int(second.call("GET", "node-redis"))
+    wait_until("node-redis writes again", lambda: int(second.call("GET", "node-redis")) > before + 5)
 
 
 def test_answers_are_those_of_a_real_sentinel_and_junk_is_refused(group):

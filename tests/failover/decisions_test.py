@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from hearsay_failover.decisions.facts import Mark, Origin, Record, View
-from hearsay_failover.decisions.liveness import Silence, Symptom, Verdict, Witnesses, count_opinions, reason_for_failure
+from hearsay_failover.decisions.liveness import Silence, Symptom, Verdict, Witnesses, count_opinions, reason_for_failure, works_out_of_reach
 from hearsay_failover.decisions.origin import is_taken, with_origins
 from hearsay_failover.decisions.progress import Lag, Progress
 from hearsay_failover.decisions.promotion import Blocked, choose, chosen_by_operator
@@ -295,3 +295,16 @@ def test_a_mark_has_both_formats_and_a_later_one_is_refused():
     assert list(map(decode_mark, (new, old, "[1]", "{}", "junk"))) == [mark, FORMAT_1, Mark(), Mark(), Mark()]
     with pytest.raises(OSError, match="format 3"):
         decode_mark('{"format": 3}')
+
+
+@pytest.mark.parametrize("views, was_reached, is_upheld, expected", [
+    ([replica("b")], True, False, True),
+    ([replica("b", unheard_seconds=2)], True, True, False),  # it hangs
+    ([replica("b", is_linked=False)], True, True, False),  # it has exited
+    ([replica("b", follows=("c", 1))], True, True, False),
+    ([unlinked("b")], False, True, True),  # it was promoted behind a split
+    ([], False, True, True),
+    ([], False, False, False),
+    ([restarted("a"), replica("b")], False, True, False)])  # it answers here, so nobody knows better
+def test_a_primary_out_of_reach_is_down_for_clients_unless_others_know_better(views, was_reached, is_upheld, expected):
+    assert works_out_of_reach(group(silence=2), ("a", 1), by_name(views), was_reached, is_upheld) is expected

@@ -2,7 +2,7 @@
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from hearsay_failover.decisions.facts import Position, Views
+from hearsay_failover.decisions.facts import Address, Position, Views
 from hearsay_failover.settings import Group
 
 WITNESS_SECONDS = 1.4  # a primary pings its replicas every second, which moves their offsets
@@ -76,6 +76,19 @@ def count_opinions(group: Group, voters: int, works: list[bool], is_overdue: boo
     if any(works):
         return Verdict.WORKS
     return Verdict.OPEN if group.quorum else Verdict.FAILED
+
+
+def works_out_of_reach(group: Group, primary: Address, views: Views, was_reached: bool, is_upheld: bool) -> bool:
+    """Whether a primary that does not answer this machine works for others. Then Sentinel's port must not mark it as
+    down, because node-redis would stay on the server before it.
+
+    `was_reached`: this machine has seen it work, so its silence is news. `is_upheld`: a coordinator names it.
+    """
+    if any(view.address == primary for view in views.values()):
+        return False
+    is_heard = any(view.follows == primary and view.is_linked and (view.unheard_seconds or 0) < group.down_after
+                   for view in views.values())
+    return is_heard or (is_upheld and not was_reached)
 
 
 class Witnesses:

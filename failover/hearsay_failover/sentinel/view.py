@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from hearsay_failover.agent.leaders import Leaders
 from hearsay_failover.decisions.facts import Address, View, Views
+from hearsay_failover.decisions.liveness import works_out_of_reach
 from hearsay_failover.group_view import GroupView
 from hearsay_failover.sentinel.voters import Voters, sentinel_id
 from hearsay_failover.settings import Group, join_address
@@ -21,6 +22,7 @@ class SentinelView(GroupView):
         super().__init__(group, leaders)
         self.voters, self.on_change = voters, on_change
         self.last_views: Views = {}  # also of the servers that are down
+        self.reached: Address | None = None  # the primary, if this machine has seen it work
         self.switch_asked = 0, 0.0  # the epoch, and when
         self.told_primary: Address | None = None
         self.told: list[Event] = []  # the events that described the group last time
@@ -30,6 +32,8 @@ class SentinelView(GroupView):
         while True:
             self.poll()
             self.last_views = self.last_views | self.views
+            if self.working_primary() or self.reached != self.primary:
+                self.reached = self.primary if self.working_primary() else None
             if self.changed >= self.polled or not self.is_calm:
                 self.on_change(self)
             self.servers.sleep(self.next_poll())
@@ -64,7 +68,9 @@ class SentinelView(GroupView):
         primary = self.primary
         assert primary
         view = next((view for view in self.last_views.values() if view.address == primary), None)
-        is_up = view is not None and self.is_up(view.name) and self.is_named
+        answers = view is not None and self.is_up(view.name) and self.is_named
+        is_upheld = self.state == "leads" and bool(self.coordinator()[0])
+        is_up = answers or works_out_of_reach(self.group, primary, self.views, self.reached == primary, is_upheld)
         return self.server(self.group.name, self.for_clients(primary), "master", view, is_up) | {
             "config-epoch": self.epoch, "num-slaves": len(self.replicas()),
             "num-other-sentinels": len(self.sentinels(0)),
