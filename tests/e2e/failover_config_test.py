@@ -85,6 +85,7 @@ def test_two_groups_of_a_real_sentinel_are_taken_over_without_a_failover_and_ser
     assert "left out: the quorum" in done.stderr and "my.cache has wait = 0" in done.stderr
     assert [(one["wait"], one["silence"], one["max_lag"], one.get("parallel_syncs")) for one in tomllib.loads(done.stdout)["group"]] == [
         (0, 5, 50, None), (1, 30, 300, 2)]
+    assert all(one["wait_for_restart"] for one in tomllib.loads(done.stdout)["group"]) and "without `wait_for_restart`" in done.stderr
 
     with closing(Client(b.agent, group.password)) as client:
         wait_until("it takes writes", lambda: client.call("INCR", "n"))

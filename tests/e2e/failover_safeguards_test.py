@@ -89,7 +89,7 @@ def test_a_primary_that_exits_while_it_is_cut_off_from_the_coordinator_keeps_its
     witness, primary = group.add_machine("c"), group.start_replication()
     replica, = group.others(primary)
     (primary.directory / "sentinel.conf").write_text(f"sentinel monitor redis {primary.agent.ip} {PORT} 2\n")
-    group.move_from_sentinels(["redis"])
+    group.move_from_sentinels(["redis"], waits_for_restart=False)
     group.let_coordinate(replica)
     group.part([primary], [replica, witness] if from_all else [replica])
     primary.call("CLIENT", "KILL", "TYPE", "replica")
@@ -149,6 +149,34 @@ def test_an_endless_script_costs_no_failover_and_priority_0_is_not_promoted(make
     group.verify([first, second])
 
 
+@pytest.mark.parametrize("parallel_syncs", [1, 2])
+def test_running_replicas_take_turns_with_their_full_copies(make_group, parallel_syncs, tmp_path):
+    group = make_group(wait=0)
+    group.config = tmp_path / "failover.toml"
+    group.config.write_text(f'[[group]]\nmembers = {group.names}\nwait = 0\nparallel_syncs = {parallel_syncs}\n')
+    primary = group.start()
+    group.counter.stop()
+    replicas = group.others(primary)
+    for node in replicas:
+        break_link(node)
+    primary.call("CONFIG", "SET", "repl-backlog-size", 16384, "rdb-key-save-delay", 40_000)  # a copy takes 4 s
+    for number in range(100):
+        primary.call("SET", number, "x" * 10_000)
+    for node in replicas:
+        with closing(Client(node.agent)) as client:  # at once, so that it cannot begin a copy by itself
+            client.send(("REPLICAOF", "127.0.0.1", 2), ("CONFIG", "SET", "masterauth", ""))
+            assert [client.read(), client.read()] == ["OK", "OK"]
+    most_at_once = 0
+
+    def have_both_copied():
+        nonlocal most_at_once
+        states = re.findall(r"state=(\w+)", primary.call("INFO", "replication"))
+        most_at_once = max(most_at_once, len(states) - states.count("online"))
+        return states == ["online"] * 2
+    wait_until("both have their copy", have_both_copied)
+    assert most_at_once == parallel_syncs
+
+
 def test_a_primary_that_always_answers_slowly_stays(make_group):
     group = make_group(flags=["--patience", "8"])
     primary = group.start()
@@ -167,7 +195,7 @@ def test_a_quorum_holds_back_a_failover_and_the_check_warns(make_group):
     witness, primary = group.add_machine("c"), group.start_replication()
     replica, = group.others(primary)
     (primary.directory / "sentinel.conf").write_text(f"sentinel monitor redis {primary.agent.ip} {PORT} 3\n")
-    assert "ends all writes" in group.move_from_sentinels(["redis"])
+    assert "ends all writes" in group.move_from_sentinels(["redis"], waits_for_restart=False)
     primary.call("ACL", "SETUSER", "app")
     replica.call("CONFIG", "SET", "maxmemory", 1000)
     done = witness.run_program("--config", group.config, "--check")
@@ -190,7 +218,7 @@ def test_clients_get_the_host_names_that_sentinel_gave_them_and_a_failover_needs
     (first.directory / "sentinel.conf").write_text(
         "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\nsentinel monitor redis redis-a.test 6379 2\n"
         "sentinel known-replica redis redis-b.test 6379\nsentinel known-replica redis redis-c.test 6379\n")
-    group.move_from_sentinels(["redis"])
+    group.move_from_sentinels(["redis"], waits_for_restart=False)
     assert tomllib.loads(group.config.read_text())["group"][0]["hosts"] == {name: f"redis-{name}.test" for name in "abc"}
     for verb in ("replicas", "sentinels"):
         assert [fields[3] for fields in ask_sentinel(first, "SENTINEL", verb, "redis")] == ["redis-b.test", "redis-c.test"]

@@ -14,11 +14,12 @@ import pytest
 from support import foreign
 from support.cluster import wait_until
 from support.namespaces import NetworkCluster
-from support.redis_group import PORT, Group, ask_sentinel, break_link, foreign_snapshot, run_endless_script
+from support.redis_group import PORT, Client, Group, ask_sentinel, break_link, foreign_snapshot, run_endless_script
 
 pytestmark = pytest.mark.long
 DOWN_AFTER = 2
 CLIENTS = ("redis-py", "stubborn")
+LAST_WRITE = "last"
 CLIENT = """
 import itertools, sys, time
 sys.path.insert(0, sys.argv[1])
@@ -73,6 +74,19 @@ def restart_beside_a_stale_replica(group, primary, replica, witness):
     repair()
 
 
+def restart_just_after_the_link_has_broken(group, primary, replica, witness):
+    """The primary alone has the last write, and no program can have seen that."""
+    replica.call("CONFIG", "SET", "masterauth", "outdated")
+    with closing(Client(primary.agent)) as client:
+        client.send(("CLIENT", "KILL", "TYPE", "replica"), ("SADD", CLIENTS[0], LAST_WRITE), ("SHUTDOWN", "SAVE", "NOW"))
+        primary.server.wait()
+    time.sleep(0.3)
+    with open(witness.directory / CLIENTS[0], "a") as acknowledged:
+        print(LAST_WRITE, file=acknowledged)
+    primary.start_server(*role_at_start(group, "no", "one"))
+    replica.call("CONFIG", "SET", "masterauth", "")
+
+
 def endless_script(group, primary, replica, witness):
     run_endless_script(primary)
 
@@ -120,7 +134,8 @@ def all_write(group, witness):
 
 
 @pytest.mark.parametrize("accident", [planned_switch, foreign_snapshot_on_a_replica, primary_back_with_an_old_snapshot,
-                                      restart_beside_a_stale_replica, endless_script, primary_hangs, only_the_replica_is_cut_off])
+                                      restart_beside_a_stale_replica, restart_just_after_the_link_has_broken, endless_script, primary_hangs,
+                                      only_the_replica_is_cut_off])
 def test_hearsay_keeps_as_many_writes_as_sentinel_and_strands_no_client(accident, tmp_path):
     library = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
     with ThreadPoolExecutor() as threads:

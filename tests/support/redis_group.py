@@ -326,7 +326,7 @@ class Group:
             node.program = node.spawn("program.log", server_program(node.directory), config, "--sentinel")
         self.wait_for_ports(groups)
 
-    def move_from_sentinels(self, groups):
+    def move_from_sentinels(self, groups, waits_for_restart=True):
         """As docs/sentinel.md says. Returns the notes of the conversion."""
         first, *rest = self.nodes
         for node in self.nodes:
@@ -337,7 +337,7 @@ class Group:
         done = first.run_program("--from-sentinel", first.directory / "sentinel.conf")
         assert done.returncode == 0, done.stderr
         self.config = self.cluster.directory / "failover.toml"
-        self.config.write_text(done.stdout)
+        self.config.write_text(done.stdout if waits_for_restart else done.stdout.replace("wait_for_restart = true\n", ""))
         elections = first.run_program("--config", self.config, "--print-elections", *(node.name for node in self.nodes)).stdout
         for node in self.nodes:
             node.config.write_text(elections.replace("stand =", f'lease = "{self.lease}"\nstand ='))

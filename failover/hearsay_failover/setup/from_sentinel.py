@@ -93,7 +93,7 @@ def safeguards_table(conf: SentinelConf, group: str) -> Table:
     silence = min(max(seconds, 1), 600)
     if silence != seconds:
         conf.left_out[f"the exact down-after-milliseconds of {group}"] = f"the nearest possible silence is {silence} s"
-    table: Table = {"silence": silence, "patience": max(seconds, 1), "max_lag": 10 * silence}
+    table: Table = {"silence": silence, "patience": max(seconds, 1), "max_lag": 10 * silence, "wait_for_restart": True}
     if (syncs := conf.number(group, "parallel-syncs", 1)) > 1:
         table["parallel_syncs"] = syncs
     majority = max(len(conf.of_group(group, "known-sentinel")) + 1, 3) // 2 + 1
@@ -132,6 +132,8 @@ def convert(file: Path, agent: Agent) -> tuple[str, list[str]]:
     top = {"agent": agent.address} | ({"token_file": str(Path(agent.token_file).resolve())} if agent.token_file else {})
     text = toml_table("# Converted from a configuration of Sentinel.", top) + toml_table("[sentinel]", sentinel)
     notes = [f"left out: {directive}: {why}" for directive, why in conf.left_out.items()]
+    notes.append("as with Sentinel, a primary that has exited gets `silence` to return with its last writes; "
+                 "without `wait_for_restart`, it is replaced at once")
     for group in settings.groups:
         notes += [f"warning: {group.name}: {warning}" for warning in warn_of_size(group)]
         if not group.wait:
