@@ -32,6 +32,10 @@ Known without_forgotten_writers(const Known& before, const Known& after, std::ui
   return rest;
 }
 
+bool is_word_awaited(const Store& store, const Entry& entry) {
+  return store.second_opinion.is_awaited_for(store.known.name(entry.writer), store.known);
+}
+
 // What this store has taken from each writer of which the peer knows more.
 std::vector<KnownKv> writers_with_more(const Known& theirs, const Store& store) {
   Known taken = store.known;
@@ -163,6 +167,13 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
   // confirm the deletion. If only two members are up, one is enough.
   const Doubt now{entry->time, entry->writer, peer_, context.now.steady};
+  // An entry that is dropped must become known, or it would be fetched again. While its writer's word waits, that
+  // happens only through the known writes of a full writer, at the end.
+  if (is_word_awaited(store, *entry)) {
+    if (!trust_.role && theirs_is_exact_ && entry->ends_ms == 0) gone_[key] = now;
+    to_send_.insert(key);
+    return;
+  }
   const auto doubt = doubts_.find(key);
   const bool is_old = doubt != doubts_.end() && doubt->second.is_about(*entry);
   // The member that deleted the entry may already have forgotten the deletion, while our clock is hours behind. An
@@ -397,6 +408,7 @@ void Repair::finish(const Context& context, Store& store, std::uint64_t their_ha
   for (const auto& [key, gone] : std::exchange(gone_, {})) {
     const Entry* entry = store.find(key);
     if (entry == nullptr || entry->deleted || !gone.is_about(*entry)) continue;
+    if (!complete_ && is_word_awaited(store, *entry)) continue;
     if (found_.sent > 0) --found_.sent;  // the other side did not take it
     drop(store, key, changed);
   }
