@@ -187,6 +187,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1262753, "the checker overlooked that a slow node reads of a member's second run long after it has ended"},
       {1265276, "members that had been shut down counted as witnesses that a first stage had not begun"},
       {1313973, "a member died of a version while the others were shut down, and those made a second plan"},
+      {1317446, "a member dropped the value of a narrowed writer, did not remember that, and fetched it again"},
+      {1317842, "the only member that had seen another one die of a version crashed before the halt was recorded"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

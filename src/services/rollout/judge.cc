@@ -155,8 +155,9 @@ class Judge {
   std::optional<End> find_lost_member() {
     std::set<std::string> named_by_others;
     for (const auto& [name, witness] : facts_.members) {
-      if (!is_late_ && witness.is_up() && witness.report.trial == trial_)
-        named_by_others.insert(witness.report.lost);
+      // A witness that is down cannot take its word back, so it counts only for a member without a report.
+      const bool is_believed = witness.is_up() || !facts_.member(witness.report.lost).is_known();
+      if (!is_late_ && is_believed && witness.report.trial == trial_) named_by_others.insert(witness.report.lost);
     }
     for (const auto& [name, member] : facts_.members) {
       // This node may have missed a farewell that the plan's author has heard.

@@ -57,6 +57,15 @@ TEST_F(RolloutJudge, a_version_from_before_a_restart_gets_no_plan_while_a_member
   EXPECT_EQ(verdict().due, Verdict::Due::plan);
 }
 
+TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {
+  facts.members.at("b").report.lost = "a";
+  set("b", Presence::departed);
+  set("a", Presence::down);
+  EXPECT_NE(verdict().due, Verdict::Due::halt) << "the member's own report says that it has not begun";
+  facts.members.at("a").report = {};
+  EXPECT_EQ(verdict().failure.member, "a");
+}
+
 TEST_F(RolloutJudge, a_member_that_has_begun_in_another_run_of_the_version_is_still_watched) {
   set("f", Phase::announced);
   facts.present.other_trials = {facts.present.trial()};
