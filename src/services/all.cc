@@ -71,8 +71,8 @@ constexpr Entry kAll[] = {
         "leader", {HearsayType::leader_view, HearsayType::leader_news}),
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, HandOverWrites, KvKept, RestoreKv, ReadKv,
           ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, ReadKvOverflow,
-          ResumeKvOverflow, kv::IsComplete, kv::IsPermitted, kv::ListProvers>(
-        "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+          ResumeKvOverflow, kv::IsComplete, kv::ReadLastComparison, kv::IsComparingWith, kv::IsPermitted,
+          kv::ListProvers>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,

@@ -4,6 +4,7 @@
 #include <set>
 #include <string_view>
 
+#include "hearsay/time.h"
 #include "wire/identity.h"
 
 namespace hearsay::services::kv {
@@ -12,6 +13,19 @@ namespace hearsay::services::kv {
 struct IsComplete {
   static constexpr bool kIsQuestion = true;
   using Answer = bool;
+};
+
+// When the store last had all entries of another member. Time{}: never.
+struct ReadLastComparison {
+  static constexpr bool kIsQuestion = true;
+  using Answer = Time;
+};
+
+// Whether the store compares its entries with this member now.
+struct IsComparingWith {
+  static constexpr bool kIsQuestion = true;
+  using Answer = bool;
+  std::string_view member;
 };
 
 // Whether KvConfig::signers allow this value for this key.

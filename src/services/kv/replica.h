@@ -49,6 +49,7 @@ class Replica {
   Store store;
   SharedSettings shared_settings;
   Newcomer newcomer;
+  Time compared_at{};  // see ReadLastComparison
 };
 
 }  // namespace hearsay::services::kv

@@ -242,6 +242,7 @@ void Kv::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answe
   if (!was_last) return;
   const Repair& repair = spreading_.repair();
   if (repair.took_all()) hand_over_.on_copied(repair.found().peer, repair.claims());
+  if (repair.copy() != Copy::failed) replica_.compared_at = context.now.steady;
   // Such a peer must be asked again, when it has reached the cluster.
   last_copy_.set(repair.address(), answer.lacks_seed ? Copy::failed : repair.copy());
   Overflow& overflow = replica_.store.overflow;

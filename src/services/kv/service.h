@@ -76,6 +76,10 @@ class Kv final : public Service {
   }
 
   bool read(const ReadKvOverflow& /*question*/, Time /*now*/) const { return replica_.store.overflow.lasts(); }
+  bool read(const IsComparingWith& question, Time /*now*/) const {
+    return spreading_.repair().peer() == question.member;
+  }
+  Time read(const ReadLastComparison& /*question*/, Time /*now*/) const { return replica_.compared_at; }
   bool read(const IsComplete& /*question*/, Time /*now*/) const {
     return !replica_.newcomer.is_behind() && spreading_.repair().progress() == 100;
   }
