@@ -13,11 +13,12 @@ constexpr std::size_t kMembersAskedAtOnce = 32;
 constexpr Duration kOffersAnsweredWithin = std::chrono::seconds(2);
 
 Error no_fitting_offer() {
-  return {Errc::refused,
-          "the owner's signature fits no text of a member that can be reached, or the identities have changed "
-          "meanwhile",
-          "unless `hearsay identity list` shows the change, begin again; both requests need the same member and "
-          "role"};
+  return {
+      Errc::refused,
+      "the owner's signature does not fit: it is wrong, the identities have changed meanwhile, or the agent that "
+      "gave the text cannot be reached",
+      "if that agent is down, start it and send the signature again; otherwise begin again with the same member "
+      "and role in both requests, unless `hearsay identity list` shows the change"};
 }
 
 }  // namespace

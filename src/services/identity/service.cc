@@ -107,6 +107,10 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
 }
 
 void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
+  if (!parts_->narrowing.holds_back(context, parts_->keys.records, id, certify)) certify_now(context, id, certify);
+}
+
+void IdentityService::certify_now(Context& context, CommandId id, const Certify& certify) {
   if (parts_->offers.is_responsible_for(certify)) return parts_->offers.on_command(context, id, certify);
   publish(context, id, sign(parts_->keys, context.config.name, certify));
 }
@@ -299,6 +303,8 @@ void IdentityService::on_time(Context& context) {
   if (now >= drop_at_) drop_obsolete();
   parts_->spreading.on_time(context);
   parts_->joining.on_time(context);
+  for (const auto& [id, certify] : parts_->narrowing.on_time(context, *registry_))
+    certify_now(context, id, certify);
   if (now >= parts_->retiring.next_deadline())
     parts_->retiring.review(context, needed_keys(*registry_, parts_->keys.records, now),
                             answer_in<kv::IsComplete>(registry_->read(kv::IsComplete{}, now)));
@@ -308,7 +314,8 @@ void IdentityService::on_time(Context& context) {
 
 Time IdentityService::next_deadline() const {
   return parts_ ? first_of(parts_->saving.next_deadline(), parts_->spreading.next_deadline(),
-                           parts_->joining.next_deadline(), parts_->retiring.next_deadline(), drop_at_)
+                           parts_->joining.next_deadline(), parts_->retiring.next_deadline(),
+                           parts_->narrowing.next_deadline(), drop_at_)
                 : kNever;
 }
 

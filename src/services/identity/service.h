@@ -9,6 +9,7 @@
 #include "services/identity/admitting.h"
 #include "services/identity/adoption.h"
 #include "services/identity/joining.h"
+#include "services/identity/narrowing.h"
 #include "services/identity/offers.h"
 #include "services/identity/retiring.h"
 #include "services/identity/signing.h"
@@ -74,6 +75,7 @@ class IdentityService final : public Service {
     Retiring retiring{keys, absences, spreading, rng.fork("retiring")};
     Adoption adoption{keys, saving, spreading};
     Offers offers{keys, saving};
+    Narrowing narrowing{};
   };
 
   // InitIdentities and Revoke.
@@ -104,6 +106,7 @@ class IdentityService final : public Service {
   }
   void run(Context& context, CommandId id, const WatchIdentityChange& watch);
   void run(Context& context, CommandId id, const IdentitySaved& saved);
+  void certify_now(Context& context, CommandId id, const Certify& certify);
   void publish(Context& context, CommandId id, const Result<Signed>& made);
   // Spreads a record that this member has made, and returns its ID.
   std::string announce(Context& context, const trust::Entry& entry);

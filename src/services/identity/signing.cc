@@ -37,8 +37,8 @@ Result<Signed> sign_as_owner(Records& records, wire::Record record, const OwnerS
   if (added) return Signed{*added};
   if (added.error() != Refusal::bad_signature) return Failure(error_of(added.error()));
   return fail(Errc::refused, "the owner's signature does not fit, or the identities have changed meanwhile",
-              "unless `hearsay identity list` shows the change, begin again; both requests need the same member, "
-              "role and nonce");
+              "unless `hearsay identity list` shows the change, begin again; both requests need the same fields, "
+              "apart from the signature");
 }
 
 Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const OwnerSignature& owner) {

@@ -100,21 +100,28 @@ const char* cause_of(ProofRefusal refusal) {
   return "its signature does not fit";
 }
 
-std::string refusal_text(const wire::KvRecord& record, ProofRefusal refusal) {
+struct RefusedEntry {
+  const wire::KvRecord* record = nullptr;
+  ProofRefusal why = ProofRefusal::missing;
+};
+
+std::string refusal_text(const RefusedEntry& refused, std::size_t entries_of_write) {
+  const wire::KvRecord& record = *refused.record;
+  const char* others = entries_of_write > 1 ? ", with the other keys of that write" : "";
   return std::string(record.deleted ? "has a deletion of " : "has a write of ") +
          std::string(key_of_people(record.key)) + " by " + std::string(record.writer) +
-         " that this member refuses: " + cause_of(refusal);
+         " that this member refuses" + others + ": " + cause_of(refused.why);
 }
 
 // None: the write is accepted.
-std::optional<ProofRefusal> sift_write(ProofVerifier& verifier, const wire::Record& sender, bool is_full,
+std::optional<RefusedEntry> sift_write(ProofVerifier& verifier, const wire::Record& sender, bool is_full,
                                        std::span<wire::KvRecord> write) {
-  std::optional<ProofRefusal> last_refusal;
+  std::optional<RefusedEntry> refused;
   for (wire::KvRecord& record : write) {
     const auto refusal = verifier.check(record);
     if (!refusal) continue;
     record.proof = {};
-    last_refusal = refusal;
+    refused = {&record, *refusal};
   }
   const bool is_vouched = is_full || is_own_permitted_write(sender, write);
   // The other entries of the write have probably been replaced. But the sender may also keep them back.
@@ -123,8 +130,9 @@ std::optional<ProofRefusal> sift_write(ProofVerifier& verifier, const wire::Reco
   for (wire::KvRecord& record : write) record.is_partial = is_partial;
   if (is_vouched) return std::nullopt;
   // Its own write would need no signature if its role allowed it.
-  const bool is_forbidden = last_refusal == ProofRefusal::missing && write.front().writer == sender.name;
-  return is_forbidden ? ProofRefusal::forbidden_to_sender : last_refusal;
+  if (refused && refused->why == ProofRefusal::missing && write.front().writer == sender.name)
+    refused->why = ProofRefusal::forbidden_to_sender;
+  return refused;
 }
 
 }  // namespace
@@ -237,7 +245,7 @@ Sifted sift(const Context& context, const component::Origin& origin, const Store
     for (const wire::KvRecord& record : write)
       (is_needed ? sifted.removed.refused : sifted.removed.outranked).push_back(record.key);
     if (is_needed) ++context.keys->unproven;
-    if (is_needed && sifted.first_refusal.empty()) sifted.first_refusal = refusal_text(write.front(), *refusal);
+    if (is_needed && sifted.first_refusal.empty()) sifted.first_refusal = refusal_text(*refusal, write.size());
   }
   records = std::move(kept);
   return sifted;

@@ -48,8 +48,8 @@ std::string advice_on_identity(const Context& context, std::vector<std::string_v
   std::erase_if(keys, [&](std::string_view key) { return trust::allows(own->role, trust::kv_subject(key)); });
   if (keys.empty()) return {};
   return "its role " + own->role.name + " may not write " + base::listed(keys, kKeysNamed) +
-         ": write that again on a member that may (and delete it there, if it is not wanted); `hearsay kv history "
-         "KEY` there shows whether the rest has arrived";
+         ": write that again on a member that may, with any keys that were written together with it (and delete it "
+         "there, if it is not wanted); `hearsay kv history KEY` there shows whether the rest has arrived";
 }
 
 }  // namespace

@@ -75,6 +75,12 @@ void Replica::restore(const Context& context, const KvToKeep& kept) {
   expire(context);  // what has ended while this node was down
   store.known.merge(kept.known, UINT64_MAX);
   store.known.raise_horizon(kept.horizon.value_or(0));
+  // What waited for a second opinion is not saved, but a member that ends must still hear that it has arrived.
+  for (const KeptKv& saved : kept.entries) {
+    const Entry* entry = store.find(saved.key);
+    if (entry != nullptr && store.second_opinion.is_awaited_for(saved.version.writer, store.known))
+      store.make_known(*entry);
+  }
   for (const KnownKv& known : kept.known)
     clock.witness(std::max(known.until, known.later.empty() ? 0 : known.later.back().time));
 }

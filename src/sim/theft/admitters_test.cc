@@ -199,7 +199,7 @@ TEST_P(Admitters, a_signature_is_refused_until_the_member_that_made_its_text_can
   cut_off(0);
   const auto error = attempt(2, certify, 3s).error;
   ASSERT_TRUE(error);
-  EXPECT_THAT(error->cause, HasSubstr("no text of a member that can be reached"));
+  EXPECT_THAT(error->cause, HasSubstr("the agent that gave the text cannot be reached"));
   cluster.network().heal();
   cluster.run_for(90s);
   ask(2, certify);

@@ -48,6 +48,8 @@ class IdentityCluster : public testing::TestWithParam<std::uint64_t>, SimulatedC
   template <class T>
   typename T::Answer ask(Place place, T command) {
     attempt(place, std::move(command));
+    // Some commands first wait for a member that may be cut off.
+    if (!last_.answer.has_value() && !last_.error) cluster.run_for(std::chrono::seconds(3));
     EXPECT_TRUE(last_.answer.has_value()) << (last_.error ? describe(*last_.error) : "no end");
     return answer_in<T>(last_.answer);
   }

@@ -134,6 +134,25 @@ TEST_P(SignedWrites, a_full_writer_countersigns_what_a_stolen_key_had_written) {
   EXPECT_FALSE(is_proven_at(kLate, "app/a"));
 }
 
+TEST_P(SignedWrites, writes_that_were_acknowledged_just_before_a_narrower_role_reach_all) {
+  for (const char* key : {"app/a", "app/b", "app/c"})
+    cluster.command(kWriter, Ask(CommandId{}, WriteKv{{key, key[4] == 'c' ? large : "1"}}));
+  ask(kFull, Certify{"n1", reader});
+  cluster.run_for(60s);
+  for (const Place place : {kFull, kRelay, kLate}) EXPECT_EQ(entries_at(place), 3u);
+}
+
+TEST_P(SignedWrites, the_refusal_of_a_write_names_the_key_that_is_forbidden) {
+  cut_off(kWriter);
+  ask(kWriter, WriteKv{std::vector<KvChange>{{"app/a", "1"}, {"app/b", "1"}}});
+  ask(kFull, Certify{"n1", {"narrower", {"kv:app/a"}}});
+  cluster.network().heal();
+  cluster.run_for(60s);
+  EXPECT_TRUE(ask(kFull, RepairKv{"n1"})
+                  .first_unproven.starts_with(
+                      "n1 has a write of app/b by n1 that this member refuses, with the other keys"));
+}
+
 TEST_P(SignedWrites, a_narrowed_member_cannot_bring_a_write_that_nobody_has_seen_and_that_is_said) {
   ask(kWriter, WriteKv{{"app/a", "before"}});
   cluster.run_for(10s);
