@@ -108,24 +108,55 @@ bool has_succeeded(int pid) {
          ended.si_code == CLD_EXITED && ended.si_status == 0;
 }
 
-// A daemon would die of SIGPIPE with its next line of output. So the pipe gets a reader that outlives this process,
-// and ends with the last writer.
-void discard_from(int pipe) {
-  ::fcntl(pipe, F_SETFL, 0);
+// Starts a script in a process group of its own. Returns its process ID; 0: that has failed.
+int start_script(const std::string& script, int input) {
+  ::fcntl(input, F_SETFL, 0);
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, pipe, STDIN_FILENO);
+  ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
   ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  std::vector<std::string> words{"/bin/sh", "-c", "exec 3<&0 >/dev/null 2>&1; cat <&3 &"};
+  std::vector<std::string> words{"/bin/sh", "-c", "exec >/dev/null 2>&1; " + script};
   int pid = 0;
-  if (::posix_spawn(&pid, words.front().c_str(), &files, &attributes, pointers(words).data(), environ) == 0)
-    ::waitpid(pid, nullptr, 0);
+  if (::posix_spawn(&pid, words.front().c_str(), &files, &attributes, pointers(words).data(), environ) != 0)
+    pid = 0;
   ::posix_spawn_file_actions_destroy(&files);
   ::posix_spawnattr_destroy(&attributes);
+  return pid;
 }
+
+// A daemon would die of SIGPIPE with its next line of output. So the pipe gets a reader that outlives this process,
+// and ends with the last writer.
+void discard_from(int pipe) {
+  if (const int pid = start_script("exec 3<&0; cat <&3 &", pipe); pid != 0) ::waitpid(pid, nullptr, 0);
+}
+
+// Kills a process group if this process dies, however that happens. A script waits for the end of a pipe that only
+// this process has open.
+class GroupKiller {
+ public:
+  GroupKiller() = default;
+  GroupKiller(const GroupKiller&) = delete;
+  GroupKiller& operator=(const GroupKiller&) = delete;
+  ~GroupKiller() {
+    if (pid_ == 0) return;
+    ::kill(pid_, SIGKILL);  // before the pipe is closed
+    ::waitpid(pid_, nullptr, 0);
+  }
+  // If it cannot start, the program runs without it.
+  void watch(int group) {
+    auto pipe = make_pipe();
+    if (!pipe) return;
+    pid_ = start_script("read -r line; kill -9 -" + std::to_string(group), (*pipe)[0].get());
+    held_ = std::move((*pipe)[1]);
+  }
+
+ private:
+  int pid_ = 0;
+  Fd held_;
+};
 
 std::string last_line(std::string_view text) {
   while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.remove_suffix(1);
@@ -148,6 +179,7 @@ struct Program::Process {
   Fd end;  // its pidfd
   Fd out;
   Fd err;
+  GroupKiller killer;
 };
 
 Result<std::shared_ptr<Program::Process>> Program::Process::spawn(const Job& job) {
@@ -184,6 +216,7 @@ Result<std::shared_ptr<Program::Process>> Program::Process::spawn(const Job& job
   ::posix_spawnattr_destroy(&attributes);
   if (error != 0) return Failure(cannot("run " + words.front(), error));
   process->pid = pid;
+  if (job.ends_with_owner) process->killer.watch(pid);
   // The header of glibc 2.36 for this call does not work with C++.
   process->end = Fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (process->end.get() < 0) return Failure(cannot("watch a program, which takes Linux 5.3", errno));

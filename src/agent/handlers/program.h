@@ -32,6 +32,7 @@ struct Job {
   Duration mercy = std::chrono::seconds(5);  // after this, SIGKILL
   bool keeps_children = false;               // if it ends in time, the rest of its group may go on
   bool detaches_children = false;            // the same if it succeeds, and they may go on writing to its output
+  bool ends_with_owner = false;  // its group is killed if this process is, which takes a further process
 };
 
 struct Ended {

@@ -82,6 +82,7 @@ std::optional<DirSync::Failed> DirSync::run(const std::string& command, const st
   agent::Job job{
       {"/bin/sh", "-c", "exec 2>&1; trap 'exit 143' TERM\n" + command}, std::move(environment), "", timeout_};
   job.detaches_children = purpose != Purpose::check;
+  job.ends_with_owner = true;  // or it could finish after the next run has gone back, and undo that
   agent::Ended ended;
   asio::io_context loop;
   asio::thread_pool starter(1);
