@@ -27,6 +27,25 @@ void RolloutPromises::note_soaked_machines() {
   }
 }
 
+void RolloutPromises::on_disk_replaced(Place place) {
+  machines_[place].printed_halts.clear();
+  machines_[place].has_lost_disk = true;
+}
+
+void RolloutPromises::on_told_good(Place place, const std::string& version) {
+  machines_[place].printed_good.insert(version);
+  if (!version.empty()) machines_[place].has_lost_disk = false;
+}
+
+bool RolloutPromises::has_cluster_begun_again() const {
+  return std::ranges::all_of(machines_, [this](const auto& entry) {
+    const auto& [place, machine] = entry;
+    const bool is_new =
+        place >= agents_.plan().nodes && machine.printed_good.size() == machine.printed_good.count("");
+    return !agents_.cluster().is_up(place) || machine.has_lost_disk || is_new;
+  });
+}
+
 void RolloutPromises::on_runs(Place place, const std::string& version, bool had_none) {
   note_soaked_machines();
   MachineLog& machine = machines_[place];
@@ -38,6 +57,8 @@ void RolloutPromises::on_runs(Place place, const std::string& version, bool had_
   machine.since = agents_.cluster().elapsed();
   if (version.empty()) return;
   History& history = histories_[version];
+  if (versions_.at(version).value == kInitialValue || (had_none && has_cluster_begun_again()))
+    history.is_first = true;
   const bool is_again = !history.ran.insert(place).second;
   const bool is_good = machine.printed_good.contains(version);
   Group& group = is_good ? history.late : history.staged;
@@ -52,10 +73,9 @@ void RolloutPromises::on_runs(Place place, const std::string& version, bool had_
 
 void RolloutPromises::check_turn(Place place, const std::string& version) {
   const History& history = histories_[version];
-  const bool is_initial = versions_.at(version).value == kInitialValue;
   const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
   const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
-  if (is_initial || group.exposed.size() <= allowed) return;
+  if (history.is_first || group.exposed.size() <= allowed) return;
   std::vector<std::string> names;
   for (const Place exposed : group.exposed) names.push_back(name_of(exposed));
   agents_.found(place, "a version stays in its stage until it has passed there",
@@ -113,7 +133,7 @@ void RolloutPromises::check_halt(Place place, const Rollout& rollout) {
 void RolloutPromises::check_success(Place place, const Rollout& rollout) {
   History& history = histories_[rollout.version];
   const RolledVersion& version = versions_.at(rollout.version);
-  if (std::exchange(history.is_done, true) || version.value == kInitialValue) return;
+  if (std::exchange(history.is_done, true) || history.is_first) return;
   // The machines that have run from the beginning, and that no operator has taken out.
   std::size_t steady = 0;
   for (const auto& [other, machine] : machines_) {
@@ -143,7 +163,7 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
       return name_of(place) + " has shown a halt that others do not show";
     const bool has_it = machine.version == rollout.version;
     if (!is_halted && !has_it) return name_of(place) + " lacks \"" + present.value + "\", which is done";
-    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none)
+    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none && !histories_[rollout.version].is_first)
       return "\"" + present.value + "\" fails on " + name_of(place) + ", but is done";
   }
   return {};

@@ -36,8 +36,8 @@ class RolloutPromises {
   void on_runs(Place place, const std::string& version, bool had_none);
   void on_started(Place place);
   void on_shutdown(Place place);
-  void on_disk_replaced(Place place) { machines_[place].printed_halts.clear(); }
-  void on_told_good(Place place, const std::string& version) { machines_[place].printed_good.insert(version); }
+  void on_disk_replaced(Place place);
+  void on_told_good(Place place, const std::string& version);
   void on_order(const std::string& version);
   void on_status(Place place, const Rollout& rollout);
   // After the faults: what is wrong with this status; empty: nothing.
@@ -55,6 +55,7 @@ class RolloutPromises {
     std::set<Place> ran{};
     bool is_done = false;
     bool has_orders = false;
+    bool is_first = false;  // of a cluster, so it has no stages
   };
   struct MachineLog {
     std::string version{};
@@ -62,8 +63,11 @@ class RolloutPromises {
     Duration up_since = Duration::max();
     std::set<std::string> printed_halts{};
     std::set<std::string> printed_good{};
+    bool has_lost_disk = false;  // and has heard of no good version since
   };
   void note_soaked_machines();
+  // Whether all machines that run have lost their disks. Nothing tells them from a new cluster.
+  bool has_cluster_begun_again() const;
   void check_turn(Place place, const std::string& version);
   void check_halt(Place place, const Rollout& rollout);
   void check_success(Place place, const Rollout& rollout);

@@ -236,8 +236,8 @@ class StagedVersions final : public Feature {
       const bool is_missed = status.cause == Rollout::Cause::too_few_members ||
                              (status.cause == Rollout::Cause::member_silent && status.stages == 0);
       if (!is_missed || member.status == Status::left || !is_gone(place, member.name)) continue;
-      // A limited role may not remove members.
-      if (agents_.plan().limited_roles && skipped_.emplace(place, status.version, member.name).second)
+      // A limited role may not remove members. The first one is the admitter.
+      if (agents_.plan().limited_roles && place != 0 && skipped_.emplace(place, status.version, member.name).second)
         return order(place, status, {kRolledPrefix, Action::skip, member.name});
       agents_.say(place, "is told to force the leave of " + member.name);
       agents_.command(place, [&](CommandId id) { return ForceLeave{id, member.name}; });
