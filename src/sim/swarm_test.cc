@@ -189,6 +189,12 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1313973, "a member died of a version while the others were shut down, and those made a second plan"},
       {1317446, "a member dropped the value of a narrowed writer, did not remember that, and fetched it again"},
       {1317842, "the only member that had seen another one die of a version crashed before the halt was recorded"},
+      {1321783, "a new machine got a version from a member that was cut off and leaving, and tried it alone"},
+      {1327843, "the checker expected stages of machines that had all lost their disks, and knew of no other"},
+      {1337670, "the operator skipped hundreds of gone members one by one, even where it could remove them"},
+      {1340308,
+       "a member crashed before it had saved its first copy, and took its own write for the first version"},
+      {1340826, "the same on a wiped member, whose first comparison took longer than two seconds"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -446,6 +446,38 @@ def test_a_slow_command_is_no_failure_but_a_sync_that_is_killed_in_it_is(fleet):
     assert "its sync has stopped" in run(second, "rollout status web --wait --timeout 60s", 1)
 
 
+def test_the_command_of_a_killed_sync_does_not_finish_later(fleet):
+    then = "grep -q bad $HEARSAY_DIR/conf && { sleep 600 & echo $! > $HEARSAY_DIR/../pid; wait; }; true"
+    (one,) = fleet.in_order(1, then=then)
+    run(one, "kv put web/conf bad")
+    child = wait_until("the command runs", lambda: int((one.home / "pid").read_text()))
+    one.sync.kill()
+
+    def has_ended():
+        with suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{child}/stat") as stat:
+            return stat.read().split()[2] == "Z"
+        return True
+    wait_until("its child is killed", has_ended)
+
+
+def test_a_rollback_without_members_never_returns_to_the_halted_file(fleet, tmp_path):
+    operator, server = fleet.add(), fleet.add()
+    for text, wait, status in (("1", "2", 0), ("bad", "applied", 1)):
+        (tmp_path / "conf").write_text(text)
+        run(operator, f"file put {tmp_path}/conf --as web/conf --wait {wait}", status)
+        if not status:
+            fleet.sync(server, kind="file")
+            wait_until("it is the first version", lambda: rollout(operator)["state"] == "done")
+    server.sync.terminate()
+    server.sync.wait()
+    run(server, "leave")
+    wait_until("the server has left", lambda: operator.status_of(server.name) == "left")
+    run(operator, f"force-leave {server.name} --prune")
+    assert "blocked" in run(operator, "rollout resume web")
+    assert "do not repeat the command" in run(operator, "file rollback web/conf --wait applied --timeout 3s", 1)
+    assert "that has passed its rollout" in run(operator, "file rollback web/conf", 1)
+
+
 def test_a_member_keeps_the_version_if_its_agent_stops_right_after_the_command(fleet):
     agents = fleet.in_order(3)
     run(agents[0], "kv put web/conf 3 --wait applied")

@@ -139,6 +139,8 @@ Result<void> delete_file(const ApiClient& client, const FileOptions& options) {
 }
 
 int delete_file_in_stages(const ApiClient& client, const FileOptions& options, Terminal& terminal) {
+  if (const auto timeout = file_timeout(options.timeout); !timeout)
+    return wrong_usage(terminal, "file delete", timeout.error());
   auto wait = RolloutWait::of_keys(client, {std::string(kFileKeyPrefix) + options.name}, options.timeout);
   if (!wait) return report(terminal, "file delete", wait.error());
   if (const auto deleted = delete_file(client, options); !deleted)

@@ -36,9 +36,10 @@ class FollowedRollout {
     const auto read = read_state(client);
     if (has_ended_) return;
     is_agent_away_ = !read;
+    is_deserted_ = !read && read.error().code == Errc::not_found;
     if (!read) {
       tell("waiting: " + read.error().cause);
-      if (Clock::now() - seen_at_ >= kAgentAwayMax) end(read.error());
+      if (Clock::now() - seen_at_ >= kAgentAwayMax) end(is_deserted_ ? deserted(Errc::not_found) : read.error());
       return;
     }
     seen_at_ = Clock::now();
@@ -53,6 +54,7 @@ class FollowedRollout {
   }
 
   void give_up(Errc code, const std::string& why) {
+    if (is_deserted_) return end(deserted(code));
     if (is_agent_away_)
       return end(Error{code, why + ", and this agent does not tell how the rollout of " + prefix_ + " is",
                        "run `hearsay rollout status " + prefix_ + "` on another member"});
@@ -90,6 +92,11 @@ class FollowedRollout {
     if (!*is_own) end(replaced());
     version_ = last_.now.version;
     return {};
+  }
+
+  Error deserted(Errc code) const {
+    return {code, "no member takes part in " + prefix_ + " any more, so none has applied this version",
+            "what was written stays, so do not repeat the command; members that come later apply it"};
   }
 
   Error replaced() const {
@@ -143,6 +150,7 @@ class FollowedRollout {
   std::string told_;
   bool has_ended_ = false;
   bool is_agent_away_ = false;
+  bool is_deserted_ = false;  // the agent answers, but knows no such rollout
   std::optional<Error> error_;
   Clock::time_point began_ = Clock::now();
   Clock::time_point seen_at_ = began_;

@@ -110,7 +110,11 @@ std::string rollout_result(const api::Rollout& rollout) {
 
 std::string rollout_remarks(const api::Rollout& rollout) {
   const std::string prefix = printable(rollout.now.prefix);
-  std::string text = notes_of_members(rollout) + remark("skipped or down", members_with(rollout, &is_left_out)) +
+  // The table of `rollout status` has a note for those that `--where` excludes.
+  const auto is_missing = [](const api::RolloutMember& member) {
+    return is_left_out(member) && (!member.excluded || is_in_state(member, MemberState::down));
+  };
+  std::string text = notes_of_members(rollout) + remark("skipped or down", members_with(rollout, is_missing)) +
                      remark("their --stages differ, and are not used", rollout.other_stages) +
                      remark("not taking part (no sync with --stages, no permission, or an older hearsay)",
                             rollout.not_taking_part);

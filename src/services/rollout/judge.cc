@@ -98,15 +98,22 @@ class Judge {
   }
 
   void ask_for_plan() {
-    if (std::ranges::none_of(facts_.members, [](const auto& member) { return member.second.is_up(); }))
-      return block(Cause::too_few_members, "no member that takes part is up");
-    if (!facts_.unheard.empty() && !run_.orders.is_at_once)
+    const bool is_careful = !run_.orders.is_at_once;
+    if (is_careful && !facts_.unheard.empty())
       return block(Cause::member_silent,
                    "these members are down, and may have tried the version before this agent started: " +
                        base::listed(facts_.unheard) +
                        "; use `hearsay rollout skip` if the version is not the cause");
-    if (!facts_.awaits_reports || run_.orders.is_at_once) verdict_.due = Due::plan;
-    say(State::running, "it begins in a moment");
+    const bool awaits_reports = is_careful && facts_.awaits_reports;
+    // A plan is due even if all that count are down. Only it tells a new machine that it is not the whole fleet.
+    const auto counts = [this](const auto& member) {
+      return member.second.is_known() && is_counted(member.second, facts_.version_age);
+    };
+    if (std::ranges::any_of(facts_.members, counts) && !awaits_reports) verdict_.due = Due::plan;
+    if (std::ranges::none_of(facts_.members, [](const auto& member) { return member.second.is_up(); }))
+      return block(Cause::too_few_members, "no member that takes part is up");
+    say(State::running, awaits_reports ? "it waits for the members that this agent has not heard since its start"
+                                       : "it begins in a moment");
   }
 
   // ---- failures ----
@@ -293,7 +300,8 @@ class Judge {
 
   void describe_missing_share() {
     if (queue_.counted.empty())
-      return block(Cause::too_few_members, "no member is left that could try the version");
+      return block(Cause::too_few_members,
+                   "no member is left that could try the version; they have gone, or its --where excludes them");
     std::vector<std::string> missing = queue_.counted;
     std::erase_if(missing, [this](const std::string& name) { return facts_.member(name).is_up(); });
     block(Cause::too_few_members,

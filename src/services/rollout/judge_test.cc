@@ -66,6 +66,16 @@ TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_s
   EXPECT_EQ(verdict().failure.member, "a");
 }
 
+TEST_F(RolloutJudge, members_that_are_all_down_get_a_plan_unless_they_have_shut_down) {
+  facts.present.plan.reset();
+  set("abcdef", Presence::down, 2min);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+  EXPECT_EQ(verdict().due, Verdict::Due::plan);
+  EXPECT_EQ(make_plan(facts).absent.size(), 6u);
+  set("abcdef", Presence::departed, 2min);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+}
+
 TEST_F(RolloutJudge, a_member_that_has_begun_in_another_run_of_the_version_is_still_watched) {
   set("f", Phase::announced);
   facts.present.other_trials = {facts.present.trial()};

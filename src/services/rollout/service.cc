@@ -119,13 +119,12 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
 }
 
 ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Time /*now*/) const {
-  if (question.version == kLastGoodVersion && !fault_of(StepRollout{question.prefix, "1"}))
-    return Ledger(*registry_, question.prefix).last_good();
-  const auto found = trackers_.find(report_key(question.prefix));
-  if (found == trackers_.end()) return std::nullopt;
+  if (fault_of(StepRollout{question.prefix, "1"})) return std::nullopt;
+  // Not through a tracker, because the versions are there while no member takes part, too.
+  const Ledger ledger(*registry_, question.prefix);
+  if (question.version == kLastGoodVersion) return ledger.last_good();
   for (const auto source : {&Ledger::present, &Ledger::good}) {
-    if (auto values = (found->second.ledger.*source)(); values.version() == question.version)
-      return std::move(values.all);
+    if (auto values = (ledger.*source)(); values.version() == question.version) return std::move(values.all);
   }
   return std::nullopt;
 }

@@ -19,15 +19,18 @@ constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
 constexpr Duration kWriteAgain = std::chrono::seconds(5);
 constexpr Duration kUnwrittenMax = std::chrono::seconds(15);
 
-// A node without `join` is a complete cluster by itself. When others find it, their records are still on the way.
-bool was_just_found(const Context& context) {
-  constexpr Duration kFirstComparison = std::chrono::seconds(2);
+// A node without `join` is a complete cluster by itself. When others find it, their records are still on the way
+// until it has compared its keys with one of them.
+bool was_just_found(const Context& context, Time compared_at) {
   const table::MemberTable& members = context.members;
-  if (!context.config.contact.seeds.empty() || members.up() <= 1) return false;
+  if (!context.config.contact.seeds.empty()) return false;
+  Time first_came = kNever;
   for (const MemberId id : members.order()) {
-    if (!members.is_self(id) && context.now.steady - members.row(id).status_since >= kFirstComparison) return false;
+    const table::Row& row = members.row(id);
+    if (!members.is_self(id) && table::is_up(row.verdict) && !row.is_plain)
+      first_came = std::min(first_came, row.status_since);
   }
-  return true;
+  return first_came != kNever && compared_at < first_came;
 }
 
 }  // namespace
@@ -51,10 +54,12 @@ void Tracker::on_member(const Context& context, MemberId member) {
 }
 
 bool Tracker::is_deserted() const {
-  // A halt is shown until an operator or a new version ends it, also when the fleet is scaled to zero.
+  // A halt is shown until an operator or a new version ends it, also when the fleet is scaled to zero. So is
+  // a version that has been resumed, because it may be bad.
+  const bool is_resumed = !facts_.is_present_good() && facts_.present.orders.attempt > 0;
   const bool is_halted = facts_.shown().halt || shown().due == Verdict::Due::halt;
   const auto is_reporting = [](const auto& member) { return member.second.is_reporting; };
-  return !is_stale_ && !is_halted && std::ranges::none_of(facts_.members, is_reporting);
+  return !is_stale_ && !is_halted && !is_resumed && std::ranges::none_of(facts_.members, is_reporting);
 }
 
 void Tracker::on_key(const Context& context, const std::string& key) {
@@ -99,10 +104,13 @@ void Tracker::read_values(const Context& context) {
 std::string Tracker::why_incomplete(const Context& context) const {
   const Time now = context.now.steady;
   const bool has_copy = answer_in<ReadCopyState>(services_.read(ReadCopyState{}, now)) == CopyState::complete;
-  // A node counts as complete until its driver has asked for a copy, and a sync may come before that.
-  if ((!has_copy || lacks_seed(context)) && is_still_joining(context)) return " has not joined its cluster yet";
+  // A node counts as complete until its driver has asked for a copy, and a sync may come before that. Even one that
+  // has run before may have crashed before it had saved its copy.
+  const bool may_lack_records = !has_copy || lacks_seed(context) || facts_.good.version.empty();
+  if (may_lack_records && is_still_joining(context)) return " has not joined its cluster yet";
+  const Time compared_at = answer_in<kv::ReadLastComparison>(services_.read(kv::ReadLastComparison{}, now));
   const bool is_copying =
-      has_copy ? facts_.good.version.empty() && was_just_found(context) : context.members.up() > 1;
+      has_copy ? facts_.good.version.empty() && was_just_found(context, compared_at) : context.members.up() > 1;
   if (is_copying || !answer_in<kv::IsComplete>(services_.read(kv::IsComplete{}, now)))
     return " is still comparing its keys with those of another member";
   if (facts_.lacks_room) return " has no room for all keys (kv.bytes_max)";
