@@ -28,13 +28,14 @@ class Detector:
         self.script_killed: dict[str, float] = {}
         self.cut_off = NEVER  # when the primary was last out of reach, and may have been working
         self.doubts, self.doubted = 0, NEVER
+        self.is_isolated = False  # from most voters, since it has asked them
 
     def observe(self) -> None:
         self.witnesses.observe(self.view.views, time.monotonic())
         for name in list(self.servers.outages):
             self.maybe_kill_script(name)
         if self.view.working_primary():
-            self.doubted = NEVER
+            self.is_isolated, self.doubted = False, NEVER
         last = self.view.progress.record.primary
         is_back = last in self.view.views or symptom_of(self.servers.error_of(last)) is not Symptom.SILENT
         if is_back and not self.group.wait:
@@ -78,23 +79,35 @@ class Detector:
             if self.group.silence is None:
                 is_member_gone = self.view.agent.is_gone(name)
             if self.group.silence or not self.group.wait:
-                self.knock_at(name)
+                self.check_machine_of_primary(name)
         now, machine_since = time.monotonic(), max(since, self.machine_answered.get(name, NEVER))
         return Silence(symptom, now - since, now - machine_since, is_heard, is_member_gone)
 
-    def knock_at(self, name: str) -> None:
-        with suppress(OSError):  # it is no member any more
-            if knock(self.view.agent.address_of(name)) is not None:  # no firewall closes the gossip port
-                self.machine_answered[name] = time.monotonic()
-            else:
-                self.cut_off = time.monotonic()
+    def knock_at(self, name: str) -> bool | None:
+        """Whether its machine answers. None: it is no member any more."""
+        with suppress(OSError):
+            return knock(self.view.agent.address_of(name)) is not None  # no firewall closes the gossip port
+        return None
+
+    def check_machine_of_primary(self, name: str) -> None:
+        if answers := self.knock_at(name):
+            self.machine_answered[name] = time.monotonic()
+        elif answers is not None:
+            self.cut_off = time.monotonic()
 
     def ask_other_programs(self, name: str) -> Verdict:
         """From the first silence on, because a coordinator that alone is cut off cannot know what replicas lack."""
         if not needs_opinions(self.group):
             return Verdict.FAILED
         voters = self.view.agent.standing(self.group.election)["voters"]
-        opinions, now = self.read_opinions(voters), time.monotonic()
+        opinions = self.read_opinions(voters)
+        if len(opinions) < len(voters) // 2 and not self.reaches_majority(voters, name):
+            self.is_isolated = True  # its lease may still run, but the silence of the others says nothing
+            return Verdict.OPEN
+        if self.is_isolated and not opinions:
+            self.is_isolated, self.doubted = False, NEVER  # they are asked again, and get their whole time
+            return Verdict.OPEN
+        now = time.monotonic()
         for opinion in opinions:
             if opinion.works and symptom_of(self.servers.error_of(name)) is Symptom.SILENT:
                 self.cut_off = now
@@ -102,6 +115,14 @@ class Detector:
                 self.view.progress.hear_of(opinion.position, now - opinion.seconds_ago, now - opinion.seconds_ago)
         works = [opinion.works for opinion in opinions]
         return count_opinions(self.group, len(voters), works, now > self.doubted + OPINION_SECONDS)
+
+    def reaches_majority(self, voters: list[str], primary: str) -> bool:
+        """Of the voters' machines. That of the primary is tried last, because it is the most likely to be silent."""
+        missing = len(voters) // 2
+        for voter in sorted(set(voters) - {self.view.agent.member}, key=lambda voter: (voter == primary, voter)):
+            if missing and self.knock_at(voter):
+                missing -= 1
+        return not missing
 
     def read_opinions(self, voters: list[str]) -> list[Opinion]:
         notes = self.view.notes

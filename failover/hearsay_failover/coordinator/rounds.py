@@ -142,7 +142,7 @@ class Coordinator:
     def choose_or_obey(self, views: Views) -> tuple[View | Blocked, str]:
         """The server to promote, and the words for the history."""
         if isinstance(best := self.choose(views), View):
-            return best, describe_choice(self.group, best, views, self.progress.lag_of(best))
+            return best, describe_choice(self.group, best, views, self.progress.seen_lag_of(best))
         chosen = chosen_by_operator(views, self.read_note("accept-loss"), self.announcer.next_epoch)
         return chosen or best, "a loss was accepted"
 

@@ -83,6 +83,11 @@ class Progress:
         return next((position for seen, position in reversed(self.samples) if seen <= time), self.record.floor)
 
     def lag_of(self, view: View) -> Lag:
+        """With `wait_for_restart`, every replica is assumed to lack the last writes of a primary that has stopped."""
+        lag, is_awaited = self.seen_lag_of(view), self.group.wait_for_restart and self.stopped is not None
+        return Lag.RECENT if lag is Lag.NONE and is_awaited and view.name != view.mark.primary else lag
+
+    def seen_lag_of(self, view: View) -> Lag:
         is_latest_epoch = view.epoch >= self.record.epoch
         if is_latest_epoch and view.is_marked_primary:
             return Lag.NONE
@@ -96,8 +101,7 @@ class Progress:
             return Lag.STALE
         if view.position < self.position_at(float("inf")) or unseen_seconds > READY_SECONDS:
             return Lag.RECENT
-        is_in_doubt = self.ended_unseen or (self.group.wait_for_restart and self.stopped is not None)
-        return Lag.RECENT if is_in_doubt and view.name != view.mark.primary else Lag.NONE
+        return Lag.RECENT if self.ended_unseen and view.name != view.mark.primary else Lag.NONE
 
     def unseen_seconds(self, view: View) -> float:
         """For how long the primary may have taken writes without this server, also while no program was looking."""

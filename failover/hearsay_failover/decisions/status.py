@@ -60,5 +60,7 @@ def describe_way_out(group: Group, blocked: Blocked, views: Views, epoch: int, i
     first = "Choose one, and" if len(views) == len(group.members) else "Start the others, or"
     if blocked is Blocked.BEHIND:
         caution, first = "", "Wait, or"
+    if blocked is Blocked.UNWILLING:
+        first = "Give one a priority (CONFIG SET replica-priority 100), or"
     member = "" if surely_newest(views) else ":MEMBER"
     return f"{caution}{first} accept a loss: hearsay kv put leaders/{group.name}/accept-loss {epoch}{member}"

@@ -5,7 +5,8 @@ from collections.abc import Callable
 from hearsay_failover.agent.leaders import Leaders
 from hearsay_failover.decisions.facts import Address, View, Views
 from hearsay_failover.decisions.liveness import works_out_of_reach
-from hearsay_failover.group_view import GroupView
+from hearsay_failover.decisions.progress import NEVER
+from hearsay_failover.group_view import WORKS_SECONDS, GroupView
 from hearsay_failover.sentinel.voters import Voters, sentinel_id
 from hearsay_failover.settings import Group, join_address
 
@@ -23,6 +24,7 @@ class SentinelView(GroupView):
         self.voters, self.on_change = voters, on_change
         self.last_views: Views = {}  # also of the servers that are down
         self.reached: Address | None = None  # the primary, if this machine has seen it work
+        self.upheld = NEVER  # when a coordinator last named the primary; there are gaps between two coordinators
         self.switch_asked = 0, 0.0  # the epoch, and when
         self.told_primary: Address | None = None
         self.told: list[Event] = []  # the events that described the group last time
@@ -42,6 +44,11 @@ class SentinelView(GroupView):
         super().on_leaders()
         self.on_change(self)
 
+    def update_primary(self) -> None:
+        super().update_primary()
+        if self.state == "leads" and self.coordinator()[0]:
+            self.upheld = time.monotonic()
+
     def for_clients(self, address: Address) -> Address:
         """With the host name, if the server has one."""
         names = [name for name, view in self.views.items() if view.address == address]
@@ -51,8 +58,10 @@ class SentinelView(GroupView):
     def is_up(self, name: str) -> bool:
         """Clients avoid a server that is down, so a short pause does not count."""
         is_slow = isinstance(self.servers.error_of(name), TimeoutError)
-        is_brief = time.monotonic() < self.servers.silent_since(name) + self.group.down_after
-        return name in self.views or (is_slow and is_brief)
+        return name in self.views or (is_slow and self.has_failed_briefly(name))
+
+    def has_failed_briefly(self, name: str) -> bool:
+        return time.monotonic() < self.servers.silent_since(name) + self.group.down_after
 
     def server(self, name: str, address: Address, role: str, view: View | None, is_up: bool) -> Fields:
         """In Sentinel's order, because Predis finds a field by its position."""
@@ -68,8 +77,9 @@ class SentinelView(GroupView):
         primary = self.primary
         assert primary
         view = next((view for view in self.last_views.values() if view.address == primary), None)
-        answers = view is not None and self.is_up(view.name) and self.is_named
-        is_upheld = self.state == "leads" and bool(self.coordinator()[0])
+        # As in Sentinel, no error counts at once, because clients stop writing to a primary that is down.
+        answers = view is not None and (view.name in self.views or self.has_failed_briefly(view.name)) and self.is_named
+        is_upheld = self.state != "resigned" and time.monotonic() < self.upheld + WORKS_SECONDS
         is_up = answers or works_out_of_reach(self.group, primary, self.views, self.reached == primary, is_upheld)
         return self.server(self.group.name, self.for_clients(primary), "master", view, is_up) | {
             "config-epoch": self.epoch, "num-slaves": len(self.replicas()),

@@ -100,7 +100,8 @@ def safeguards_table(conf: SentinelConf, group: str) -> Table:
     if (quorum := conf.number(group, "monitor", 0)) > majority:
         table["quorum"] = quorum
     else:
-        conf.left_out[f"the quorum of {group}"] = "a majority of the voters decides, unless you set `quorum`"
+        conf.left_out[f"the quorum of {group}"] = ("the coordinator must reach a majority of the voters, and asks "
+                                                   "their programs; set `quorum` to demand a fixed number")
     return table
 
 
