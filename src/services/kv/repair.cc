@@ -164,8 +164,6 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   }
   // The other side lacks this entry because it has a later one, which we have refused. That is no deletion.
   if (refused_.contains(key) || refused_.size() >= kNotSignedMax) return;
-  // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
-  // confirm the deletion. If only two members are up, one is enough.
   const Doubt now{entry->time, entry->writer, peer_, context.now.steady};
   // An entry that is dropped must become known, or it would be fetched again. While its writer's word waits, that
   // happens only through the known writes of a full writer, at the end.
@@ -180,6 +178,8 @@ void Repair::look_at(Context& context, Store& store, const std::string& key, std
   // entry that has been in doubt for this long is old enough by any clock.
   const bool for_long = is_old && now.since - doubt->second.since >= context.config.kv.tombstone_age;
   const bool may_be_forgotten = store.may_be_forgotten(entry->time, now_ms_);
+  // A member whose known writes may be wrong must not delete an entry that all others hold, so a second one must
+  // confirm the deletion. If only two members are up, one is enough.
   const bool is_sure =
       for_long || (may_be_forgotten && (is_only_witness_ || (is_old && doubt->second.peer != peer_)));
   if (is_sure) {
