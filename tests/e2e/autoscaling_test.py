@@ -224,7 +224,8 @@ def test_the_leave_command_fails_and_so_does_the_agent_if_writes_are_lost(cluste
     agent = job(cluster, "job", server)
     server.kill()
     agent.ask("kv", "put", "result/7", "done")
-    assert "such as result/7" in agent.ask("leave", check=False).stderr
+    told = agent.ask("leave", check=False).stderr
+    assert "such as result/7" in told and "this agent is exiting now" in told
     assert agent.process.wait(60) == 1
 
 

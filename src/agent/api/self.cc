@@ -64,12 +64,18 @@ void get_openapi(const AgentSelf&, api::Nothing, const ReplyWith<api::Object>& r
   reply->respond({200, "application/json", "", {}, {kText}});
 }
 
+// Whoever reads of a failed leave would otherwise expect that the agent still runs.
+Error while_exiting(Error error) {
+  error.cure += "; this agent is exiting now";
+  return error;
+}
+
 void leave_cluster(const AgentSelf& self, api::Nothing, const ReplyWith<api::Left>& reply) {
   self.cluster.leave([&self, reply](const Result<std::uint32_t>& left) {
     // Unreachable: no other member was heard from, but this node has left.
     if (!left && left.error().code != Errc::unreachable) return reply.fail(left.error());
     const auto end = [&self, reply, left](const Result<void>&) {
-      left ? reply.send({true}) : reply.fail(left.error());
+      left ? reply.send({true}) : reply.fail(while_exiting(left.error()));
       self.on_left();
     };
     if (!self.when_saved) return end({});
