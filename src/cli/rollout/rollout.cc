@@ -89,6 +89,12 @@ int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   return kDone;
 }
 
+bool are_most_members_down(const api::Rollout& rollout) {
+  const auto is_up = [](const auto& member) { return !is_in_state(member, Rollout::MemberState::down); };
+  return !std::ranges::all_of(rollout.members, is_up) &&
+         std::cmp_less(std::ranges::count_if(rollout.members, is_up), rollout.needed);
+}
+
 // Gives the order, unless the verb is "status", and shows what follows.
 int run_rollout(const std::string& verb, const ApiClient& client, const RolloutOptions& options,
                 Terminal& terminal) {
@@ -104,8 +110,7 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
         client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});
     if (!given) return report(terminal, command, given.error());
     if (auto after = find_rollout(client, prefix)) rollout = std::move(after);
-    const auto is_up = [](const auto& member) { return !is_in_state(member, Rollout::MemberState::down); };
-    if (std::cmp_less(std::ranges::count_if(rollout->members, is_up), rollout->needed))
+    if (are_most_members_down(*rollout))
       terminal.err(
           "warning: this agent reaches fewer than half of the members; the others get this order only when they "
           "are back\n");
