@@ -88,10 +88,13 @@ Result<Record> rollback_target(const Reader& read, const View& view, const std::
   if (versions.empty() && good && !good->last)
     return fail(Errc::not_found, "the last good version of its rollout has no " + name,
                 "to return to that version: hearsay file delete " + name);
+  const std::string in_place =
+      !to && good && present == good->last ? "the last good version is in place, and " : "";
   if (versions.empty()) {
-    return fail(Errc::not_found,
-                "this member knows no earlier version of " + name + (good ? " that has passed its rollout" : ""),
-                "ask a member that has been in the cluster for longer, or put the old file again");
+    return fail(
+        Errc::not_found,
+        in_place + "this member knows no earlier version of " + name + (good ? " that has passed its rollout" : ""),
+        "ask a member that has been in the cluster for longer, or put the old file again");
   }
   for (Announced& version : versions) {
     if (count_holders(view, version.record.contents, own) == 0) continue;
@@ -99,11 +102,8 @@ Result<Record> rollback_target(const Reader& read, const View& view, const std::
     if (!good || version.record != good->last) set_origin(version.record, view);
     return version.record;
   }
-  const bool is_good_now = !to && good && present == good->last;
   return fail(
-      Errc::not_found,
-      (is_good_now ? "the last good version is in place, and " : "") +
-          ("no member that is up still has an earlier version of " + name),
+      Errc::not_found, in_place + "no member that is up still has an earlier version of " + name,
       "put the old file again; members keep only the last one before, while they have room (files.bytes_max)");
 }
 
