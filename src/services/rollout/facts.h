@@ -68,7 +68,7 @@ struct Facts {
   bool is_cut_off = false;      // it has lost all of them
   // False: it has restarted, and misses so many members that it cannot know who takes part.
   bool knows_fleet = true;
-  bool has_restarted = false;         // with its data directory, so it knows whom it misses
+  bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed
   // The present version has no plan here, and is older than this node's run. So members that were left alone may
   // have tried it, and died of it.

@@ -148,7 +148,8 @@ class Judge {
         return failure_of(name, name + ": " + report.unknown_failure);
       if (member.wiped_in == trial_ && !is_skipped(name) && !is_late_)
         return failure_of(
-            name, name + " crashed after it had begun to apply the version, and came back without its files");
+            name,
+            name + " crashed after it had begun to apply the version, and came back without a record of that");
     }
     return std::nullopt;
   }
@@ -288,7 +289,7 @@ class Judge {
 
   bool is_isolated() const { return !facts_.knows_fleet && !run_.orders.is_at_once; }
   void describe_isolation() {
-    if (!facts_.has_restarted)
+    if (!facts_.misses_members)
       return block(Cause::too_few_members,
                    "this agent has joined members that miss half of their cluster or more; see the status there, "
                    "or use `hearsay force-leave` if they are gone");

@@ -58,7 +58,7 @@ struct Report {
 
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
-  bool misses_members = false;          // ... and it has restarted, so that is not only because it is new
+  bool misses_members = false;          // ... and Facts::misses_members
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements

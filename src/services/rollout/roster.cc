@@ -50,27 +50,35 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
-// The reports of members that are down do not reach a node that has restarted. It needs to see most members, or one
-// that knows.
-bool has_found_fleet(const Context& context, const Facts& facts) {
+// Only a node that has restarted with its data directory knows whom it misses.
+bool has_restarted(const Context& context) { return context.config.first_incarnation > Config{}.first_incarnation; }
+
+bool sees_most_members(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
+  std::size_t seen = 0;
+  for (const MemberId id : members.order()) {
+    if (is_seen(members, id)) ++seen;
+  }
+  return seen > members.arrival().missed + facts.missed.size();
+}
+
+// The reports of members that are down do not reach a node that has restarted. It needs to see one member that
+// knows, or nobody around may miss most members.
+bool has_found_fleet(const Context& context, const Facts& facts) {
   if (facts.blocked_by == Rollout::Cause::incomplete) return false;
   const auto knows = [&](const auto& entry) {
     return entry.first != context.config.name && entry.second.is_up() && !entry.second.report.is_isolated;
   };
   if (std::ranges::any_of(facts.members, knows)) return true;
-  // In its first run it has forgotten nothing, but knows only as much as those that it has joined.
+  // It may have joined a remnant of the cluster, in this run or an earlier one. A new node has no count of its own,
+  // so it believes such a member even after that has gone down.
   const auto misses = [&](const auto& entry) {
-    return entry.first != context.config.name && entry.second.report.misses_members &&
-           (entry.second.is_up() || std::ranges::count(facts.missed, entry.first) > 0);
+    const auto& [name, member] = entry;
+    const bool is_believed =
+        member.is_up() || (!has_restarted(context) && std::ranges::count(facts.missed, name) > 0);
+    return name != context.config.name && member.report.misses_members && is_believed;
   };
-  if (!facts.has_restarted) return std::ranges::none_of(facts.members, misses);
-  std::size_t seen = 0;
-  for (const MemberId id : members.order()) {
-    if (is_seen(members, id)) ++seen;
-  }
-  const std::size_t missed = members.arrival().missed + facts.missed.size();
-  return seen > missed;
+  return !facts.misses_members && std::ranges::none_of(facts.members, misses);
 }
 
 // Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
@@ -143,9 +151,9 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     if (!member.is_known() || report->trial != member.report.trial || report->phase != member.report.phase)
       seen_[name].phase_at = context.now.steady;
     if (!member.is_known() && report->turns == 0) replace_one_that_is_down(facts);
-    // It may be back before anybody has missed it.
-    const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns &&
-                               report->tried != member.report.tried;
+    // It may be back before anybody has missed it. It may have applied the version even if its last report was only
+    // the announcement.
+    const bool has_forgotten = report->format >= kReportFormat && report->turns < member.report.turns;
     if (has_forgotten && has_begun(member.report.phase) && !seen_[name].has_ended_in_order)
       member.wiped_in = member.report.trial;
     seen_[name].has_ended_in_order = false;
@@ -228,8 +236,8 @@ void Roster::refresh(const Context& context, Facts& facts) {
   });
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
-  facts.has_restarted = context.config.first_incarnation > Config{}.first_incarnation;
   facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
+  facts.misses_members = !knows_fleet_ && has_restarted(context) && !sees_most_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
   find_unheard_members(context, facts);

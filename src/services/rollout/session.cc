@@ -111,7 +111,7 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   const Input in{now, step, facts, verdicts};
   take_result(step);
   report_.is_isolated = !facts.knows_fleet;
-  report_.misses_members = report_.is_isolated && facts.has_restarted;
+  report_.misses_members = report_.is_isolated && facts.misses_members;
   if (has_crashed_after_passing_) {
     judge_crash(in);
   } else if (is_trying(report_.phase) && is_done(step) && !has_finished(facts.good.version)) {
