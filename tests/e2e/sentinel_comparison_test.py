@@ -106,20 +106,27 @@ def only_the_replica_is_cut_off(group, primary, replica, witness):
     assert "MASTER MODE enabled" not in replica.log("server.log")
 
 
-def the_replica_s_machine_is_cut_off_for_a_moment(group, primary, replica, witness):
+def the_replica_s_machine_is_cut_off_for_a_moment(group, primary, replica, witness, resets=False):
     """For longer than the timeout, and shorter than the coordinator's lease."""
     if group.config:
         group.let_coordinate(replica)
-    group.part([replica], [primary, witness])
+    group.part([replica], [primary, witness], resets=resets)
     time.sleep(2.5 * DOWN_AFTER)
     group.cluster.heal()
     time.sleep(DOWN_AFTER)
     assert "MASTER MODE enabled" not in replica.log("server.log")
 
 
+def a_firewall_refuses_the_replica_s_machine_for_a_moment(group, primary, replica, witness):
+    the_replica_s_machine_is_cut_off_for_a_moment(group, primary, replica, witness, resets=True)
+
+
+SHORT_CUTS = the_replica_s_machine_is_cut_off_for_a_moment, a_firewall_refuses_the_replica_s_machine_for_a_moment
+
+
 def lost_writes(accident, is_hearsay, library, directory):
     directory.mkdir()
-    lease = "10s" if accident is the_replica_s_machine_is_cut_off_for_a_moment else "2s"
+    lease = "10s" if accident in SHORT_CUTS else "2s"
     with closing(NetworkCluster(directory)) as cluster, closing(Group(cluster, "ab", wait=0, lease=lease)) as group:
         try:
             witness, primary = group.add_machine("c"), group.start_replication()
@@ -147,7 +154,7 @@ def all_write(group, witness):
 
 @pytest.mark.parametrize("accident", [planned_switch, foreign_snapshot_on_a_replica, primary_back_with_an_old_snapshot,
                                       restart_beside_a_stale_replica, restart_just_after_the_link_has_broken, endless_script, primary_hangs,
-                                      only_the_replica_is_cut_off, the_replica_s_machine_is_cut_off_for_a_moment])
+                                      only_the_replica_is_cut_off, *SHORT_CUTS])
 def test_hearsay_keeps_as_many_writes_as_sentinel_and_strands_no_client(accident, tmp_path):
     library = foreign.debian("python3-redis", with_dependencies=True) / "usr/lib/python3/dist-packages"
     with ThreadPoolExecutor() as threads:

@@ -56,9 +56,11 @@ class Machine(Namespace):
         self.run("ip", "link", "set", "eth0", "up")
         self.prefix = end_with_me(*self.enter)
 
-    def receive(self, udp_loss=0, tcp_loss=0, nothing_from=(), no_datagrams_from=()):
+    def receive(self, udp_loss=0, tcp_loss=0, nothing_from=(), no_datagrams_from=(), resets_to=()):
         """Replaces all faults by these. Losses are in percent. Without arguments: no faults."""
         rules = ["iif lo accept"]
+        for ip in resets_to:
+            rules += [f"ip saddr {ip} tcp flags & rst == rst accept", f"ip saddr {ip} meta l4proto tcp reject with tcp reset"]
         rules += [f"ip saddr {ip} counter drop" for ip in nothing_from]
         rules += [f"ip saddr {ip} meta l4proto udp counter drop" for ip in no_datagrams_from]
         rules += [f"meta l4proto {kind} numgen random mod 100 < {percent} counter drop"
@@ -101,12 +103,12 @@ class NetworkCluster(Cluster):
         self.machines.append(agent.machine)
         agent.ip, agent.prefix = agent.machine.ip, agent.machine.prefix
 
-    def part(self, *sides):
-        """Splits the network, so that nothing passes between the sides."""
+    def part(self, *sides, resets=False):
+        """Splits the network, so that nothing passes between the sides. With `resets`, connections are refused at once."""
         for side in sides:
             others = [agent.ip for other in sides if other is not side for agent in other]
             for agent in side:
-                agent.machine.receive(nothing_from=others)
+                agent.machine.receive(nothing_from=others, resets_to=others if resets else ())
 
     def heal(self):
         for agent in self.agents:

@@ -386,8 +386,8 @@ class Group:
     def others(self, *nodes):
         return [node for node in self.servers if node not in nodes]
 
-    def part(self, *sides):
-        self.cluster.part(*([node.agent for node in side] for side in sides))
+    def part(self, *sides, resets=False):
+        self.cluster.part(*([node.agent for node in side] for side in sides), resets=resets)
 
     def coordinator(self, among=None):
         def find():

@@ -83,17 +83,12 @@ class Detector:
         now, machine_since = time.monotonic(), max(since, self.machine_answered.get(name, NEVER))
         return Silence(symptom, now - since, now - machine_since, is_heard, is_member_gone)
 
-    def knock_at(self, name: str) -> bool | None:
-        """Whether its machine answers. None: it is no member any more."""
-        with suppress(OSError):
-            return knock(self.view.agent.address_of(name)) is not None  # no firewall closes the gossip port
-        return None
-
     def check_machine_of_primary(self, name: str) -> None:
-        if answers := self.knock_at(name):
-            self.machine_answered[name] = time.monotonic()
-        elif answers is not None:
-            self.cut_off = time.monotonic()
+        with suppress(OSError):  # it is no member any more
+            if knock(self.view.agent.address_of(name)) is not None:  # no firewall closes the gossip port
+                self.machine_answered[name] = time.monotonic()
+            else:
+                self.cut_off = time.monotonic()
 
     def ask_other_programs(self, name: str) -> Verdict:
         """From the first silence on, because a coordinator that alone is cut off cannot know what replicas lack."""
@@ -117,12 +112,18 @@ class Detector:
         return count_opinions(self.group, len(voters), works, now > self.doubted + OPINION_SECONDS)
 
     def reaches_majority(self, voters: list[str], primary: str) -> bool:
-        """Of the voters' machines. That of the primary is tried last, because it is the most likely to be silent."""
+        """Of the voters' agents. That of the primary is tried last, because it is the most likely to be silent."""
         missing = len(voters) // 2
         for voter in sorted(set(voters) - {self.view.agent.member}, key=lambda voter: (voter == primary, voter)):
-            if missing and self.knock_at(voter):
+            if missing and self.reaches_agent(voter):
                 missing -= 1
         return not missing
+
+    def reaches_agent(self, name: str) -> bool:
+        """A refusal does not count, because it may come from a firewall that has cut this machine off."""
+        with suppress(OSError):  # it is no member any more
+            return bool(knock(self.view.agent.address_of(name)))
+        return False
 
     def read_opinions(self, voters: list[str]) -> list[Opinion]:
         notes = self.view.notes
