@@ -120,6 +120,8 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
 
 ReadRolloutVersion::Answer Rollouts::read(const ReadRolloutVersion& question, Time /*now*/) const {
   if (fault_of(StepRollout{question.prefix, "1"})) return std::nullopt;
+  // Only a prefix with a rollout has the empty version. Otherwise every unknown prefix would have it.
+  if (question.version.empty() && !trackers_.contains(report_key(question.prefix))) return std::nullopt;
   // Not through a tracker, because the versions are there while no member takes part, too.
   const Ledger ledger(*registry_, question.prefix);
   if (question.version == kLastGoodVersion) return ledger.last_good();
