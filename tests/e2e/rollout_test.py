@@ -31,6 +31,10 @@ def rollout(one):
     return one.json("rollout", "status", "web")["rollouts"][0]
 
 
+def names_up(one):
+    return {member["name"] for member in rollout(one)["members"] if member["state"] != "down"}
+
+
 def has(one):
     return (one.home / "web/conf").read_text()
 
@@ -143,6 +147,8 @@ def test_a_halt_outlasts_restarts_and_a_newcomer_gets_the_last_good_version(flee
     assert (rollout(new)["state"], rollout(new)["other_stages"]) == ("halted", ["n4"])
     assert new.info()["node"]["rollouts"]["halted"] == 1
     assert [seen(one) for one in agents] == ["12bad12bad22", "12", "12"]
+    # A member whose sync has not yet found its restarted agent gets no place in the new plan.
+    wait_until("all syncs are back", lambda: all(names_up(one) == {"n1", "n2", "n3", "n4"} for one in (*agents, new)))
     run(new, "rollout resume web --wait", 1)
     assert seen(first).count("bad2") == 2
     assert "done: 4 members" in run(new, "kv put web/conf 2 --wait applied")
