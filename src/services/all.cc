@@ -80,7 +80,7 @@ constexpr Entry kAll[] = {
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
           identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_offers}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
-    entry<Readiness, AwaitReady, ReadCopyState>("readiness", {}),
+    entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };
 
 }  // namespace

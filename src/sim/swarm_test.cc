@@ -197,6 +197,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1340826, "the same on a wiped member, whose first comparison took longer than two seconds"},
       {1347539, "a member died of a version just after its announcement, and came back at once without its disk"},
       {1348014, "a new machine joined a remnant of the cluster, restarted, and then took that for the whole fleet"},
+      {1365493, "a wiped member without seeds joined, was cut off, and gave a new one its empty copy as complete"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

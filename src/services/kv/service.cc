@@ -4,6 +4,7 @@
 
 #include "services/kv/authors.h"
 #include "services/kv/siblings.h"
+#include "services/readiness/questions.h"
 
 namespace hearsay::services::kv {
 
@@ -158,8 +159,7 @@ bool Kv::on_message(Context& context, const Origin& origin, HearsayType type, By
 }
 
 bool Kv::has_first_copy(const Context& context) const {
-  return registry_ == nullptr ||
-         answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) == CopyState::complete;
+  return registry_ == nullptr || answer_in<HasFirstCopy>(registry_->read(HasFirstCopy{}, context.now.steady));
 }
 
 bool Kv::may_lack_entries(const Context& context) const {

@@ -36,7 +36,7 @@ void Readiness::on_command(Context& context, CommandId id, const AwaitReady& /*c
   commands_.push_back(id);
   if (stage_ != Stage::unasked) return;
   if (context.members.up() > 1) return enter(context, Stage::copying);
-  enter(context, is_still_joining(context) ? Stage::seeking : Stage::ready);
+  enter(context, is_still_joining(context) ? Stage::seeking : Stage::founder);
 }
 
 CopyState Readiness::read(const ReadCopyState& /*question*/, Time /*now*/) const {
@@ -49,10 +49,16 @@ CopyState Readiness::read(const ReadCopyState& /*question*/, Time /*now*/) const
     case Stage::failing:
       return CopyState::failing;
     case Stage::unasked:
+    case Stage::founder:
+    case Stage::merging:
     case Stage::ready:
       break;
   }
   return CopyState::complete;
+}
+
+bool Readiness::read(const HasFirstCopy& /*question*/, Time now) const {
+  return stage_ != Stage::merging && read(ReadCopyState{}, now) == CopyState::complete;
 }
 
 void Readiness::enter(Context& context, Stage stage) {
@@ -60,7 +66,7 @@ void Readiness::enter(Context& context, Stage stage) {
   since_ = context.now.steady;
   due_ = kNever;
   if (stage == Stage::seeking) due_ = context.after(kFindPeerWithin);
-  if (stage == Stage::copying || stage == Stage::failing) due_ = since_;
+  if (stage == Stage::copying || is_in_background()) due_ = since_;
   if (is_awaited()) return;
   for (const CommandId command : std::exchange(commands_, {})) done<AwaitReady>(context, command, {});
 }
@@ -70,8 +76,10 @@ void Readiness::on_outcome(Context& context, const component::Outcome& outcome) 
   const Evidence& evidence = outcome.claim->evidence;
   if (!introducer_.valid() && outcome.appeared && evidence.source != Evidence::Source::gossip)
     introducer_ = evidence.heard_from;
-  if ((stage_ == Stage::seeking || stage_ == Stage::alone) && context.members.up() > 1)
-    enter(context, Stage::copying);
+  if (context.members.up() == 1) return;
+  if (stage_ == Stage::seeking || stage_ == Stage::alone) enter(context, Stage::copying);
+  // Otherwise a new member could take this node's empty copy for that of the cluster.
+  if (stage_ == Stage::founder && context.members.arrival().joined_at != kNever) enter(context, Stage::merging);
 }
 
 void Readiness::on_time(Context& context) {
@@ -105,8 +113,7 @@ void Readiness::continue_copy(Context& context) {
       return on_no_copy(context);
     case Copy::refused:
       // What this node still refuses after some tries, it would not list later either.
-      if (stage_ == Stage::failing || context.now.steady - since_ >= kRetryCopyFor)
-        return enter(context, Stage::ready);
+      if (is_in_background() || context.now.steady - since_ >= kRetryCopyFor) return enter(context, Stage::ready);
       due_ = context.after(kPauseAfterFailure);
       return;
     case Copy::failed:
@@ -121,8 +128,7 @@ void Readiness::continue_copy(Context& context) {
 // seed that leads to the old one.
 void Readiness::on_all_asked(Context& context) {
   const bool has_run_before = context.config.first_incarnation > Config{}.first_incarnation;
-  if (partial_.empty() || has_run_before || stage_ == Stage::failing ||
-      context.now.steady - since_ >= kRetryCopyFor)
+  if (partial_.empty() || has_run_before || is_in_background() || context.now.steady - since_ >= kRetryCopyFor)
     return enter(context, Stage::ready);
   partial_.clear();
   due_ = context.after(kPauseAfterFailure);
@@ -156,7 +162,7 @@ void Readiness::on_no_copy(Context& context) {
   }
   const Duration spent = context.now.steady - since_;
   if (partial_.size() >= kPartialCopiesMin && spent >= kRetryCopyFor) return enter(context, Stage::ready);
-  if (stage_ == Stage::failing) {
+  if (is_in_background()) {
     due_ = context.after(kBackgroundPause);
     if (spent >= kRetryInBackgroundFor && may_rely_on_gossip(context)) enter(context, Stage::ready);
     return;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "hearsay/readiness.h"
+#include "services/readiness/questions.h"
 #include "services/service.h"
 
 namespace hearsay::services {
@@ -17,6 +18,7 @@ class Readiness final : public Service {
 
   void on_command(Context& context, CommandId id, const AwaitReady& command);
   CopyState read(const ReadCopyState& question, Time now) const;
+  bool read(const HasFirstCopy& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override { registry_ = &registry; }
   void on_outcome(Context& context, const component::Outcome& outcome) override;
@@ -31,8 +33,11 @@ class Readiness final : public Service {
     alone,    // the same, but the application no longer waits
     copying,
     failing,  // the same, but the application no longer waits
+    founder,  // it had nobody to join, so it is a complete cluster by itself
+    merging,  // a founder that was told to join others, and copies from them
     ready,
   };
+  bool is_in_background() const { return stage_ == Stage::failing || stage_ == Stage::merging; }
   bool is_awaited() const { return stage_ == Stage::seeking || stage_ == Stage::copying; }
   void enter(Context& context, Stage stage);
   void continue_copy(Context& context);

@@ -153,6 +153,20 @@ TEST_P(FirstCopy, new_ephemeral_members_that_reach_only_each_other_are_not_compl
   EXPECT_TRUE(become_ready_with_all(1));
 }
 
+TEST_P(FirstCopy, a_member_without_seeds_that_has_joined_gives_no_complete_copy_before_it_has_one) {
+  const std::size_t founder = start("");
+  link.command(founder, hearsay::Join{CommandId{1}, {"10.0.0.1"}});
+  while (link.node(founder).members().size() == 1) link.pass(std::chrono::milliseconds(1));
+  ASSERT_FALSE(has_all(founder));
+  link.cut(0);
+  const std::size_t newcomer = start("10.0.0.2");
+  link.pass(std::chrono::seconds(2));
+  EXPECT_TRUE(is_ready(founder)) << "its application does not wait";
+  EXPECT_FALSE(is_ready(newcomer));
+  link.mend(0);
+  EXPECT_TRUE(become_ready_with_all(newcomer));
+}
+
 TEST(SkippedOwners, only_those_of_the_first_transfer_are_waited_for) {
   SkippedOwners skipped;
   skipped.add(1);

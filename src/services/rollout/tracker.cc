@@ -8,6 +8,7 @@
 #include "hearsay/state.h"
 #include "membership/trust/permissions.h"
 #include "services/kv/questions.h"
+#include "services/readiness/questions.h"
 
 namespace hearsay::services::rollout {
 namespace {
@@ -103,7 +104,7 @@ void Tracker::read_values(const Context& context) {
 // first.
 std::string Tracker::why_incomplete(const Context& context) const {
   const Time now = context.now.steady;
-  const bool has_copy = answer_in<ReadCopyState>(services_.read(ReadCopyState{}, now)) == CopyState::complete;
+  const bool has_copy = answer_in<HasFirstCopy>(services_.read(HasFirstCopy{}, now));
   // A node counts as complete until its driver has asked for a copy, and a sync may come before that. Even one that
   // has run before may have crashed before it had saved its copy.
   const bool may_lack_records = !has_copy || lacks_seed(context) || facts_.good.version.empty();
