@@ -66,7 +66,7 @@ struct Facts {
   std::map<std::string, Participant> members{};
   bool is_in_minority = false;  // this node has lately lost more members than it still sees
   bool is_cut_off = false;      // it has lost all of them
-  // False: it has restarted, and misses so many members that it cannot know who takes part.
+  // False: since its start, it misses so many members that it cannot know who takes part.
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined
   std::vector<std::string> missed{};  // until then: those members, as far as they have been declared failed

@@ -27,9 +27,9 @@ std::string some_of(const std::vector<std::string>& names, const char* singular,
          plural;
 }
 
-// No member has seen another version, so there is nothing to protect.
+// No member has seen another version, so there is nothing to protect. An isolated node cannot know that.
 bool is_first_version(const Facts& facts) {
-  return facts.good.version.empty() && !facts.present.plan &&
+  return facts.knows_fleet && facts.good.version.empty() && !facts.present.plan &&
          std::ranges::all_of(facts.members, [&](const auto& member) {
            const Report& report = member.second.report;
            return report.trial.empty() &&
@@ -295,7 +295,7 @@ class Judge {
                    "or use `hearsay force-leave` if they are gone");
     const std::string names = facts_.missed.empty() ? "" : " (" + base::listed(facts_.missed) + ")";
     block(Cause::too_few_members,
-          "since its restart, this agent misses half of its cluster or more" + names +
+          "since its start, this agent misses half of its cluster or more" + names +
               "; use `hearsay force-leave` or `hearsay rollout skip` for members that are gone");
   }
 

@@ -57,6 +57,14 @@ TEST_F(RolloutJudge, a_version_from_before_a_restart_gets_no_plan_while_a_member
   EXPECT_EQ(verdict().due, Verdict::Due::plan);
 }
 
+TEST_F(RolloutJudge, a_node_that_misses_most_members_takes_no_version_for_the_first) {
+  facts = {.prefix = "web/", .present = {"new", "2"}};
+  EXPECT_EQ(verdict().course, Verdict::Course::take_now);
+  facts.knows_fleet = false;
+  EXPECT_NE(verdict().course, Verdict::Course::take_now);
+  EXPECT_EQ(verdict().rollout.cause, Rollout::Cause::too_few_members);
+}
+
 TEST_F(RolloutJudge, the_only_witness_of_a_death_is_still_believed_when_it_has_shut_down) {
   facts.members.at("b").report.lost = "a";
   set("b", Presence::departed);

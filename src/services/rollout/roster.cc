@@ -50,8 +50,19 @@ std::vector<std::string> missed_members(const Context& context, const Facts& fac
   return names;
 }
 
-// Only a node that has restarted with its data directory knows whom it misses.
 bool has_restarted(const Context& context) { return context.config.first_incarnation > Config{}.first_incarnation; }
+
+// A node that has restarted with its data directory knows whom it misses. So does a new one that lost the members
+// of its cluster soon after its join. If it has no records, it may only have been too late to get them.
+bool knows_whom_it_misses(const Context& context, const Facts& facts) {
+  const table::MemberTable& members = context.members;
+  const Time joined_at = members.arrival().joined_at;
+  const auto was_lost_early = [&](const std::string& name) {
+    return members.row(members.find(name)).status_since - joined_at < kRemembered;
+  };
+  return has_restarted(context) ||
+         (facts.good.version.empty() && joined_at != kNever && std::ranges::any_of(facts.missed, was_lost_early));
+}
 
 bool sees_most_members(const Context& context, const Facts& facts) {
   const table::MemberTable& members = context.members;
@@ -237,7 +248,8 @@ void Roster::refresh(const Context& context, Facts& facts) {
   std::erase_if(seen_, [&](const auto& entry) { return !facts.members.contains(entry.first); });
   judge_own_view(context, facts);
   facts.missed = knows_fleet_ ? std::vector<std::string>{} : missed_members(context, facts);
-  facts.misses_members = !knows_fleet_ && has_restarted(context) && !sees_most_members(context, facts);
+  facts.misses_members =
+      !knows_fleet_ && knows_whom_it_misses(context, facts) && !sees_most_members(context, facts);
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
   find_unheard_members(context, facts);
