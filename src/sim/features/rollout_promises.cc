@@ -60,6 +60,12 @@ void RolloutPromises::on_runs(Place place, const std::string& version, bool had_
   if (versions_.at(version).value == kInitialValue || (had_none && has_cluster_begun_again()))
     history.is_first = true;
   const bool is_again = !history.ran.insert(place).second;
+  if (history.is_first && had_none) history.unwatched.insert(place);
+  if (history.unwatched.contains(place)) {
+    if (versions_.at(version).flaw_at(place) != RolledVersion::Flaw::none) return;
+    for (Group* group : {&history.staged, &history.late}) group->proven.insert(place);
+    return;
+  }
   const bool is_good = machine.printed_good.contains(version);
   Group& group = is_good ? history.late : history.staged;
   if (versions_.at(version).flaw_at(place) == RolledVersion::Flaw::none && is_good && (is_again || had_none))
@@ -75,7 +81,7 @@ void RolloutPromises::check_turn(Place place, const std::string& version) {
   const History& history = histories_[version];
   const Group& group = machines_[place].printed_good.contains(version) ? history.late : history.staged;
   const std::size_t allowed = group.proven.empty() ? 1 : group.proven.size() < 3 ? 2 : SIZE_MAX;
-  if (history.is_first || group.exposed.size() <= allowed) return;
+  if (group.exposed.size() <= allowed) return;
   std::vector<std::string> names;
   for (const Place exposed : group.exposed) names.push_back(name_of(exposed));
   agents_.found(place, "a version stays in its stage until it has passed there",
@@ -163,7 +169,8 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
       return name_of(place) + " has shown a halt that others do not show";
     const bool has_it = machine.version == rollout.version;
     if (!is_halted && !has_it) return name_of(place) + " lacks \"" + present.value + "\", which is done";
-    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none && !histories_[rollout.version].is_first)
+    const bool was_watched = !histories_[rollout.version].unwatched.contains(place);
+    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none && was_watched)
       return "\"" + present.value + "\" fails on " + name_of(place) + ", but is done";
   }
   return {};

@@ -55,7 +55,8 @@ class RolloutPromises {
     std::set<Place> ran{};
     bool is_done = false;
     bool has_orders = false;
-    bool is_first = false;  // of a cluster, so it has no stages
+    bool is_first = false;  // of a cluster, so machines without files take it unwatched
+    std::set<Place> unwatched{};
   };
   struct MachineLog {
     std::string version{};
