@@ -169,6 +169,7 @@ def test_a_halt_stays_in_sight_when_the_fleet_is_scaled_to_zero(fleet):
     for one in (operator.start(), fleet.add()):
         wait_until("the metric counts it", lambda: one.info()["node"]["rollouts"]["halted"] == 1)
         assert "exited with status 1" in run(one, "rollout status web/")
+        assert "1 rollout halted" in run(one, "summary")
     assert "fewer than half" not in run(operator, "rollout resume web/")
     run(operator, "kv put web/conf 3")
     wait_until("a new version ends it", lambda: operator.json("rollout", "status")["rollouts"] == [])

@@ -120,7 +120,7 @@ Result<api::View> other_view(const Round& round) {
   const bool more = field(heard.answer, "more") == true;
   return api::View{seen_by,
                    time_text(round.ended.wall),
-                   summary_view(members, {}, false, nullptr),
+                   summary_view(members, {}, {}),
                    list_view(members, &member_view, round.ended),
                    more,
                    differences_view(ours, theirs, more)};

@@ -149,15 +149,10 @@ void Overview::after_survey(const Reply& reply, std::function<void()> then) {
 void Overview::make_summary(std::function<void(api::Summary, Now)> done) {
   maybe_begin_survey();
   cluster_.info(while_alive([this, done = std::move(done)](const NodeInfo& info, const SocketCounters&, Now) {
-    const bool cut_off = info.cut_off.has_value();
-    const bool shut_out = info.of<IdentityFigures>().shut_out;
-    const bool rotates = info.of<KeyFigures>().rotation_unfinished;
-    cluster_.members(
-        while_alive([this, done, cut_off, rotates, shut_out](const Cluster::Members& members, Now now) {
-          done(summary_view(*members, troubles_, cut_off, survey_ && *survey_ ? &**survey_ : nullptr,
-                            cluster_.read(ListServices{}).services, rotates, shut_out),
-               now);
-        }));
+    cluster_.members(while_alive([this, done, info](const Cluster::Members& members, Now now) {
+      const Survey* survey = survey_ && *survey_ ? &**survey_ : nullptr;
+      done(summary_view(*members, troubles_, {info, cluster_.read(ListServices{}).services, survey}), now);
+    }));
   }));
 }
 

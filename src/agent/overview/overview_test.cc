@@ -76,7 +76,7 @@ TEST(Overview, a_survey_of_a_thousand_members_counts_each_line_once) {
   round.heard[5] = {&members[5], Heard::What::silent};
   std::optional<EqualStores> equal;
   const Survey survey = make_survey(round, equal);
-  EXPECT_EQ(summary_view(members, {}, false, &survey).line,
+  EXPECT_EQ(summary_view(members, {}, {.survey = &survey}).line,
             "1000 of 1000 alive, 1 line broken one way, 1 line broken both ways, stores equal where known, "
             "1 did not answer");
   EXPECT_EQ(survey.interval, std::chrono::seconds(20));

@@ -8,6 +8,9 @@
 #include "agent/api/views.h"
 #include "api/json.h"
 #include "base/utf8.h"
+#include "hearsay/identity.h"
+#include "hearsay/keys.h"
+#include "hearsay/rollouts.h"
 #include "http/json.h"
 
 namespace hearsay::agent::overview {
@@ -79,6 +82,25 @@ void add_survey(const Survey& survey, const Names& alive, Sentence& sentence) {
   sentence.add_count("unable", Sentence::Level::good, still_alive(survey.unable), "cannot say");
 }
 
+void add_own_findings(const OwnFindings& own, const std::string& self, Sentence& sentence) {
+  using Level = Sentence::Level;
+  const bool shut_out = own.info.of<IdentityFigures>().shut_out;
+  if (own.info.cut_off || shut_out)
+    sentence.add("cut_off", Level::bad, 1,
+                 shut_out ? "this agent is revoked or not admitted" : "this agent may be cut off", {self});
+  const auto add = [&](const char* kind, Level level, std::size_t count, const char* noun, const char* text) {
+    if (count > 0) sentence.add(kind, level, count, std::to_string(count) + noun + (count == 1 ? "" : "s") + text);
+  };
+  const auto is_down = [](const ServiceSummary& service) { return service.passing + service.warning == 0; };
+  add("services", Level::bad, static_cast<std::size_t>(std::ranges::count_if(own.services, is_down)), " service",
+      " without a healthy instance");
+  const RolloutFigures rollouts = own.info.of<RolloutFigures>();
+  add("rollouts_halted", Level::bad, rollouts.halted, " rollout", " halted");
+  add("rollouts_blocked", Level::warn, rollouts.blocked, " rollout", " blocked");
+  if (own.info.of<KeyFigures>().rotation_unfinished)
+    sentence.add("keys", Level::warn, 1, "key rotation unfinished");
+}
+
 }  // namespace
 
 std::optional<Status> Troubles::apply(const MemberChange& change) {
@@ -114,9 +136,7 @@ std::size_t Troubles::accusers_of(const Names& suspects) const {
   return all.size();
 }
 
-api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
-                          const Survey* survey, const std::vector<ServiceSummary>& services,
-                          bool rotation_unfinished, bool shut_out) {
+api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, const OwnFindings& own) {
   using Level = Sentence::Level;
   std::map<Status, Names> with;
   Names unreachable;
@@ -139,17 +159,8 @@ api::Summary summary_view(const std::vector<Member>& members, const Troubles& tr
   sentence.add_count("failed", Level::bad, with[Status::failed], "failed");
   sentence.add_count("leaving", Level::good, with[Status::leaving], "leaving");
   sentence.add_count("unreachable", Level::bad, unreachable, "unreachable");
-  if (cut_off || shut_out)
-    sentence.add("cut_off", Level::bad, 1,
-                 shut_out ? "this agent is revoked or not admitted" : "this agent may be cut off", {self});
-  const auto down = static_cast<std::size_t>(
-      std::ranges::count_if(services, [](const ServiceSummary& one) { return one.passing + one.warning == 0; }));
-  if (down > 0) {
-    sentence.add("services", Level::bad, down,
-                 std::to_string(down) + (down == 1 ? " service" : " services") + " without a healthy instance");
-  }
-  if (rotation_unfinished) sentence.add("keys", Level::warn, 1, "key rotation unfinished");
-  if (survey != nullptr) add_survey(*survey, alive, sentence);
+  add_own_findings(own, self, sentence);
+  if (own.survey != nullptr) add_survey(*own.survey, alive, sentence);
   return sentence.view(self);
 }
 

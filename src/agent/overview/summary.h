@@ -10,6 +10,7 @@
 #include "agent/overview/reach.h"
 #include "api/types/overview.h"
 #include "hearsay/catalogue.h"
+#include "hearsay/node.h"
 #include "hearsay/notice.h"
 
 namespace hearsay::agent::overview {
@@ -30,9 +31,13 @@ class Troubles {
   std::map<std::string, Trouble> members_;
 };
 
-// Without a survey, the parts about lines and stores are missing.
-api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, bool cut_off,
-                          const Survey* survey, const std::vector<ServiceSummary>& services = {},
-                          bool rotation_unfinished = false, bool shut_out = false);
+// What only this agent's own summary says, and not the view of another member.
+struct OwnFindings {
+  NodeInfo info{};
+  std::vector<ServiceSummary> services{};
+  const Survey* survey = nullptr;  // without one, the parts about lines and stores are missing
+};
+
+api::Summary summary_view(const std::vector<Member>& members, const Troubles& troubles, const OwnFindings& own);
 
 }  // namespace hearsay::agent::overview

@@ -11,9 +11,9 @@ HEARSAY_STRUCT(SummaryQuery, "Selects how fresh a summary is.",
 
 HEARSAY_STRUCT(SummaryPart, "One clause of the summary.",
   (Text, kind,
-   "`alive`, `suspect`, `failed`, `leaving`, `unreachable`, `cut_off`, `services` or `keys` (a rotation is "
-   "unfinished). From the last survey: `failed_elsewhere` (only others know it), `one_way`, `two_way` (broken "
-   "links), `stores`, `silent` or `unable`."),
+   "`alive`, `suspect`, `failed`, `leaving`, `unreachable`, `cut_off`, `services`, `rollouts_halted`, "
+   "`rollouts_blocked` or `keys` (a rotation is unfinished). From the last survey: `failed_elsewhere` (only others "
+   "know it), `one_way`, `two_way` (broken links), `stores`, `silent` or `unable`."),
   (Text, level, "How serious it is.", one_of("good warn bad")),
   (Count, count, "How many it concerns."),
   (Text, text, "Its words."),

@@ -18,7 +18,7 @@ function targetOf(part: SummaryPart): Choices {
     case "alive": return members;
     case "suspect": case "failed": case "leaving": case "unreachable":
       return { ...members, status: part.kind, member: part.members.length === 1 ? (part.members[0] ?? "") : "" };
-    case "stores": return { view: "configuration" };
+    case "stores": case "rollouts_halted": case "rollouts_blocked": return { view: "configuration" };
     case "services": return { view: "services" };
     case "cut_off": return { view: "agent" };
     default: return { view: "reach" };
