@@ -35,13 +35,8 @@ class FollowedRollout {
   void look(const ApiClient& client) {
     const auto read = read_state(client);
     if (has_ended_) return;
-    is_agent_away_ = !read;
-    is_deserted_ = !read && read.error().code == Errc::not_found;
-    if (!read) {
-      tell("waiting: " + read.error().cause);
-      if (Clock::now() - seen_at_ >= kAgentAwayMax) end(is_deserted_ ? deserted(Errc::not_found) : read.error());
-      return;
-    }
+    if (!read) return await_answer(read.error());
+    answer_ = Answer::state;
     seen_at_ = Clock::now();
     if (last_.now.version != version_) return end(replaced());
     if (last_.now.version.empty())
@@ -54,8 +49,8 @@ class FollowedRollout {
   }
 
   void give_up(Errc code, const std::string& why) {
-    if (is_deserted_) return end(deserted(code));
-    if (is_agent_away_)
+    if (answer_ == Answer::no_such_rollout) return end(deserted(code));
+    if (answer_ == Answer::none)
       return end(Error{code, why + ", and this agent does not tell how the rollout of " + prefix_ + " is",
                        "run `hearsay rollout status " + prefix_ + "` on another member"});
     if (is_taken_back(last_))
@@ -70,6 +65,8 @@ class FollowedRollout {
   }
 
  private:
+  enum class Answer : std::uint8_t { state, no_such_rollout, none };  // the agent's last one
+
   void end(std::optional<Error> error) {
     has_ended_ = true;
     error_ = std::move(error);
@@ -106,6 +103,12 @@ class FollowedRollout {
       cause += ", which was halted: " + past->reason;
     return {Errc::outdated, cause,
             "it may contain this write, too; `hearsay rollout status " + prefix_ + " --wait` follows it"};
+  }
+
+  void await_answer(const Error& error) {
+    answer_ = error.code == Errc::not_found ? Answer::no_such_rollout : Answer::none;
+    tell("waiting: " + error.cause);
+    if (Clock::now() - seen_at_ >= kAgentAwayMax) end(answer_ == Answer::none ? error : deserted(error.code));
   }
 
   void await_going_back() {
@@ -149,8 +152,7 @@ class FollowedRollout {
   api::Rollout last_;
   std::string told_;
   bool has_ended_ = false;
-  bool is_agent_away_ = false;
-  bool is_deserted_ = false;  // the agent answers, but knows no such rollout
+  Answer answer_ = Answer::state;
   std::optional<Error> error_;
   Clock::time_point began_ = Clock::now();
   Clock::time_point seen_at_ = began_;

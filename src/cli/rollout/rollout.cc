@@ -89,8 +89,9 @@ int print_rollout(const api::Rollout& rollout, Terminal& terminal) {
   return kDone;
 }
 
+bool is_up(const api::RolloutMember& member) { return !is_in_state(member, Rollout::MemberState::down); }
+
 bool are_most_members_down(const api::Rollout& rollout) {
-  const auto is_up = [](const auto& member) { return !is_in_state(member, Rollout::MemberState::down); };
   return !std::ranges::all_of(rollout.members, is_up) &&
          std::cmp_less(std::ranges::count_if(rollout.members, is_up), rollout.needed);
 }
@@ -122,6 +123,13 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   return kDone;
 }
 
+// "5", or "3 of 5 up".
+std::string members_text(const api::Rollout& rollout) {
+  const std::string all = std::to_string(rollout.members.size());
+  const auto up = std::ranges::count_if(rollout.members, is_up);
+  return std::cmp_equal(up, rollout.members.size()) ? all : std::to_string(up) + " of " + all + " up";
+}
+
 int run_rollout_status(const ApiClient& client, const RolloutOptions& options, Terminal& terminal) {
   if (!options.prefix.empty()) return run_rollout("status", client, options, terminal);
   const auto all = client.call(api::kListRollouts);
@@ -129,7 +137,7 @@ int run_rollout_status(const ApiClient& client, const RolloutOptions& options, T
   Table table({"Prefix", "Members", "Version", "State"});
   for (const api::Rollout& one : all->rollouts)
     table.add({{printable(one.now.prefix)},
-               {std::to_string(one.members.size())},
+               {members_text(one)},
                {or_dash(printable(one.now.version))},
                {printable(one.line)}});
   terminal.out(all->rollouts.empty() ? "No member runs `kv sync` or `file sync` with --stages.\n"
