@@ -307,7 +307,7 @@ def test_an_owner_signs_only_what_was_typed(cluster):
             subprocess.run([HEARSAY, *f"{line} {n1.owner} --http 127.0.0.1:{server.server_port}".split()], capture_output=True)
         server.shutdown()
     signature, = signatures
-    with pytest.raises(HTTPError, match="502"):
+    with pytest.raises(HTTPError, match="403"):
         n2.api("POST", "/v1/identity/certify", {**promotion, "signature": signature})
     n2.api("POST", "/v1/identity/revoke", {"member": "n3", "owner": owner, "signature": signature})
 

@@ -32,6 +32,13 @@ OwnerSignature owner_of(const api::OwnerSignature& by, const AnyReply& reply) {
   return {by.owner, base::from_base64(by.signature).value_or(Bytes{0})};
 }
 
+// Elsewhere a refusal comes from another member, and is a bad gateway. Here the caller's signature is the cause.
+http::Response response_to_failed_change(const Error& error) {
+  http::Response response = http::error_response(error);
+  if (error.code == Errc::refused) response.status = 403;
+  return response;
+}
+
 class IdentityRoutes {
  public:
   using ChangeReply = ReplyWith<api::IdentityChange>;
@@ -135,7 +142,7 @@ class IdentityRoutes {
     const auto wait = read_wait(waiting);
     if (!wait) return reply.fail(wait.error());
     const auto done = [&cluster = cluster_, reply, wait](const Result<AnyAnswer>& answer) {
-      if (!answer) return reply.fail(answer.error());
+      if (!answer) return reply->respond(response_to_failed_change(answer.error()));
       const IdentityChange made = answer_in<Revoke>(**answer);
       if (!wait->wanted || !made.to_sign.empty()) return reply.send({base::to_base64(made.to_sign), {}});
       reply->on_gone(cluster.ask(WatchIdentityChange{made.id, *wait->wanted, wait->timeout},
