@@ -83,7 +83,7 @@ bool Offers::try_nonces(Context& context, CommandId id, Certify certify, const s
     certify.nonce = nonce;
     const auto text = text_to_sign(keys_, certify);
     if (!text || !keys_.crypto.verify(owner, *text, certify.owner.signature)) continue;
-    publish_(context, id, sign(keys_, context.config.name, certify));
+    publish_(context, id, sign(keys_, certify));
     return true;
   }
   return false;

@@ -112,7 +112,7 @@ void IdentityService::run(Context& context, CommandId id, const Certify& certify
 
 void IdentityService::certify_now(Context& context, CommandId id, const Certify& certify) {
   if (parts_->offers.is_responsible_for(certify)) return parts_->offers.on_command(context, id, certify);
-  publish(context, id, sign(parts_->keys, context.config.name, certify));
+  publish(context, id, sign(parts_->keys, certify));
 }
 
 void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {
@@ -125,7 +125,7 @@ void IdentityService::run(Context& context, CommandId id, const ChangeOwner& cha
                    "agent started: " +
                        base::listed(outdated),
                    "upgrade or start them first; `hearsay force-leave` removes one that is gone"});
-  publish(context, id, sign(parts_->keys, context.config.name, change));
+  publish(context, id, sign(parts_->keys, change));
 }
 
 void IdentityService::run(Context& context, CommandId id, const Invite& invite) {

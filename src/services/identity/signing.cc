@@ -114,7 +114,7 @@ std::uint64_t random_nonce(trust::Keys& keys) {
 
 // A member that is behind, or was restored, could make the very certificate that a wider one has already replaced.
 // The restriction would end as soon as that one arrives. A nonce tells the two apart.
-Result<Signed> sign(trust::Keys& keys, const std::string& /*self*/, const Certify& certify) {
+Result<Signed> sign(trust::Keys& keys, const Certify& certify) {
   auto record = trust::record_for(keys.records, certify);
   if (record && certify.nonce == 0 && certify.owner.key.empty()) record->number = random_nonce(keys);
   return sign_record(keys, std::move(record), certify.owner);
@@ -135,7 +135,7 @@ Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& re
   return sign_record(keys, std::move(record), revoke.owner);
 }
 
-Result<Signed> sign(trust::Keys& keys, const std::string& /*self*/, const ChangeOwner& change) {
+Result<Signed> sign(trust::Keys& keys, const ChangeOwner& change) {
   auto record = trust::record_for(keys.records, change);
   if (const auto* earlier = record ? earlier_ending(keys.records, *record) : nullptr) return Signed{earlier};
   return sign_record(keys, std::move(record), change.owner);

@@ -18,9 +18,9 @@ struct Signed {
 };
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const InitIdentities& init);
-Result<Signed> sign(trust::Keys& keys, const std::string& self, const Certify& certify);
+Result<Signed> sign(trust::Keys& keys, const Certify& certify);
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke);
-Result<Signed> sign(trust::Keys& keys, const std::string& self, const ChangeOwner& change);
+Result<Signed> sign(trust::Keys& keys, const ChangeOwner& change);
 
 // What the owner has to sign for this command. It changes nothing. REQUIRES: the command names an owner.
 Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify);
