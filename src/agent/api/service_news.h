@@ -27,6 +27,13 @@ class ServiceNews {
     };
   }
 
+  bool is_watched(const std::string& name) const {
+    const auto has_watch = [this](const std::string& service) {
+      return watches_->lower_bound({service, 0}) != watches_->upper_bound({service, last_});
+    };
+    return has_watch("") || has_watch(service_key(name));
+  }
+
   // `version`: the service's present one.
   void notify(const std::string& name, std::uint64_t version) const {
     const std::string service = service_key(name);

@@ -33,8 +33,9 @@ class CatalogueRoutes {
   explicit CatalogueRoutes(Cluster& cluster) : cluster_(cluster) {}
 
   void on_notice(const Notice& notice) {
-    // The notice may be older than a request that waits, so its own version does not count.
-    if (const auto* changed = notice.as<ServiceChanged>())
+    // The notice may be older than a request that waits, so its own version does not count. Reading the present one
+    // copies all instances of the service.
+    if (const auto* changed = notice.as<ServiceChanged>(); changed != nullptr && news_.is_watched(changed->service))
       news_.notify(changed->service, version_of(changed->service));
   }
 

@@ -14,8 +14,15 @@ constexpr const char* kEpochMeta = "hearsay-epoch";
 
 bool serves(Health member, Health instance) { return std::max(member, instance) != Health::critical; }
 
-std::string place_of(const FoundInstance& instance) {
-  const std::string host = instance.host();
+Health overall(const Standing& standing, const ServiceInstance& instance) {
+  return std::max(standing.health(), instance.health);
+}
+
+std::string place_of(const Standing& standing, const ServiceInstance& instance) {
+  FoundInstance found;  // only what host() needs, because a whole copy takes long
+  found.address = instance.address;
+  found.member_address = standing.address;
+  const std::string host = found.host();
   const std::string quoted = host.find(':') == std::string::npos ? host : "[" + host + "]";
   return instance.port == 0 ? quoted : quoted + ":" + std::to_string(instance.port);
 }
@@ -37,13 +44,24 @@ void Index::touch(WallTime now, const std::string& service, bool listed) {
   changes_.services.insert(service);
 }
 
+void Index::count(const MemberEntry& entry, const Held& held, bool is_present) {
+  if (!entry.standing.listed) return;
+  Service& service = services_[service_key(held.instance.service)];
+  const auto step = [is_present](std::uint32_t& number) { is_present ? ++number : --number; };
+  step(service.counts[static_cast<std::size_t>(overall(entry.standing, held.instance))]);
+  if (held.instance.meta.contains(kEpochMeta)) step(service.with_epoch);
+}
+
 void Index::set_standing(WallTime now, const std::string& member, const Standing& standing) {
   MemberEntry& entry = members_[member];
   if (entry.standing == standing) return;
+  for (const auto& [id, held] : entry.instances) count(entry, held, false);
   const Standing before = std::exchange(entry.standing, standing);
   if (before.facts != standing.facts) next_version(now);
   std::set<std::string> names;
   for (const auto& [id, held] : entry.instances) {
+    count(entry, held, true);
+    held.place.clear();
     names.insert(service_key(held.instance.service));
     const bool served = before.listed && serves(before.health(), held.instance.health);
     if (served && !(standing.listed && serves(standing.health(), held.instance.health))) changes_.lost = true;
@@ -70,11 +88,14 @@ void Index::put(WallTime now, const std::string& member, ServiceInstance instanc
   const std::string key = service_key(instance.service);
   Service& service = services_[key];
   if (service.instances.empty() && service.version != 0) --empty_;
-  service.instances.emplace(member, id);
+  service.instances[{member, id}] = {&entry, &held};
+  if (held.created != 0) count(entry, held, false);
   touch(now, key, !same_list);
   held.changed = version_;
   held.created = created == 0 ? version_ : created;
   held.instance = std::move(instance);
+  held.place.clear();
+  count(entry, held, true);
 }
 
 void Index::remove(WallTime now, const std::string& member, const std::string& id) {
@@ -84,6 +105,7 @@ void Index::remove(WallTime now, const std::string& member, const std::string& i
   if (held == entry->second.instances.end()) return;
   const std::string name = service_key(held->second.instance.service);
   changes_.lost = changes_.lost || serves(entry->second.standing.health(), held->second.instance.health);
+  count(entry->second, held->second, false);
   entry->second.instances.erase(held);
   Service& service = services_[name];
   service.instances.erase({member, id});
@@ -139,33 +161,41 @@ FoundInstance Index::found(const std::string& member, const MemberEntry& entry, 
 template <class F>
 void Index::each_of(const Service& service, F f) const {
   const auto each_listed = [&](auto visit) {
-    for (const auto& [member, id] : service.instances) {
-      const MemberEntry& entry = members_.find(member)->second;
-      if (entry.standing.listed) visit(member, entry, entry.instances.find(id)->second);
+    for (const auto& [key, listed] : service.instances) {
+      if (listed.entry->standing.listed && !visit(key.first, *listed.entry, *listed.held)) return;
     }
   };
+  if (service.with_epoch == 0) return each_listed(f);
   // The epoch's digits, the epoch, and the health. Among equals, the first member counts.
   using Rank = std::tuple<std::size_t, std::string_view, bool, bool>;
   std::map<std::string_view, std::pair<Rank, const Held*>> best;  // by id
   each_listed([&](const std::string&, const MemberEntry& entry, const Held& held) {
     const auto epoch = held.instance.meta.find(kEpochMeta);
-    if (epoch == held.instance.meta.end()) return;
-    const Health health = std::max(entry.standing.health(), held.instance.health);
+    if (epoch == held.instance.meta.end()) return true;
+    const Health health = overall(entry.standing, held.instance);
     const Rank rank{epoch->second.size(), epoch->second, health != Health::critical, health == Health::passing};
     auto& so_far = best[held.instance.id];
     if (so_far.second == nullptr || so_far.first < rank) so_far = {rank, &held};
+    return true;
   });
   each_listed([&](const std::string& member, const MemberEntry& entry, const Held& held) {
-    const auto winner = best.find(held.instance.id);
-    if (winner == best.end() || winner->second.second == &held || !held.instance.meta.contains(kEpochMeta))
-      f(member, entry, held);
+    const bool is_hidden = held.instance.meta.contains(kEpochMeta) && best.at(held.instance.id).second != &held;
+    return is_hidden || f(member, entry, held);
   });
 }
 
+Index::Counts Index::counts_of(const Service& service) const {
+  if (service.with_epoch == 0) return service.counts;
+  Counts counts{};
+  each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
+    ++counts[static_cast<std::size_t>(overall(entry.standing, held.instance))];
+    return true;
+  });
+  return counts;
+}
+
 std::string Index::name_of(const std::string& key, const Service& service) const {
-  if (service.instances.empty()) return key;
-  const auto& [member, id] = *service.instances.begin();
-  return members_.find(member)->second.instances.find(id)->second.instance.service;
+  return service.instances.empty() ? key : service.instances.begin()->second.held->instance.service;
 }
 
 std::shared_ptr<const ServiceView> Index::view(const std::string& name) const {
@@ -175,8 +205,10 @@ std::shared_ptr<const ServiceView> Index::view(const std::string& name) const {
     auto view = std::make_shared<ServiceView>();
     view->service = name_of(service->first, service->second);
     view->version = service->second.version;
+    view->instances.reserve(service->second.instances.size());
     each_of(service->second, [&](const std::string& member, const MemberEntry& entry, const Held& held) {
       view->instances.push_back(found(member, entry, held));
+      return true;
     });
     service->second.view = std::move(view);
   }
@@ -193,14 +225,12 @@ std::vector<FoundInstance> Index::instances_of(std::string_view member) const {
 
 const ServiceSummary& Index::summary_of(const std::string& key, const Service& service) const {
   if (service.summary) return *service.summary;
-  ServiceSummary summary{name_of(key, service), {}, 0, 0, 0, service.version};
+  const auto [passing, warning, critical] = counts_of(service);
+  ServiceSummary summary{name_of(key, service), {}, passing, warning, critical, service.version};
   std::set<std::string_view> tags;
-  each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
+  each_of(service, [&](const std::string&, const MemberEntry&, const Held& held) {
     tags.insert(held.instance.tags.begin(), held.instance.tags.end());
-    const Health health = std::max(entry.standing.health(), held.instance.health);
-    ++(health == Health::passing   ? summary.passing
-       : health == Health::warning ? summary.warning
-                                   : summary.critical);
+    return true;
   });
   summary.tags = std::vector<std::string>(tags.begin(), tags.end());
   return service.summary.emplace(std::move(summary));
@@ -221,11 +251,18 @@ ServiceChanged Index::summary(const std::string& name) const {
   out.service = service == services_.end() ? name : name_of(service->first, service->second);
   if (service == services_.end()) return out;
   out.version = service->second.version;
-  each_of(service->second, [&](const std::string& member, const MemberEntry& entry, const Held& held) {
-    const Health health = std::max(entry.standing.health(), held.instance.health);
-    ++(health == Health::passing ? out.passing : health == Health::warning ? out.warning : out.critical);
-    if (health != Health::critical && out.healthy.size() < kToldMax)
-      out.healthy.push_back(place_of(found(member, entry, held)));
+  const auto [passing, warning, critical] = counts_of(service->second);
+  out.passing = passing;
+  out.warning = warning;
+  out.critical = critical;
+  const std::size_t told = std::min<std::size_t>(out.passing + out.warning, kToldMax);
+  if (told == 0) return out;
+  out.healthy.reserve(told);
+  each_of(service->second, [&](const std::string&, const MemberEntry& entry, const Held& held) {
+    if (overall(entry.standing, held.instance) == Health::critical) return true;
+    if (held.place.empty()) held.place = place_of(entry.standing, held.instance);
+    out.healthy.push_back(held.place);
+    return out.healthy.size() < told;
   });
   return out;
 }

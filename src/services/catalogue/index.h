@@ -1,9 +1,10 @@
 // All instances that a node knows, by member and by service, and the answers to questions about them.
 //
 // Each change of a service gives it a new version. Answers are built when somebody asks, and kept until the next
-// change.
+// change. Only the counts of each service are kept up to date, so a change costs the same in a service of any size.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,6 +34,10 @@ inline constexpr std::size_t kEmptyServicesMax = 4096;
 
 class Index {
  public:
+  Index() = default;
+  Index(const Index&) = delete;
+  Index& operator=(const Index&) = delete;
+
   // The functions that change something take the wall time, from which versions are made.
   void set_standing(WallTime now, const std::string& member, const Standing& standing);
   // Adds or replaces an instance. Below, `id` is always the form that keys have (key_of_id).
@@ -78,6 +83,7 @@ class Index {
     ServiceInstance instance;
     std::uint64_t created = 0;
     std::uint64_t changed = 0;
+    mutable std::string place{};  // as in ServiceChanged::healthy; empty: not made since the last change
     template <class Archive>
     void fields(Archive& archive) {
       archive(instance.service, instance.port, instance.health, created, changed);
@@ -92,11 +98,19 @@ class Index {
       archive(standing.address, standing.listed, health, instances);
     }
   };
+  // These point into members_.
+  struct Listed {
+    const MemberEntry* entry = nullptr;
+    const Held* held = nullptr;
+  };
+  using Counts = std::array<std::uint32_t, 3>;  // by Health
   struct Service {
     std::uint64_t version = 0;
-    std::set<std::pair<std::string, std::string>> instances;  // member and id
-    mutable std::shared_ptr<const ServiceView> view;          // null: not built since the last change
-    mutable std::optional<ServiceSummary> summary;            // the same
+    std::map<std::pair<std::string, std::string>, Listed> instances;  // by member and id
+    Counts counts{};                                                  // of the instances whose member is listed
+    std::uint32_t with_epoch = 0;                                     // of those; they may hide each other
+    mutable std::shared_ptr<const ServiceView> view;                  // null: not built since the last change
+    mutable std::optional<ServiceSummary> summary;                    // the same
     template <class Archive>
     void fields(Archive& archive) {
       archive(version);
@@ -108,9 +122,12 @@ class Index {
   std::string name_of(const std::string& key, const Service& service) const;
   // The service has changed. `listed`: the list of services may have changed, too.
   void touch(WallTime now, const std::string& service, bool listed);
+  // Call with false before an instance or the standing of its member changes, and with true afterwards.
+  void count(const MemberEntry& entry, const Held& held, bool is_present);
+  Counts counts_of(const Service& service) const;
   static FoundInstance found(const std::string& member, const MemberEntry& entry, const Held& held);
   // Calls the function for each instance that is not hidden by the leave of its member, or by another
-  // member's instance with the same id and an epoch.
+  // member's instance with the same id and an epoch, until it returns false.
   template <class F>
   void each_of(const Service& service, F f) const;
 

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/rng.h"
+
 namespace hearsay::catalogue {
 namespace {
 
@@ -62,6 +64,34 @@ TEST_F(CatalogueIndex, of_instances_with_one_id_and_epochs_only_the_newest_and_h
   EXPECT_EQ(listed(), "n1/primary n2/db n2/primary ");
 }
 
+TEST_F(CatalogueIndex, the_counts_fit_the_instances_after_any_changes) {
+  base::Rng rng(1);
+  for (int step = 0; step < 3000; ++step) {
+    const std::string member = "n" + std::to_string(rng.bounded(4));
+    const std::string id = "i" + std::to_string(rng.bounded(3));
+    const auto health = static_cast<Health>(rng.bounded(3));
+    ServiceInstance added = instance(rng.chance(0.5) ? "web" : "db", id, health);
+    added.address = "10.0.0.9";
+    if (rng.chance(0.1)) added.meta["hearsay-epoch"] = std::to_string(rng.bounded(3));
+    Standing standing = at("10.0.0.1", health);
+    standing.listed = rng.chance(0.8);
+    const auto action = rng.bounded(10);
+    if (action < 5) index.put(kNow, member, added);
+    if (action == 5 || action == 6) index.remove(kNow, member, id);
+    if (action == 7 || action == 8) index.set_standing(kNow, member, standing);
+    if (action == 9) index.forget(kNow, member);
+    const auto view = index.view("web");
+    const auto count = [&](Health wanted) {
+      return std::ranges::count(view->instances, wanted, &FoundInstance::overall);
+    };
+    const ServiceChanged web = index.summary("web");
+    ASSERT_EQ(web.passing, count(Health::passing)) << step;
+    ASSERT_EQ(web.warning, count(Health::warning)) << step;
+    ASSERT_EQ(web.critical, count(Health::critical)) << step;
+    ASSERT_EQ(web.healthy.size(), web.passing + web.warning) << step;
+  }
+}
+
 TEST_F(CatalogueIndex, a_service_changes_alone) {
   const std::uint64_t web = version_of("web");
   const std::uint64_t db = version_of("db");
@@ -89,6 +119,8 @@ TEST_F(CatalogueIndex, the_health_of_a_member_is_that_of_its_instances) {
   EXPECT_EQ(web.passing, 1u);
   EXPECT_EQ(web.critical, 1u);
   EXPECT_THAT(web.healthy, ElementsAre("10.0.0.1:80"));
+  index.set_standing(kNow, "n1", at("10.0.0.7"));
+  EXPECT_THAT(index.summary("web").healthy, ElementsAre("10.0.0.7:80"));
 }
 
 TEST_F(CatalogueIndex, a_member_that_left_has_no_instances_until_it_returns) {
