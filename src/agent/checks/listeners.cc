@@ -30,10 +30,24 @@ constexpr std::chrono::milliseconds kListenersPause{200};
 struct DiagRequest {
   nlmsghdr head{};
   inet_diag_req_v2 what{};
+  nlattr filter_head{};
+  std::array<inet_diag_bc_op, 4> filter{};
 };
 
-bool ask_for_listeners(int socket, int family) {
+// The kernel runs this program for each socket. A comparison has its port in the next operation, and jumps by the
+// first or the second number of bytes. A jump to the end accepts the socket, and one beyond it rejects it.
+std::array<inet_diag_bc_op, 4> filter_for(PortRange ports) {
+  constexpr std::uint8_t kStep = sizeof(inet_diag_bc_op);
+  return {{{INET_DIAG_BC_S_GE, 2 * kStep, 5 * kStep},
+           {0, 0, ports.first},
+           {INET_DIAG_BC_S_LE, 2 * kStep, 3 * kStep},
+           {0, 0, ports.last}}};
+}
+
+bool ask_for_listeners(int socket, int family, PortRange ports) {
   DiagRequest request;
+  request.filter_head = {sizeof request.filter_head + sizeof request.filter, INET_DIAG_REQ_BYTECODE};
+  request.filter = filter_for(ports);
   request.head.nlmsg_len = sizeof request;
   request.head.nlmsg_type = SOCK_DIAG_BY_FAMILY;
   request.head.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
@@ -84,11 +98,11 @@ bool take_listeners(int socket, std::vector<Address>& to) {
   }
 }
 
-std::optional<std::vector<Address>> listeners_of_netlink() {
+std::optional<std::vector<Address>> listeners_of_netlink(PortRange ports) {
   const net::Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
   std::vector<Address> found;
   for (const int family : {AF_INET, AF_INET6}) {
-    if (!socket.valid() || !ask_for_listeners(socket.get(), family) || !take_listeners(socket.get(), found))
+    if (!socket.valid() || !ask_for_listeners(socket.get(), family, ports) || !take_listeners(socket.get(), found))
       return std::nullopt;
   }
   return found;
@@ -96,14 +110,15 @@ std::optional<std::vector<Address>> listeners_of_netlink() {
 
 }  // namespace
 
-std::optional<std::vector<Address>> listening_sockets() {
-  if (auto found = listeners_of_netlink()) return found;
+std::optional<std::vector<Address>> listening_sockets(PortRange ports) {
+  if (auto found = listeners_of_netlink(ports)) return found;
   // Some containers may not ask netlink.
   std::ifstream v4("/proc/net/tcp");
   std::ifstream v6("/proc/net/tcp6");  // missing without IPv6
   if (!v4) return std::nullopt;
   std::vector<Address> found = read_proc_listeners(v4);
   for (const Address& socket : read_proc_listeners(v6)) add_listener(socket, false, found);
+  std::erase_if(found, [ports](const Address& socket) { return !ports.contains(socket.port); });
   return found;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -14,9 +15,15 @@
 
 namespace hearsay::agent {
 
-// All sockets of this machine (of this network namespace) that listen for TCP connections. One at :: that accepts
-// IPv4, too, is also listed as 0.0.0.0. None: the kernel does not say.
-std::optional<std::vector<Address>> listening_sockets();
+struct PortRange {
+  std::uint16_t first = 0;
+  std::uint16_t last = UINT16_MAX;
+  bool contains(std::uint16_t port) const { return first <= port && port <= last; }
+};
+
+// The sockets of this machine (of this network namespace) that listen for TCP connections on these ports. One at ::
+// that accepts IPv4, too, is also listed as 0.0.0.0. None: the kernel does not say.
+std::optional<std::vector<Address>> listening_sockets(PortRange ports = {});
 
 // Belongs to the loop's thread.
 class Listeners {

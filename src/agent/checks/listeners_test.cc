@@ -23,6 +23,9 @@ TEST(Listeners, all_listening_sockets_are_found) {
   tcp::acceptor server(loop, {boost::asio::ip::make_address("127.0.0.1"), 0});
   const Address at = parse_address("127.0.0.1", server.local_endpoint().port()).value();
   EXPECT_THAT(listening_sockets().value(), Contains(at));
+  EXPECT_THAT(listening_sockets({at.port, at.port}).value(), Contains(at));
+  EXPECT_THAT(listening_sockets({.last = static_cast<std::uint16_t>(at.port - 1)}).value(), Not(Contains(at)));
+  EXPECT_THAT(listening_sockets({.first = static_cast<std::uint16_t>(at.port + 1)}).value(), Not(Contains(at)));
   tcp::socket client(loop);
   client.connect(server.local_endpoint());
   server.close();

@@ -28,8 +28,8 @@ std::string name_of_machine() {
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
-std::optional<std::vector<Address>> sorted_listeners() {
-  auto sockets = listening_sockets();
+std::optional<std::vector<Address>> sorted_listeners(PortRange ports) {
+  auto sockets = listening_sockets(ports);
   if (!sockets) return sockets;
   std::ranges::sort(*sockets);
   sockets->erase(std::unique(sockets->begin(), sockets->end()), sockets->end());
@@ -71,16 +71,23 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
     });
   }
 
+  // Makes sure that network.sockets has the listeners on this port.
+  void look_at_port(std::uint16_t port) {
+    if (is_looking && ports.contains(port)) return;
+    ports = is_looking ? PortRange{std::min(ports.first, port), std::max(ports.last, port)} : PortRange{port, port};
+    is_looking ? look_at_sockets() : check_port();
+  }
+
   void look_at_sockets() {
     const Clock::time_point begin = Clock::now();
-    auto sockets = sorted_listeners();
+    auto sockets = sorted_listeners(ports);
     // The shorter of two looks, because one may have been interrupted.
     const Clock::duration last = Clock::now() - begin;
     took = std::min(last, std::exchange(took_before, last));
     if (!sockets) return;
     // While others open and close sockets, the kernel's list may miss one.
     if (!std::ranges::includes(*sockets, network.sockets)) {
-      const auto again = sorted_listeners();
+      const auto again = sorted_listeners(ports);
       if (!again) return;
       std::vector<Address> both;
       std::ranges::set_union(*sockets, *again, std::back_inserter(both));
@@ -147,6 +154,7 @@ struct PortWatch::Impl : std::enable_shared_from_this<PortWatch::Impl> {
   net::Resolver resolver;  // not that of the checks, which must not wait for these lookups
   const Changed changed;
   MachineNetwork network;
+  PortRange ports;  // of network.sockets; the kernel leaves the others out, which saves most of the time
   std::map<std::string, Watched> watched;
   std::map<std::uint16_t, std::set<std::string>> by_port;
   std::map<std::string, std::set<std::string>> by_name;
@@ -176,7 +184,7 @@ std::optional<Listening> PortWatch::watch(const std::string& id, const std::stri
     forget(id);
   }
   if (port == 0) return std::nullopt;
-  if (!impl_->is_looking) impl_->check_port();
+  impl_->look_at_port(port);
   impl_->by_port[port].insert(id);
   if (needs_lookup(address)) {
     std::set<std::string>& ids = impl_->by_name[address];
