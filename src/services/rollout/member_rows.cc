@@ -33,9 +33,11 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
 std::string note_of(const Participant& member, const Run& run) {
   const Report& report = member.report;
   if (!member.is_known()) return "it has no sync, is down, or was removed or revoked";
-  if (member.presence == Presence::departed) return "it has left or shut down";
-  if (report.is_stopped) return "its sync does not run";
-  if (report.trial != run.trial() && report.phase == Phase::failed) return "";  // that was another version
+  const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
+  const std::string failure = has_failed ? "; before: " + report.note : "";
+  if (member.presence == Presence::departed) return "it has left or shut down" + failure;
+  if (report.is_stopped) return "its sync does not run" + failure;
+  if (report.phase == Phase::failed && !has_failed) return "";  // that was another version
   return report.note;
 }
 
