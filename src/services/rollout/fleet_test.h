@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "services/rollout/judge.h"
+#include "services/rollout/member_rows.h"
 
 namespace hearsay::services::rollout::test {
 

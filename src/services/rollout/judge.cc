@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/listed.h"
-#include "services/rollout/member_rows.h"
 #include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
@@ -49,7 +48,6 @@ class Judge {
     find_state();
     CHECK(verdict_.may_begin.empty() || verdict_.course == Course::take_turns);
     CHECK((out_.state == State::blocked) == (out_.cause != Cause::none));
-    if (&run_ == &facts_.shown()) add_member_rows(facts_, queue_, verdict_);
     return std::move(verdict_);
   }
 
@@ -217,7 +215,7 @@ class Judge {
   }
 
   void follow_plan() {
-    if (revise_plan(facts_) != run_.plan) verdict_.due = Due::plan;
+    if (revise_plan(facts_, queue_) != run_.plan) verdict_.due = Due::plan;
     const auto is_up = [this](const std::string& name) { return facts_.member(name).is_up(); };
     const bool have_all_passed = queue_.passed == queue_.order.size() && std::ranges::all_of(queue_.order, is_up);
     if (!have_all_passed || queue_.passed < queue_.needed()) return give_turns();
@@ -349,8 +347,8 @@ class Judge {
   const Run& run_;
   const bool is_late_ = &run_ == &facts_.good;
   const std::string trial_ = run_.trial();
-  Queue queue_;
   Verdict verdict_{{facts_.prefix, run_.version, facts_.good.version}};
+  Queue& queue_ = verdict_.queue;
   Rollout& out_ = verdict_.rollout;
 };
 

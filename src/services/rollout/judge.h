@@ -6,12 +6,13 @@
 
 #include <set>
 
-#include "services/rollout/facts.h"
+#include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
 
 struct Verdict {
-  Rollout rollout;
+  Rollout rollout;  // without its members (member_rows.h)
+  Queue queue{};
 
   // What members are to do with the version.
   enum class Course : std::uint8_t {

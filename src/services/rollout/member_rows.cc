@@ -62,8 +62,9 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
 
 }  // namespace
 
-void add_member_rows(const Facts& facts, const Queue& queue, Verdict& verdict) {
-  Rollout& rollout = verdict.rollout;
+Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
+  Rollout rollout = verdict.rollout;
+  const Queue& queue = verdict.queue;
   const bool is_for_all = facts.is_present_good() || verdict.course == Verdict::Course::take_now;
   std::set<std::string> listed;
   const auto add = [&](const std::string& name, std::uint32_t stage) {
@@ -77,6 +78,7 @@ void add_member_rows(const Facts& facts, const Queue& queue, Verdict& verdict) {
     if (member.is_up() && member.report.stages != stages) rollout.other_stages.push_back(name);
   }
   for (const std::string& name : queue.counted) add(name, 0);
+  return rollout;
 }
 
 }  // namespace hearsay::services::rollout

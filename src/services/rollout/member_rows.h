@@ -2,11 +2,10 @@
 #pragma once
 
 #include "services/rollout/judge.h"
-#include "services/rollout/queue.h"
 
 namespace hearsay::services::rollout {
 
-// Fills in Rollout::members and Rollout::other_stages. The verdict and the queue are those of Facts::shown().
-void add_member_rows(const Facts& facts, const Queue& queue, Verdict& verdict);
+// The verdict's rollout with Rollout::members and Rollout::other_stages. The verdict is that of Facts::shown().
+Rollout with_member_rows(const Facts& facts, const Verdict& verdict);
 
 }  // namespace hearsay::services::rollout

@@ -9,7 +9,7 @@ namespace {
 
 class Revision {
  public:
-  explicit Revision(const Facts& facts) : facts_(facts) {}
+  Revision(const Facts& facts, const Queue& queue) : facts_(facts), queue_(queue) {}
 
   Plan make() {
     std::set<std::string> dropped;
@@ -104,8 +104,8 @@ class Revision {
   }
 
   const Facts& facts_;
+  const Queue& queue_;
   const std::string trial_ = facts_.present.trial();
-  const Queue queue_ = planned_queue(facts_);
   // Members without a report may have passed, and then the rollout is further than it seems.
   const bool knows_the_stage_ =
       std::all_of(queue_.order.begin(), queue_.order.begin() + static_cast<std::ptrdiff_t>(queue_.open()),
@@ -138,6 +138,6 @@ Plan make_plan(const Facts& facts) {
   return plan;
 }
 
-Plan revise_plan(const Facts& facts) { return Revision(facts).make(); }
+Plan revise_plan(const Facts& facts, const Queue& queue) { return Revision(facts, queue).make(); }
 
 }  // namespace hearsay::services::rollout

@@ -13,7 +13,8 @@ inline constexpr Duration kAbsentWait = std::chrono::seconds(12);
 // The members that were up when the version came. Each zone has its first one before any has its second, and after
 // that its share.
 Plan make_plan(const Facts& facts);
-// The plan as it should be now. REQUIRES: there is one.
-Plan revise_plan(const Facts& facts);
+// The plan as it should be now. REQUIRES: there is one, and `queue` is its planned_queue().
+Plan revise_plan(const Facts& facts, const Queue& queue);
+inline Plan revise_plan(const Facts& facts) { return revise_plan(facts, planned_queue(facts)); }
 
 }  // namespace hearsay::services::rollout

@@ -1,6 +1,8 @@
 #include "services/rollout/queue.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
 #include <set>
 
 #include "services/rollout/stages.h"
@@ -8,8 +10,10 @@
 namespace hearsay::services::rollout {
 namespace {
 
+constexpr std::size_t kRanks = 4;
+
 // Members that are equally far keep their order.
-int progress_rank(Phase phase) {
+std::size_t progress_rank(Phase phase) {
   if (phase == Phase::passed) return 0;
   if (phase == Phase::announced) return 2;
   return phase == Phase::waiting ? 3 : 1;
@@ -19,17 +23,21 @@ int progress_rank(Phase phase) {
 void arrange(Queue& queue, const Facts& facts, const Run& run, const std::string& stages) {
   const std::string trial = run.trial();
   const auto phase_of = [&](const std::string& name) { return facts.member(name).phase_in(trial); };
-  const auto rank_of = [&](const std::string& name) {
+  const auto rank_of = [&](const std::string& name) -> std::size_t {
     // After a halt, those that had passed are waiting again.
     if (run.halt) return facts.member(name).report.tried == run.version ? 0 : 1;
     return progress_rank(phase_of(name));
   };
-  std::ranges::stable_sort(queue.order, {}, rank_of);
+  std::array<std::vector<std::string>, kRanks> by_rank;
+  for (std::string& name : queue.order) by_rank[rank_of(name)].push_back(std::move(name));
+  queue.order.clear();
+  for (std::vector<std::string>& names : by_rank) std::ranges::move(names, std::back_inserter(queue.order));
   queue.ends = stage_ends(run.orders.is_at_once ? "100%" : stages, queue.order.size());
   std::vector<Duration> passed_ago;
   for (const std::string& name : queue.order) {
-    if (has_begun(phase_of(name))) ++queue.begun;
-    if (phase_of(name) == Phase::passed) passed_ago.push_back(facts.member(name).phase_age);
+    const Phase phase = phase_of(name);
+    if (has_begun(phase)) ++queue.begun;
+    if (phase == Phase::passed) passed_ago.push_back(facts.member(name).phase_age);
   }
   queue.passed = passed_ago.size();
   std::ranges::sort(passed_ago, std::greater());

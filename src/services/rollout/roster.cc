@@ -123,8 +123,9 @@ void replace_one_that_is_down(Facts& facts) {
 // Compares the members that this node still sees with those that it has lost in the same incident.
 void judge_own_view(const Context& context, Facts& facts) {
   Duration incident = kRemembered;
+  const std::string trial = facts.shown().trial();
   for (const auto& [name, member] : facts.members) {
-    const bool is_current = has_begun(member.phase_in(facts.shown().trial()));
+    const bool is_current = has_begun(member.phase_in(trial));
     if (member.is_silent() && is_current) incident = std::max(incident, member.absent_for + kRemembered);
   }
   std::size_t seen = 0;

@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "hearsay/state.h"
 #include "services/kv/questions.h"
+#include "services/rollout/member_rows.h"
 #include "services/rollout/orders.h"
 
 namespace hearsay::services::rollout {
@@ -106,7 +107,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
     if (tracker.is_deserted()) continue;
-    Rollout& one = all.emplace_back(tracker.shown().rollout);
+    Rollout& one = all.emplace_back(with_member_rows(tracker.facts(), tracker.shown()));
     one.history = tracker.ledger.history(tracker.facts(), one);
     for (const MemberId member : context.members.order()) {
       std::string name(context.members.name(member));

@@ -14,6 +14,8 @@ namespace hearsay::services::rollout {
 namespace {
 
 constexpr Duration kSettling = std::chrono::milliseconds(100);
+// Each review looks at all members, and in a large fleet one of them always has news.
+constexpr Duration kSettlingPerMember = std::chrono::milliseconds(5);
 constexpr Duration kReview = std::chrono::seconds(1);
 // Even without news, members that are down stop counting as time passes.
 constexpr Duration kFactsAgeMax = std::chrono::minutes(1);
@@ -38,7 +40,8 @@ bool was_just_found(const Context& context, Time compared_at) {
 
 void Tracker::note_change(const Context& context) {
   is_stale_ = true;
-  due_ = std::min(due_, context.after(kSettling));
+  const Duration settling = kSettlingPerMember * static_cast<Duration::rep>(facts_.members.size());
+  due_ = std::min(due_, context.after(std::clamp(settling, kSettling, kReview)));
 }
 
 void Tracker::on_report(const Context& context, const std::string& member, std::optional<Report> report) {
