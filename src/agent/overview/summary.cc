@@ -94,7 +94,8 @@ void add_own_findings(const OwnFindings& own, const std::string& self, Sentence&
   const auto is_down = [](const ServiceSummary& service) { return service.passing + service.warning == 0; };
   add("services", Level::bad, static_cast<std::size_t>(std::ranges::count_if(own.services, is_down)), " service",
       " without a healthy instance");
-  const RolloutFigures rollouts = own.info.of<RolloutFigures>();
+  RolloutFigures rollouts = own.info.of<RolloutFigures>();
+  rollouts.blocked -= rollouts.blocked_by[Rollout::Cause::incomplete];  // that is about this agent, not a rollout
   add("rollouts_halted", Level::bad, rollouts.halted, " rollout", " halted");
   add("rollouts_blocked", Level::warn, rollouts.blocked, " rollout", " blocked");
   if (own.info.of<KeyFigures>().rotation_unfinished)
