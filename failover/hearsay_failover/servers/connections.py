@@ -114,7 +114,7 @@ class Connections:
             if not attempt.done():
                 self.outages.setdefault(name, Outage(TimeoutError("timed out"), began))
                 if name in self.starting:  # while it loads, it may take long to say so
-                    self.note_outage(name, Refusal("LOADING it has just started"), began)
+                    self.note_outage(name, Refusal("LOADING perhaps: it refused connections, and is silent"), began)
                 continue
             self.starting.discard(name)
             try:
