@@ -13,7 +13,7 @@
 // So two clusters that were started apart become one, even if each has seeds that are up.
 //
 // A node that has just started and has reached no seed does not wait for the interval. Its first join may have been
-// refused, because hundreds joined the same seed at once.
+// refused, because the seed starts at the same moment, or because hundreds joined it at once.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +33,7 @@ double reconnect_chance(std::uint32_t failed, std::uint32_t up);
 double seek_chance(std::uint32_t missing, std::uint32_t up);
 
 // The first pause after the start, up to twice as long. Each further pause doubles, up to the interval.
-inline constexpr Duration kAlonePause = std::chrono::seconds(1);
+inline constexpr Duration kAlonePause = std::chrono::milliseconds(50);
 
 class Reconnect {
  public:

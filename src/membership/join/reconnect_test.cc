@@ -103,12 +103,11 @@ TEST_F(ReconnectTest, a_member_that_knows_nobody_yet_tries_its_seeds_at_growing_
     auto now_context = context();
     reconnect.on_time(now_context);
     if (!out->take_joins().empty()) tried.push_back(steady);
-    if (tried.size() == 3) break;
+    if (tried.size() == 7) break;
   }
-  ASSERT_EQ(tried.size(), 3u);
-  EXPECT_GE(tried[0] - began, seconds(1));
-  EXPECT_LE(tried[0] - began, milliseconds(2100));
-  EXPECT_GE(tried[2] - tried[1], seconds(4));
+  ASSERT_EQ(tried.size(), 7u);
+  EXPECT_LE(tried[0] - began, milliseconds(100)) << "a seed that starts at the same moment is there by then";
+  EXPECT_GE(tried[6] - tried[5], seconds(3));
   add(2);
   const Time until = began + seconds(28);
   while (steady < until) {
