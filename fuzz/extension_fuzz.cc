@@ -1,5 +1,6 @@
 // Messages between hearsay nodes: a decoded message gives the same bytes when encoded again.
 #include "fuzz/again.h"
+#include "wire/announcements.h"
 #include "wire/extension.h"
 
 using namespace hearsay;
@@ -20,6 +21,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     REQUIRE(once.size() <= told.size() && fuzz::same(once, told.first(once.size())));
   }
   fuzz::again(bytes, wire::decode_view_pull(bytes));
+  fuzz::again(bytes, wire::decode_rumor_announcement(bytes));
+  fuzz::again(bytes, wire::decode_rumor_request(bytes));
   fuzz::again(bytes, wire::decode_evidence_request(bytes));
   fuzz::again(bytes, wire::decode_evidence(bytes));
   return 0;

@@ -5,6 +5,7 @@
 #include "hearsay/address.h"
 #include "hearsay/config.h"
 #include "wire/aggregation.h"
+#include "wire/announcements.h"
 #include "wire/crash.h"
 #include "wire/envelope.h"
 #include "wire/events.h"
@@ -242,6 +243,10 @@ struct Words {
         return told(decode_zone_relay(body));
       case HearsayType::doubt:
         return told(decode_doubt(body));
+      case HearsayType::rumor_announcement:
+        return told(decode_rumor_announcement(body));
+      case HearsayType::rumor_request:
+        return told(decode_rumor_request(body));
       case HearsayType::event_view:
         return told(decode_event_view(body));
       case HearsayType::event_offer:
@@ -306,6 +311,8 @@ struct Words {
   void tell(const StateRefused& m) {
     line.word("state-refused").name("", m.sender).number("gen=", m.told).number("known=", m.known);
   }
+  void tell(const RumorAnnouncement& m) { line.word("rumor-announcement").number("ids=", m.ids.size()); }
+  void tell(const RumorRequest& m) { line.word("rumor-request").number("ids=", m.ids.size()); }
   void tell(const EventView& m) {
     line.word("event-view").name("", m.sender).number("time=", m.time.value);
     if (m.asks) line.word("asks");

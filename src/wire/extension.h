@@ -28,10 +28,11 @@ struct Extension {
   std::uint64_t view_hash = 0;  // over all members that are up: name and incarnation
 };
 inline constexpr std::size_t kExtensionBytes = 14;
-inline constexpr std::uint8_t kTellsEvidence = 1;     // feature: answers evidence requests
-inline constexpr std::uint8_t kKeepsState = 2;        // feature: keeps the states of nodes and exchanges them
-inline constexpr std::uint8_t kAnswersQueries = 4;    // feature: answers queries; hearsay 0.1 does not
-inline constexpr std::uint8_t kReadsShortProbes = 8;  // feature: reads short pings, acks and coordinates
+inline constexpr std::uint8_t kTellsEvidence = 1;        // feature: answers evidence requests
+inline constexpr std::uint8_t kKeepsState = 2;           // feature: keeps the states of nodes and exchanges them
+inline constexpr std::uint8_t kAnswersQueries = 4;       // feature: answers queries; hearsay 0.1 does not
+inline constexpr std::uint8_t kReadsShortProbes = 8;     // feature: reads short pings, acks and coordinates
+inline constexpr std::uint8_t kReadsAnnouncements = 16;  // feature: requests rumors that are announced by their ids
 void encode(ByteWriter& out, const Extension& extension);
 // Before a join, a ping on a stream also names the sender's cluster, after the extension: length u8, name.
 Bytes greeting(ByteView extension, std::string_view cluster);
@@ -93,10 +94,12 @@ enum class HearsayType : std::uint8_t {
   event_list = 29,   // on a stream: a SerfPushPull with clock and events of its sender, and nothing else
   event_offer = 30,  // events.h
   event_wanted = 31,
-  query_ask = 32,     // on a stream, with a Query of Serf; answered with
-  query_answer = 33,  // ... a QueryResponse; a stream that begins with one ends with an ack
-  tally = 40,         // aggregation.h
-  leader_view = 41,   // leader.h
+  query_ask = 32,           // on a stream, with a Query of Serf; answered with
+  query_answer = 33,        // ... a QueryResponse; a stream that begins with one ends with an ack
+  rumor_announcement = 34,  // these two: announcements.h
+  rumor_request = 35,
+  tally = 40,        // aggregation.h
+  leader_view = 41,  // leader.h
   leader_news = 42,
   doubt = 43,         // crash.h
   vote_request = 44,  // these two: voting.h

@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "hearsay/config.h"
+#include "wire/announcements.h"
 #include "wire/memberlist.h"
 #include "wire/messages.h"
 
@@ -208,6 +209,16 @@ TEST(Evidence, unknown_words_and_long_names_are_refused) {
   Bytes many = evidence_body(EvidenceRequest{1, kLongName, "n7"});
   many[4] = kNameBytesMax + 1;
   EXPECT_EQ(decode_evidence_request(many).error(), Fault::too_large);
+}
+
+TEST(RumorIds, they_are_read_back_and_their_count_must_be_true) {
+  Bytes bytes;
+  base::ByteWriter writer(bytes);
+  encode(writer, RumorAnnouncement{{1, 0xaabbccdd}});
+  EXPECT_EQ(bytes, (Bytes{8, kHearsayUserType, 34, 0, 2, 0, 0, 0, 1, 0xaa, 0xbb, 0xcc, 0xdd}));
+  const ByteView body = ByteView(bytes).subspan(3);
+  EXPECT_EQ(decode_rumor_request(body).value().ids, (std::vector<MessageId>{1, 0xaabbccdd}));
+  for (std::size_t size = 0; size < body.size(); ++size) EXPECT_FALSE(decode_rumor_announcement(body.first(size)));
 }
 
 TEST(ViewPull, random_bytes_never_read_beyond_their_end) {

@@ -8,6 +8,12 @@ namespace hearsay::broadcast {
 namespace {
 // If more is allocated, it is released when the queue is empty.
 constexpr std::size_t kRumorsKept = 16;
+
+// Comparisons repair the data of these classes, and nobody measures a timeout by them.
+bool is_of_services(RumorClass rumor_class) {
+  return rumor_class == RumorClass::user_event || rumor_class == RumorClass::state;
+}
+Audience audience_of_queue(std::size_t queue) { return static_cast<Audience>(queue % 2); }
 }  // namespace
 
 unsigned transmit_limit(unsigned mult, std::uint32_t nodes) {
@@ -66,6 +72,10 @@ RumorId RumorQueue::push(RumorClass rumor_class, Audience audience, std::string_
   rumor.queue =
       static_cast<std::uint8_t>(static_cast<std::size_t>(rumor_class) * 2 + static_cast<std::size_t>(audience));
   rumor.rumor_class = rumor_class;
+  if (is_of_services(rumor_class)) {
+    rumor.message_id = id_of_message(message);
+    if (announceable_ != Announceable::none) recent_.add(rumor.message_id, rumor.message);
+  }
   if (const Slot old = find(rumor_class, rumor.subject); old != kNone) drop(old);
   make_room(message.size());
   if (free_.empty()) {
@@ -76,10 +86,36 @@ RumorId RumorQueue::push(RumorClass rumor_class, Audience audience, std::string_
   free_.pop_back();
   rumors_[slot] = rumor;
   bytes_ += rumor.length;
+  queue_bytes_[rumor.queue] += rumor.length;
   ++size_;
   if (rumor.subject != 0) by_subject_[static_cast<std::size_t>(rumor_class)][rumor.subject] = slot;
   insert(slot);
+  if (may_announce(rumor.queue)) {
+    arrived_bytes_ += rumor.length;
+    update_announcing();
+  }
+  if (!is_announcing_ || !may_announce(rumor.queue)) ++news_;
   return RumorId{rumor.id};
+}
+
+bool RumorQueue::may_announce(std::size_t queue) const {
+  const bool is_understood =
+      announceable_ == Announceable::all ||
+      (announceable_ == Announceable::only_for_hearsay && audience_of_queue(queue) == Audience::hearsay);
+  return is_understood && is_of_services(static_cast<RumorClass>(queue / 2));
+}
+
+std::size_t RumorQueue::announceable_bytes() const {
+  std::size_t bytes = 0;
+  for (std::size_t queue = 0; queue < queues_.size(); ++queue) {
+    if (may_announce(queue)) bytes += queue_bytes_[queue];
+  }
+  return bytes;
+}
+
+void RumorQueue::update_announcing() {
+  is_announcing_ =
+      announceable_ != Announceable::none && (is_busy_ || announceable_bytes() > limits_.message_bytes_max);
 }
 
 void RumorQueue::insert(Slot slot) {
@@ -92,6 +128,7 @@ void RumorQueue::insert(Slot slot) {
 void RumorQueue::free(Slot slot) {
   const Rumor& rumor = rumors_[slot];
   bytes_ -= rumor.length;
+  queue_bytes_[rumor.queue] -= rumor.length;
   --size_;
   spent_.push_back(rumor.message);
   if (rumor.subject != 0) {
@@ -102,6 +139,7 @@ void RumorQueue::free(Slot slot) {
   if (size_ > 0 || rumors_.size() <= kRumorsKept) return;
   std::vector<Rumor>().swap(rumors_);
   std::vector<Slot>().swap(free_);
+  std::vector<Slot>().swap(announced_);
   for (auto& subjects : by_subject_) boost::unordered_flat_map<Handle, Slot>().swap(subjects);
 }
 
@@ -153,6 +191,7 @@ void RumorQueue::clear() {
     }
     tiers.clear();
   }
+  update_announcing();
   forget_spent();
 }
 
@@ -186,6 +225,41 @@ void RumorQueue::take(Tiers& tiers, std::size_t budget, Taking& taking) {
   }
 }
 
+// The same for rumors that are announced.
+void RumorQueue::take_ids(Tiers& tiers, std::size_t budget, Taking& taking) {
+  budget = std::min(budget, taking.room);
+  for (Tier& tier : tiers) {
+    while (!tier.empty()) {
+      const bool is_first = announced_.empty();
+      const std::size_t used =
+          sizeof(wire::MessageId) + (is_first ? wire::kRumorIdsHeadBytes + taking.overhead : 0);
+      if (used > budget || (is_first && taking.parts == 0)) return;
+      const Slot slot = tier.row().front().slot;
+      tier.erase(0);
+      ++rumors_[slot].told;
+      budget -= used;
+      taking.room -= used;
+      if (is_first) --taking.parts;
+      announced_.push_back(slot);
+    }
+  }
+}
+
+// In the order of their arrival, so that a peer gets a writer's changes, and events, in that order.
+ByteView RumorQueue::encode_announcement() {
+  std::ranges::sort(announced_, {}, [&](Slot slot) { return rumors_[slot].id; });
+  wire::RumorAnnouncement announcement;
+  announcement.ids.reserve(announced_.size());
+  for (const Slot slot : announced_) {
+    announcement.ids.push_back(rumors_[slot].message_id);
+    recent_.add(rumors_[slot].message_id, rumors_[slot].message);
+  }
+  announcement_.clear();
+  base::ByteWriter writer(announcement_);
+  wire::encode(writer, announcement);
+  return announcement_;
+}
+
 // A receiver hands events to its application in the order of the packet.
 void RumorQueue::order_events(std::span<ByteView> taken) const {
   const auto is_event = [&](Slot slot) { return rumors_[slot].rumor_class == RumorClass::user_event; };
@@ -212,12 +286,16 @@ void RumorQueue::fill(Audience peer, unsigned limit, std::size_t room, std::size
   for (const bool fair : {true, false}) {
     if (fair && waiting < 2) continue;
     for (std::size_t at = 0; at < queues_.size(); ++at) {
-      const bool for_hearsay_only = at % 2 == static_cast<std::size_t>(Audience::hearsay);
-      if (for_hearsay_only && peer != Audience::hearsay) continue;
-      take(queues_[at], fair ? room / waiting : room, taking);
+      if (audience_of_queue(at) == Audience::hearsay && peer != Audience::hearsay) continue;
+      const std::size_t budget = fair ? room / waiting : room;
+      const bool announces = is_announcing_ && peer == Audience::hearsay && may_announce(at);
+      announces ? take_ids(queues_[at], budget, taking) : take(queues_[at], budget, taking);
     }
   }
   order_events(std::span(out).last(taken_.size()));
+  if (!announced_.empty()) out.push_back(encode_announcement());
+  taken_.insert(taken_.end(), announced_.begin(), announced_.end());
+  announced_.clear();
   for (const Slot slot : taken_) {
     if (limit == kUncounted) --rumors_[slot].told;
     if (rumors_[slot].told < limit) {
@@ -227,6 +305,7 @@ void RumorQueue::fill(Audience peer, unsigned limit, std::size_t room, std::size
     }
   }
   taken_.clear();
+  if (is_announcing_) update_announcing();
 }
 
 }  // namespace hearsay::broadcast

@@ -6,6 +6,10 @@
 // subject replaces the older one. Each class gets a fair share of a packet, so that a storm of membership news
 // does not starve the others.
 //
+// Gossip rounds cannot keep up with the keys, published values and events if those that wait exceed one packet, or
+// while the node is busy. Then these rumors are *announced*: each transmission carries only the id, and a peer
+// requests what it lacks (swim/announcements.h). News of the membership and queries are always sent whole.
+//
 // Rumors that were sent equally often form a tier, a sorted vector. They are taken from its front and enter the
 // next tier in much the same order, so both steps are cheap. Messages and subjects are stored in the interner:
 // when many nodes run in one process, all hold the same news.
@@ -17,12 +21,14 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/interner.h"
 #include "hearsay/bytes.h"
 #include "hearsay/counters.h"
 #include "hearsay/ids.h"
+#include "membership/broadcast/recent_rumors.h"
 
 namespace hearsay::broadcast {
 
@@ -48,7 +54,10 @@ class RumorQueue {
     std::size_t message_bytes_max = 1395;  // larger ones would fit into no packet
   };
   RumorQueue(base::Interner& interner, const Limits& limits, Counters& counters)
-      : interner_(&interner), limits_(limits), counters_(&counters) {}
+      : interner_(&interner),
+        limits_(limits),
+        counters_(&counters),
+        recent_(interner, limits.rumors_max, limits.bytes_max) {}
   ~RumorQueue() { clear(); }
   RumorQueue(const RumorQueue&) = delete;
   RumorQueue& operator=(const RumorQueue&) = delete;
@@ -57,6 +66,12 @@ class RumorQueue {
   // same non-empty subject. An oversized message is refused (id 0) and counted. If the queue is full, the rumor
   // that was sent most often is dropped and counted.
   RumorId push(RumorClass rumor_class, Audience audience, std::string_view subject, ByteView message);
+  // The same for a change that this node has made. It counts as news even if it is announced, because nobody else
+  // can spread it yet.
+  RumorId push_own(RumorClass rumor_class, Audience audience, std::string_view subject, ByteView message) {
+    ++news_;
+    return push(rumor_class, audience, subject, message);
+  }
   // True while the latest rumor of this class about the subject is still to be sent.
   bool pending(RumorClass rumor_class, std::string_view subject) const {
     return find(rumor_class, interner_->find(subject)) != kNone;
@@ -66,6 +81,21 @@ class RumorQueue {
   void shrink_messages(std::size_t bytes_max, std::size_t excess_max);
   // From now on, each new rumor is also appended there; null: no more.
   void copy_to(std::vector<Bytes>* copies) { copies_ = copies; }
+
+  // Which rumors of the services may be announced, by their audience.
+  enum class Announceable : std::uint8_t { none, only_for_hearsay, all };
+  void allow_announcing(Announceable announceable) {
+    if (std::exchange(announceable_, announceable) != announceable) update_announcing();
+  }
+  void set_busy(bool is_busy) {
+    if (std::exchange(is_busy_, is_busy) != is_busy) update_announcing();
+  }
+  bool is_announcing() const { return is_announcing_; }
+  // The bytes of the rumors that may be announced, and were queued since the last call.
+  std::size_t take_arrived_bytes() { return std::exchange(arrived_bytes_, 0); }
+  // Those that may be announced, here or by peers.
+  RecentRumors& recent() { return recent_; }
+  const RecentRumors& recent() const { return recent_; }
 
   // Appends to `out` the messages for a packet to such a peer: at most `parts_max`, in at most `room` bytes with
   // `overhead` bytes for each. Each counts as sent once. Views are valid until the next call of fill or push.
@@ -78,12 +108,15 @@ class RumorQueue {
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   std::size_t bytes() const { return bytes_; }
-  // How many rumors were ever queued. If this grows, there is news.
-  std::uint64_t queued() const { return ids_; }
+  // Without the rumors that are being announced.
+  std::size_t whole_bytes() const { return bytes_ - (is_announcing_ ? announceable_bytes() : 0); }
+  // If this grows, there is news: a rumor that is sent whole, or one of our own.
+  std::uint64_t queued() const { return news_; }
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(ids_);
+    std::size_t recent = recent_.size();
+    archive(ids_, news_, announceable_, is_busy_, recent);
     for (auto& tiers : queues_) {
       for (const Tier& tier : tiers) {
         for (const Waiting& waiting : tier.row()) {
@@ -107,6 +140,7 @@ class RumorQueue {
     Handle subject = 0;
     Handle message = 0;
     std::uint32_t length = 0;
+    wire::MessageId message_id = 0;  // only for the classes that may be announced
     std::uint16_t told = 0;
     std::uint8_t queue = 0;
     RumorClass rumor_class = RumorClass::membership;
@@ -142,6 +176,11 @@ class RumorQueue {
   Slot find(RumorClass rumor_class, Handle subject) const;
   struct Taking;
   void take(Tiers& tiers, std::size_t budget, Taking& taking);
+  void take_ids(Tiers& tiers, std::size_t budget, Taking& taking);
+  ByteView encode_announcement();
+  bool may_announce(std::size_t queue) const;
+  std::size_t announceable_bytes() const;
+  void update_announcing();
   // `taken`: the messages of `taken_`.
   void order_events(std::span<ByteView> taken) const;
   void insert(Slot slot);
@@ -163,8 +202,17 @@ class RumorQueue {
   std::vector<Slot> free_;
   std::array<Tiers, kRumorClasses * 2> queues_;
   std::array<boost::unordered_flat_map<Handle, Slot>, kRumorClasses> by_subject_;
-  std::vector<Slot> taken_;    // sent in this packet, to be put back
-  std::vector<Handle> spent_;  // sent often enough; kept while views may point to them
+  std::array<std::size_t, kRumorClasses * 2> queue_bytes_{};
+  std::uint64_t news_ = 0;
+  std::size_t arrived_bytes_ = 0;
+  Announceable announceable_ = Announceable::none;
+  bool is_busy_ = false;
+  bool is_announcing_ = false;
+  RecentRumors recent_;
+  Bytes announcement_;           // of this packet
+  std::vector<Slot> announced_;  // in this packet
+  std::vector<Slot> taken_;      // sent in this packet, to be put back
+  std::vector<Handle> spent_;    // sent often enough; kept while views may point to them
 };
 
 }  // namespace hearsay::broadcast

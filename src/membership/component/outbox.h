@@ -151,10 +151,11 @@ class Outbox {
     datagram(to.peer, to.trusted, to.again, message);
   }
   // These encoded messages in one datagram, without rumors.
-  void send_encoded(const Peer& peer, std::span<const Bytes> messages) {
+  template <class Encoded>
+  void send_encoded(const Peer& peer, std::span<const Encoded> messages) {
     if (!may_send()) return;
     const std::size_t first = memory_->parts.size();
-    for (const Bytes& message : messages) memory_->parts.push_back(copied(message));
+    for (const Encoded& message : messages) memory_->parts.push_back(copied(message));
     put(Datagram{peer, first, messages.size()});
   }
   // Takes back the datagram at this place of items(), and returns its messages.

@@ -452,7 +452,7 @@ void Detector::tell_at_once(Context& context) {
   // When many fail together, a packet holds only a part of the news. Then there are more packets, and they count,
   // so that each takes other rumors. Otherwise they do not count: some of these peers may be silent, and in a small
   // cluster a rumor is sent only twice.
-  const bool many = context.rumors.bytes() > context.rumors.message_bytes_max() &&
+  const bool many = context.rumors.whole_bytes() > context.rumors.message_bytes_max() &&
                     context.members.near_up() > broadcast::kShuffledMax;
   const std::size_t more = std::exchange(untold_, 0) / 2;
   broadcast::pick_peers(context.members, rng_, many ? std::min(kToldAtOnce + more, kToldAtOnceMax) : kToldAtOnce,

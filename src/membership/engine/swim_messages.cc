@@ -21,7 +21,9 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
     const Origin& origin;
 
     void hear(MemberId sender, ByteView extension, bool is_short) const {
-      if (sender.valid() && !extension.empty()) protocol.repair_.on_extension(context, sender, extension, is_short);
+      if (!sender.valid() || extension.empty()) return;
+      protocol.repair_.on_extension(context, sender, extension, is_short);
+      protocol.announcements_.on_extension(context, sender, extension, is_short);
     }
     void operator()(const wire::Ping& ping) const {
       if (!join::other_cluster(context.config, wire::cluster_in(ping.extension)).empty()) {
@@ -41,7 +43,10 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
       hear(sender, ack.extension, ack.is_short);
       if (origin.names_cluster) context.members.heard_cluster(sender);
       // Pings for others have no extension, but every answer of a hearsay node has one.
-      if (sender.valid() && ack.extension.empty()) context.members.heard_no_extension(sender);
+      if (sender.valid() && ack.extension.empty()) {
+        context.members.heard_no_extension(sender);
+        protocol.announcements_.on_no_extension(context, sender);
+      }
       if (protocol.probe_.on_message(context, origin, ack) || protocol.relay_.on_message(context, origin, ack) ||
           protocol.newcomer_check_.on_message(context, origin, ack) ||
           protocol.roll_call_.on_message(context, origin, ack) ||
@@ -62,7 +67,10 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
         protocol.gossip_round_.on_message(context, origin, alive);
     }
     void operator()(const wire::Dead& dead) const { protocol.on_dead(context, origin, dead); }
-    void operator()(const wire::User& user) const { protocol.route_user(context, origin, user.payload); }
+    void operator()(const wire::User& user) const {
+      protocol.announcements_.on_user_message(context, origin.verbatim);
+      protocol.route_user(context, origin, user.payload);
+    }
   };
   std::visit(Switch{*this, context, origin}, *decoded);
 }
@@ -94,6 +102,12 @@ bool SwimProtocol::route_hearsay(Context& context, const Origin& origin, ByteVie
     component::hear(context, origin, wire::decode_view_pull(body), repair_);
     return false;
   }
+  const auto exchange_rumors = [&](const auto& message) {
+    if (component::readable(context, message) != nullptr) announcements_.on_message(context, origin, *message);
+    return false;
+  };
+  if (type == wire::HearsayType::rumor_announcement) return exchange_rumors(wire::decode_rumor_announcement(body));
+  if (type == wire::HearsayType::rumor_request) return exchange_rumors(wire::decode_rumor_request(body));
   context.counters.add(Count::dropped_user_message);  // of a later version, or of the other protocol
   if (type == wire::HearsayType::join_request && origin.is_stream()) {
     context.out.answer(origin.stream, wire::ErrorReply{"this cluster runs the swim family; set family = \"swim\""});

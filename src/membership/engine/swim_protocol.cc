@@ -40,6 +40,7 @@ void SwimProtocol::start(Context& context) {
   refute_.start(context, component::own_meta(context.config, context.members, context.config.tags));
   probe_.start(context);
   gossip_round_.start(context);
+  announcements_.start(context);
   push_pull_.start(context);
   former_.start(context);
   sync_.tell_missed(former_.missed());
@@ -54,6 +55,7 @@ void SwimProtocol::on_outcome(Context& context, const component::Outcome& outcom
   roll_call_.on_outcome(context, outcome);
   suspicion_.on_outcome(context, outcome);
   gossip_round_.on_outcome(context, outcome);
+  announcements_.on_outcome(context, outcome);
   moves_.on_outcome(context, outcome);
   correct_.on_outcome(context, outcome);
   reap_.on_outcome(context, outcome);
@@ -78,6 +80,7 @@ void SwimProtocol::on_pause(Context& context, Duration length) {
 
 void SwimProtocol::on_input_end(const Context& context) {
   gossip_round_.maybe_wake(context);
+  announcements_.on_input_end(context);
   if (const MemberId member = shared_.services.take_requested_probe(); member.valid())
     probe_.probe_now(context, member);
 }
@@ -133,8 +136,8 @@ void SwimProtocol::fill(NodeInfo& info) const {
 
 void SwimProtocol::hash(component::HashArchive& archive) {
   archive(health_, clock_, intents_, leave_, own_queries_, refute_, probe_, relay_, newcomer_check_, suspicion_,
-          gossip_round_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, reconnect_, reachability_,
-          name_vote_);
+          gossip_round_, announcements_, push_pull_, join_, moves_, correct_, reap_, repair_, former_, reconnect_,
+          reachability_, name_vote_);
   if (shared_.members.zones().is_on()) archive(roll_call_);
 }
 

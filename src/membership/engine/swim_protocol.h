@@ -21,6 +21,7 @@
 #include "membership/serf/name_vote.h"
 #include "membership/serf/own_queries.h"
 #include "membership/serf/sync.h"
+#include "membership/swim/announcements.h"
 #include "membership/swim/correct.h"
 #include "membership/swim/gossip_round.h"
 #include "membership/swim/local_health.h"
@@ -107,6 +108,7 @@ class SwimProtocol final : public MembershipProtocol {
     f(self.roll_call_);
     f(self.suspicion_);
     f(self.gossip_round_);
+    f(self.announcements_);
     f(self.push_pull_);
     f(self.correct_);
     f(self.reap_);
@@ -132,6 +134,7 @@ class SwimProtocol final : public MembershipProtocol {
   swim::RollCall roll_call_;
   swim::Suspicion suspicion_;
   swim::GossipRound gossip_round_;
+  swim::Announcements announcements_;
   swim::PushPull push_pull_;
   join::Join join_;
   join::Moves moves_;

@@ -103,7 +103,7 @@ void GossipRound::on_outcome(Context& context, const Outcome& outcome) {
 void GossipRound::maybe_wake(const Context& context) {
   const auto& rumors = context.rumors;
   const bool has_news = std::exchange(queued_, rumors.queued()) != rumors.queued();
-  if (has_news && context.now.steady >= next_at_once_ && rumors.bytes() <= rumors.message_bytes_max() &&
+  if (has_news && context.now.steady >= next_at_once_ && rumors.whole_bytes() <= rumors.message_bytes_max() &&
       context.members.near_up() > 1)
     at_once_ = context.now.steady;
   if (!asleep_ || rumors.empty()) return;

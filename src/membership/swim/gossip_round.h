@@ -4,6 +4,7 @@
 //
 // News does not wait for the next round: a part of its transmissions is made at once. That happens at most once in
 // an interval, and only while all rumors fit into a packet, so a flood of news is still sent at the pace of rounds.
+// Rumors that are announced hold no news back, and count as news only on the node that has made the change.
 #pragma once
 
 #include <vector>

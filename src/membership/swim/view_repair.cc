@@ -50,7 +50,8 @@ ByteView ViewRepair::extension(const table::MemberTable& members) {
   if (!extension_.empty() && view_hash == encoded_hash_) return extension_;
   encoded_hash_ = view_hash;
   wire::Extension mine;
-  mine.features = wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries | wire::kReadsShortProbes;
+  mine.features = wire::kTellsEvidence | wire::kKeepsState | wire::kAnswersQueries | wire::kReadsShortProbes |
+                  wire::kReadsAnnouncements;
   mine.run_id = run_id_;
   mine.view_hash = view_hash;
   extension_.clear();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/component/end_message.h"
+#include "membership/component/packing.h"
 #include "membership/component/peer_facts.h"
 #include "wire/envelope.h"
 
@@ -13,7 +14,6 @@ using component::Outcome;
 
 namespace {
 
-constexpr std::size_t kLengthBytes = 2;  // of each message in a packet
 // A route may go through two gateways in each zone.
 constexpr std::uint8_t kRelaysMax = 2 * kHopsMax + 2;
 
@@ -36,20 +36,6 @@ bool is_alone_in_zone(const table::MemberTable& members) {
          });
 }
 
-// Sends the messages in as few datagrams as possible.
-void send_packed(Context& context, const component::Peer& peer, std::span<const Bytes> messages) {
-  while (!messages.empty()) {
-    std::size_t count = 1;
-    for (std::size_t bytes = messages[0].size(); count < std::min(messages.size(), wire::kCompoundPartsMax - 1);
-         ++count) {
-      bytes += kLengthBytes + messages[count].size();
-      if (bytes > context.rumors.message_bytes_max()) break;
-    }
-    context.out.send_encoded(peer, messages.first(count));
-    messages = messages.subspan(count);
-  }
-}
-
 }  // namespace
 
 void Forwarding::on_input_end(Context& context, const Address& from) {
@@ -70,7 +56,8 @@ void Forwarding::forward_rumors(Context& context, const Address& from) {
   std::erase_if(rumors, [&](const Bytes& rumor) { return stays_at_home(context.members, rumor); });
   for (const MemberId peer : topology_->neighbours(context)) {
     if (context.members.address(peer) == from) continue;
-    send_packed(context, component::direct_peer(context.members, peer), rumors);
+    for (std::span<const Bytes> rest = rumors; !rest.empty();)
+      rest = component::send_one_packet(context, component::direct_peer(context.members, peer), rest);
     context.counters.add(Count::zone_rumors, rumors.size());
   }
 }
@@ -105,7 +92,7 @@ void Forwarding::relay_datagrams(Context& context) {
       if (fits_a_packet(context, relay)) {
         pass_on(context, to, relay);
       } else {
-        context.out.send_encoded(component::direct_peer(context.members, to), {&message, 1});
+        context.out.send_encoded(component::direct_peer(context.members, to), std::span(&message, 1));
       }
     }
   }

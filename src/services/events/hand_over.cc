@@ -52,7 +52,8 @@ void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
   Bytes message;
   base::ByteWriter writer(message);
   wire::encode(writer, wire::User{packet});
-  context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, subject_of_event(time), message);
+  context.rumors.push_own(broadcast::RumorClass::user_event, broadcast::Audience::all, subject_of_event(time),
+                          message);
 }
 
 void HandOver::on_offered(const Context& context) { large_until_ = context.after(kEventFreshFor); }

@@ -26,7 +26,7 @@ void Spreading::tell(Context& context, const trust::Entry& entry) {
       context.members, rng_, kToldAtOnce, [](MemberId, const table::Row& row) { return table::is_up(row.verdict); },
       peers);
   for (const MemberId peer : peers)
-    context.out.send_encoded(component::direct_peer(context.members, peer), {&message, 1});
+    context.out.send_encoded(component::direct_peer(context.members, peer), std::span<const Bytes>(&message, 1));
 }
 
 trust::Source Spreading::source_of(wire::KeyId sender) const {

@@ -66,7 +66,7 @@ void Spreading::tell(Context& context, std::uint64_t before, const std::vector<w
   if (bytes < context.rumors.message_bytes_max() && context.rumors.size() < context.config.limits.rumors_max / 8)
     message = signed_news(context, before, write);
   if (message.empty() || message.size() > context.rumors.message_bytes_max()) return hurry(context);
-  context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, message);
+  context.rumors.push_own(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, message);
 }
 
 bool Spreading::on_news(Context& context, const Origin& origin, const wire::KvNews& news,

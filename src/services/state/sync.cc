@@ -121,7 +121,7 @@ void StateSync::gossip(Context& context, std::uint64_t since) {
   encoded_.clear();
   base::ByteWriter out(encoded_);
   wire::encode(out, rumor);
-  context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, self_name(context), encoded_);
+  context.rumors.push_own(broadcast::RumorClass::state, broadcast::Audience::hearsay, self_name(context), encoded_);
 }
 
 bool StateSync::outbid(Context& context, const wire::StateDigest& known) {
