@@ -103,7 +103,10 @@ void StateSync::gossip(Context& context, std::uint64_t since) {
   std::size_t bytes = 0;
   for (auto at = own.entries().rbegin(); at != own.entries().rend(); ++at) {
     bytes += bytes_of(at->second);
-    if (at->first <= since && bytes > kRumorBytesAim) break;
+    if (at->first <= since && bytes > kRumorBytesAim) {
+      since = at->first;  // the versions in between were overwritten, so nobody needs their rumors
+      break;
+    }
     since = std::min(since, at->first - 1);
   }
   wire::StateDigest known{store_.self(), own.epoch(), std::max(since, own.floor()), 0};
