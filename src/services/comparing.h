@@ -36,6 +36,9 @@ class ComparePauses {
   std::uint64_t seen_ = 0;  // the hash at the last comparison
 };
 
+// While rumors are on their way, a comparison is left out, but at most this many times in a row.
+inline constexpr unsigned kPassedOverMax = 3;
+
 // Changes within this time are reported together.
 inline constexpr Duration kNoticePause = std::chrono::milliseconds(100);
 // At most this many keys are named in one notice.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <utility>
 
 #include "services/kv/authors.h"
 #include "services/kv/missing_proofs.h"
@@ -22,8 +24,10 @@ constexpr unsigned kHurries = 3;
 constexpr std::size_t kHurryPeers = 3;
 // On average, this many members tell a new one that there are entries.
 constexpr std::uint32_t kViewsForNewcomer = 5;
-// While rumors are on their way, a difference is ignored, but at most this many times in a row.
-constexpr unsigned kPassedOverMax = 3;
+// Rumors carry a write for less than this time.
+constexpr std::uint64_t kRumorAgeMaxMs = 5'000;
+// With more entries in one message, their writer has probably had too many rumors waiting.
+constexpr std::size_t kRumoredRecordsMax = 128;
 // Somebody may still wait for the confirmation of a deletion of this age.
 constexpr std::uint64_t kFreshDeletionMs = 60'000;
 constexpr std::size_t kFreshDeletionsMax = 256;
@@ -41,6 +45,17 @@ void add_fresh_deletions(const Store& store, const wire::KvAsk& ask, std::uint64
   for (const std::string_view key : store.deleted_since(since_ms, now_ms, kFreshDeletionsMax)) {
     if (!known_there[store.known.group_of(store.find(key)->writer)]) keys.push_back(key);
   }
+}
+
+// Whether these entries are probably from writes that are still spreading as rumors.
+bool are_rumored(const Context& context, const std::vector<wire::KvRecord>& records, std::uint64_t now_ms) {
+  std::map<std::uint64_t, std::size_t> bytes;  // of each write, by its time
+  const auto is_rumored = [&](const wire::KvRecord& record) {
+    // With room for the head of the rumor, and for a signature.
+    const bool fits = (bytes[record.time] += encoded_bytes(record)) < context.rumors.message_bytes_max() * 3 / 4;
+    return fits && (record.time >> 16) + kRumorAgeMaxMs > now_ms;
+  };
+  return records.size() <= kRumoredRecordsMax && std::ranges::all_of(records, is_rumored);
 }
 
 // Call when another member has the same entries.
@@ -94,6 +109,7 @@ bool Spreading::on_news(Context& context, const Origin& origin, const wire::KvNe
       return false;
   }
   replica_->clock.witness(time);
+  heard_rumor_at_ = context.now.steady;
   if (!origin.verbatim.empty() && !origin.is_stream() && tells_on(context))
     context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, {}, origin.verbatim);
   return true;
@@ -273,6 +289,7 @@ bool Spreading::on_answer(Context& context, const Origin& origin, wire::KvAnswer
   }
   replica_->warnings.on_records(context, replica_->clock, answer.records);
   replica_->newcomer.on_answer(context);
+  if (!are_rumored(context, answer.records, replica_->now_ms(context))) has_got_unrumored_ = true;
   const bool ended = repair_.on_answer(context, replica_->store, answer, bytes, replica_->now_ms(context),
                                        replica_->clock.latest(context.now), changed, std::move(sifted));
   replica_->witness(context, answer.records);
@@ -317,7 +334,14 @@ void Spreading::after_repair(Context& context) {
   // would only repeat this comparison, as fast as the network allows.
   const KvRepair& found = repair_.found();
   const bool was_in_vain = found.differs && found.received == 0 && found.dropped == 0;
-  if ((repair_.differed() && !was_in_vain) || repair_.doubts_anew() || repair_.has_got_proofs()) hurry(context);
+  // Under a steady load, each comparison finds writes that are on their way. Hurrying would then never end.
+  const bool is_steady_load =
+      heard_rumor_at_ != Time{} &&
+      context.now.steady - heard_rumor_at_ < kRumorIntervals * context.config.swim.gossip_interval;
+  const bool found_only_rumors =
+      !std::exchange(has_got_unrumored_, false) && found.dropped == 0 && found.sent <= kRumoredRecordsMax;
+  const bool others_may_lack = repair_.differed() && !was_in_vain && !(is_steady_load && found_only_rumors);
+  if (others_may_lack || repair_.doubts_anew() || repair_.has_got_proofs()) hurry(context);
   // A full writer is believed about the writes that are gone, and needs no proofs.
   const bool is_open = repair_.is_peer_limited() && (found.differs || !repair_.claims().empty());
   if (is_open && context.now.steady >= next_full_writer_ && prefer_full_writer(context)) {

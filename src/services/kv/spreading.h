@@ -80,7 +80,8 @@ class Spreading {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, passed_over_near_, passed_over_far_, answers_);
+    archive(repair_, silent_, tick_, hurries_, pauses_, changed_at_, heard_rumor_at_, has_got_unrumored_,
+            passed_over_near_, passed_over_far_, answers_);
   }
 
  private:
@@ -102,6 +103,8 @@ class Spreading {
   ComparePauses pauses_;
   unsigned hurries_ = 0;  // how many of the next comparisons are quick ones
   Time changed_at_{};
+  Time heard_rumor_at_{};
+  bool has_got_unrumored_ = false;  // in the running comparison: entries that no rumor carries
   // Differences that were ignored while rumors were on their way. An equal member of this zone says nothing about
   // other zones, so they count apart.
   unsigned passed_over_near_ = 0;
