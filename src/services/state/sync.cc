@@ -182,8 +182,11 @@ void StateSync::on_time(Context& context) {
     fetch(context, fetch_from_);
   }
   if (now < tick_) return;
+  // In a busy cluster, a comparison mostly finds what rumors are about to bring.
+  const bool passes_over = eager_ == 0 && context.rumors.is_announcing() && passed_over_ < kPassedOverMax;
+  passed_over_ = passes_over ? passed_over_ + 1 : 0;
   tick_ = store_.empty() ? kNever : context.after(next_pause(context));
-  if (tick_ != kNever && table::is_up(context.members.self_row().verdict)) compare(context);
+  if (tick_ != kNever && !passes_over && table::is_up(context.members.self_row().verdict)) compare(context);
 }
 
 Time StateSync::next_deadline() const {

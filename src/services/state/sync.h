@@ -90,9 +90,9 @@ class StateSync {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, store_, tick_, eager_, pauses_, notice_, changed_, fetch_, fetch_from_, fetch_after_, piece_,
-            greeting_rng_, greetings_, fetch_first_, fetch_began_, fetch_failures_, answers_, refused_, warned_,
-            pace_, watch_);
+    archive(rng_, store_, tick_, eager_, pauses_, passed_over_, notice_, changed_, fetch_, fetch_from_,
+            fetch_after_, piece_, greeting_rng_, greetings_, fetch_first_, fetch_began_, fetch_failures_, answers_,
+            refused_, warned_, pace_, watch_);
     for (auto& [owner, refused] : refused_for_room_) archive(refused.version);
   }
 
@@ -156,7 +156,8 @@ class StateSync {
   Greetings greetings_;
   unsigned eager_ = 0;  // how many of the next comparisons are early, because there is news that no rumor carries
   ComparePauses pauses_;
-  Time notice_ = kNever;  // when to tell the application of changes
+  unsigned passed_over_ = 0;  // comparisons in a row
+  Time notice_ = kNever;      // when to tell the application of changes
   struct Changed {
     ChangedKeys keys;
     bool more = false;  // there are more changed keys
