@@ -12,6 +12,8 @@ namespace {
 
 // Pause after the disk has refused a group.
 constexpr Duration kDiskPause = std::chrono::seconds(5);
+// In a busy cluster, the writes of others are collected for this long, and saved with one commit.
+constexpr Duration kBusyPause = std::chrono::milliseconds(500);
 constexpr Duration kKnownPause = std::chrono::seconds(10);
 
 bool is_empty(const KvToKeep& what) {
@@ -82,6 +84,8 @@ void Saving::save(Context& context, Store& store, std::uint32_t life, std::vecto
   if (is_empty(*what)) return;
   writes_ = std::move(writes);
   group_ = std::move(what);
+  if (context.rumors.is_announcing() && saves_known_)
+    pause_until_ = std::max(pause_until_, context.after(kBusyPause));
   pass_to_driver(context);
 }
 

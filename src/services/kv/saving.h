@@ -70,7 +70,7 @@ class Saving {
   std::set<Known::Id> known_;              // writers whose known writes are in the group
   bool saves_known_ = false;               // whether the group has known writes
   Time known_due_ = kNever;                // when to save the known writes at the latest
-  Time pause_until_{};  // pause after the disk has refused a group; our own writes do not wait for it
+  Time pause_until_{};                     // for the entries of others; our own writes do not wait for it
   std::string fault_;
 };
 
