@@ -357,6 +357,21 @@ void add_churn(base::Rng rng, ClusterPlan& plan, Duration at) {
     plan.config.serf.forget_after = plan.config.serf.tombstone_timeout = std::chrono::minutes(2);
 }
 
+// So many changes come at once that members announce their rumors, in place of sending them whole.
+void add_burst(base::Rng rng, ClusterPlan& plan, Duration chaos) {
+  if (!rng.chance(0.1) || plan.faults.empty()) return;
+  const Duration lasts = any_of(rng, milliseconds(100), seconds(1));
+  const Duration begin = std::min(plan.faults[rng.bounded(plan.faults.size())].at, chaos - lasts);
+  static constexpr Fault::What kChanges[] = {Fault::What::kv, Fault::What::kv, Fault::What::write,
+                                             Fault::What::event};
+  for (auto left = 40 + rng.bounded(60); left > 0; --left) {
+    Fault change{.what = kChanges[rng.bounded(std::size(kChanges))]};
+    change.at = begin + any_of(rng, Duration{}, lasts);
+    change.place = rng.bounded(plan.nodes);
+    plan.faults.push_back(change);
+  }
+}
+
 // Versions are written at the moments of other faults, or so that those meet a later stage.
 void add_rollouts(base::Rng rng, ClusterPlan& plan, Moments& moments, Duration chaos) {
   if (!rng.chance(0.25)) return;
@@ -419,6 +434,7 @@ ClusterPlan all_swarm_plan(std::uint64_t seed) {
   plan.thief = plan.identities && base::Rng(seed).fork("thief").chance(0.5);
   plan.limited_roles = plan.identities && base::Rng(seed).fork("roles").chance(0.6);
   add_rollouts(base::Rng(seed).fork("rollouts"), plan, moments, chaos);
+  add_burst(base::Rng(seed).fork("burst"), plan, chaos);
   for (const Fault& fault : plan.faults)
     chaos = std::max(chaos, fault.what == Fault::What::deadly_rollout ? end_of(fault) : chaos);
   // The run ends as soon as all agree, which takes a fraction of the time that they may need.
