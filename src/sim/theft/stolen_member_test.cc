@@ -4,6 +4,7 @@
 #include "hearsay/catalogue.h"
 #include "hearsay/events.h"
 #include "hearsay/leader.h"
+#include "hearsay/readiness.h"
 #include "hearsay/state.h"
 #include "membership/engine/secrets.h"
 #include "services/identity/file.h"
@@ -180,6 +181,7 @@ TEST_P(StolenMember, a_newcomer_verifies_a_large_cluster_a_little_at_a_time) {
     crypto.verified = 0;
   };
   add();
+  cluster.command(50, Ask(CommandId{}, AwaitReady{}));
   cluster.run_for(3s);
   EXPECT_EQ(cluster.node(50).members().size(), 51u);
   EXPECT_EQ(cluster.node(50).read(ReadService{"web"})->instances.size(), 51 - kNodes);
