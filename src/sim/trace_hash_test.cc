@@ -17,7 +17,7 @@ TEST(TraceHash, of_a_plain_cluster) {
   plan.network.loss = 0.05;
   plan.network.jitter = std::chrono::milliseconds(2);
   plan.faults = {{.what = Fault::What::crash, .at = std::chrono::seconds(10), .place = 3}};
-  EXPECT_EQ(hash_of(plan), 11900194538151601976u);
+  EXPECT_EQ(hash_of(plan), 12099145207937055947u);
 }
 
 TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
@@ -27,19 +27,19 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
   plan.network.duplicate = 0.1;
   plan.network.reorder = 0.1;
   plan.network.bandwidth = 100'000;
-  EXPECT_EQ(hash_of(plan), 10319004342368505219u);
+  EXPECT_EQ(hash_of(plan), 7705572529992393344u);
 }
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
-  EXPECT_EQ(hash_of(swarm_plan(2)), 7405898892372112835u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 5493073456856608034u);
-  EXPECT_EQ(hash_of(swarm_plan(27)), 13697546291578388773u);
+  EXPECT_EQ(hash_of(swarm_plan(2)), 2715558653320380862u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 3837136167226371495u);
+  EXPECT_EQ(hash_of(swarm_plan(27)), 3530803388064666588u);
 }
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
-  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 9272299995033808340u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 7036058000531466107u);
+  EXPECT_EQ(hash_of(all_swarm_plan(372576)), 11838974454715762500u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 16453252683180426816u);
 }
 
 }  // namespace

@@ -139,7 +139,6 @@ void RumorQueue::free(Slot slot) {
   if (size_ > 0 || rumors_.size() <= kRumorsKept) return;
   std::vector<Rumor>().swap(rumors_);
   std::vector<Slot>().swap(free_);
-  std::vector<Slot>().swap(announced_);
   for (auto& subjects : by_subject_) boost::unordered_flat_map<Handle, Slot>().swap(subjects);
 }
 
@@ -294,17 +293,16 @@ void RumorQueue::fill(Audience peer, unsigned limit, std::size_t room, std::size
   }
   order_events(std::span(out).last(taken_.size()));
   if (!announced_.empty()) out.push_back(encode_announcement());
-  taken_.insert(taken_.end(), announced_.begin(), announced_.end());
-  announced_.clear();
-  for (const Slot slot : taken_) {
-    if (limit == kUncounted) --rumors_[slot].told;
-    if (rumors_[slot].told < limit) {
-      insert(slot);
-    } else {
-      free(slot);
+  const auto put_back = [&](std::vector<Slot>& sent, unsigned sent_max) {
+    for (const Slot slot : sent) {
+      if (limit == kUncounted) --rumors_[slot].told;
+      rumors_[slot].told < sent_max ? insert(slot) : free(slot);
     }
-  }
-  taken_.clear();
+    sent.clear();
+  };
+  // An announcement needs three packets to arrive, so it is lost more often. But one more costs only four bytes.
+  put_back(announced_, limit == kUncounted ? limit : limit + limit / 2);
+  put_back(taken_, limit);
   if (is_announcing_) update_announcing();
 }
 
