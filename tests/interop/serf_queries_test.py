@@ -55,6 +55,19 @@ def test_a_tenth_of_all_datagrams_is_lost_and_nobody_misses_an_event(network_clu
     assert not mixed.complaints(), "Serf complains about us"
 
 
+def test_a_serf_agent_among_busy_members_misses_no_event(cluster):
+    """Among themselves, these members would announce the events by their ids."""
+    heard = cluster.directory / "heard"
+    agents = cluster.started(4)
+    serf = cluster.serf("s1", f"-event-handler=user=cat >/dev/null; echo $SERF_USER_EVENT >>{heard}").start()
+    serf.join(agents[0])
+    cluster.agree({agent.name: "alive" for agent in [*agents, serf]})
+    names = [f"e{number}" for number in range(80)]
+    for number, name in enumerate(names):
+        agents[number % len(agents)].api("POST", "/v1/events", {"name": name, "payload": "x" * 400})
+    wait_until("it hears each once", lambda: sorted(heard.read_text().splitlines()) == sorted(names))
+
+
 def test_the_last_events_of_an_agent_reach_a_cluster_of_serf_agents(cluster):
     heard = cluster.directory / "heard"
     s1, s2 = (cluster.serf(name, f"-event-handler=user=cat >/dev/null; echo $SERF_SELF_NAME $SERF_USER_EVENT >>{heard}").start()

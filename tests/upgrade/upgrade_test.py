@@ -161,3 +161,20 @@ def test_the_overview_works_between_both_programs_and_runs_no_handler(cluster):
         wait_until(f"all answer {agent.name}", lambda: [member["answer"] for member in agent.json("reach")["members"]] == ["answered"] * 4)
         wait_until(f"{other.name} sees the same", lambda: agent.json("members", "--as-seen-by", other.name)["differences"] == [])
     assert not asked.exists()
+
+
+def test_a_released_member_gets_every_change_of_a_busy_cluster(cluster):
+    """The new members would announce these by their ids, which the old one cannot read."""
+    agents = [cluster.hearsay(f"n{number}", program=PROGRAMS[age]).start() for number, age in enumerate(["old", *["new"] * 4])]
+    for agent in agents[1:]:
+        agent.join(agents[0])
+    cluster.agree({agent.name: "alive" for agent in agents})
+    old, *new = agents
+    for number in range(120):
+        writer = new[number % len(new)]
+        writer.api("POST", "/v1/kv", {"changes": [{"key": f"busy/{number}", "value": "x" * 200}]})
+        writer.api("PUT", f"/v1/instances/job{number}", {"name": "job", "port": 9000 + number})
+        writer.api("POST", "/v1/events", {"name": f"e{number}", "payload": "x" * 200})
+    wait_until("it has all keys", lambda: len(old.api("GET", "/v1/kv?prefix=busy/")["entries"]) == 120)
+    wait_until("it has all instances", lambda: len(old.api("GET", "/v1/services/job")["instances"]) == 120)
+    wait_until("it has had all events", lambda: old.info()["counters"]["user_events"] == 120)
