@@ -198,6 +198,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1347539, "a member died of a version just after its announcement, and came back at once without its disk"},
       {1348014, "a new machine joined a remnant of the cluster, restarted, and then took that for the whole fleet"},
       {1365493, "a wiped member without seeds joined, was cut off, and gave a new one its empty copy as complete"},
+      {1415301, "the values of a member that had returned and crashed again brought its instance back"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -155,7 +155,13 @@ void Catalogue::on_published(Context& context, std::string_view member, const st
   };
   const auto doubt = doubts_.find(member);
   const bool has_returned = doubt != doubts_.end() && doubt->second.cause == Doubt::Cause::returned;
-  if (has_returned) doubts_.erase(doubt);
+  if (has_returned) {
+    doubts_.erase(doubt);
+    // Others may pass the values on after the member has crashed again. Then only its refutation ends the doubt.
+    const MemberId id = context.members.find(member);
+    if (id.valid() && context.members.row(id).verdict == table::Verdict::suspect)
+      begin_doubt(context, member, Doubt::Cause::suspected);
+  }
   if (const auto ended = ended_runs_.find(member); ended != ended_runs_.end()) ended_runs_.erase(ended);
   absences_.on_published(context, member);
   if (has_returned || std::ranges::any_of(keys, concerns)) update(context, std::string(member), keys);

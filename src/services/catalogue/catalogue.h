@@ -73,7 +73,7 @@ class Catalogue final : public Service {
  private:
   // Why the instances of a member are left out although it has not failed.
   struct Doubt {
-    enum class Cause : std::uint8_t { refused, paused, returned, replaced };
+    enum class Cause : std::uint8_t { refused, paused, returned, suspected, replaced };
     Cause cause = Cause::refused;
     Time since{};
     Time review{};

@@ -129,6 +129,17 @@ TEST_F(ServingMemberTest, after_one_refusal_its_instance_stays_out_until_it_answ
   EXPECT_TRUE(is_handed_out());
 }
 
+TEST_F(ServingMemberTest, values_that_come_while_it_is_suspected_after_its_return_are_no_sign_of_life) {
+  tell(table::DeadClaim{"n2", Incarnation{1}, "n3"}, Evidence::Source::gossip);
+  tell(alive("n2", 2, 2), Evidence::Source::gossip);
+  tell(table::SuspectClaim{"n2", Incarnation{2}, "n3"}, Evidence::Source::gossip);
+  publish(2);
+  pass(catalogue, 3 * kDoubted);
+  EXPECT_FALSE(is_handed_out());
+  tell(alive("n2", 3, 2), Evidence::Source::gossip);
+  EXPECT_TRUE(is_handed_out());
+}
+
 // It has said that it restarts.
 class RestartingMemberTest : public ServingMemberTest {
  protected:
