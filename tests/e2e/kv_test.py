@@ -303,7 +303,7 @@ def test_guarded_keys_take_only_what_their_signers_signed(cluster):
     # A member without kv.signers accepts a write that the others refuse.
     c = cluster.hearsay("c").start()
     c.join(a)
-    c.ask("kv", "put", "app/limit", "1")
+    c.ask("kv", "put", "app/size", "1")
     assert ("1 entry was not taken, because nobody in this agent's kv.signers has signed it; set the same kv.signers on all members"
             in a.ask("kv", "repair", "c").stdout)
 
