@@ -243,8 +243,12 @@ void Kv::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answe
   const Repair& repair = spreading_.repair();
   if (repair.took_all()) hand_over_.on_copied(repair.found().peer, repair.claims());
   if (repair.copy() != Copy::failed) replica_.compared_at = context.now.steady;
-  // Such a peer must be asked again, when it has reached the cluster.
-  last_copy_.set(repair.address(), answer.lacks_seed ? Copy::failed : repair.copy());
+  // Such a peer must be asked again, when it has reached the cluster. But a node that is a complete cluster by
+  // itself may have joined it to be that cluster, and then each would wait for the other.
+  const bool asks_again =
+      answer.lacks_seed && registry_ != nullptr &&
+      answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
+  last_copy_.set(repair.address(), asks_again ? Copy::failed : repair.copy());
   Overflow& overflow = replica_.store.overflow;
   if (answer.overflows && !has_first_copy(context)) {
     if (!overflow.lasts()) {

@@ -167,6 +167,15 @@ TEST_P(FirstCopy, a_member_without_seeds_that_has_joined_gives_no_complete_copy_
   EXPECT_TRUE(become_ready_with_all(newcomer));
 }
 
+TEST_P(FirstCopy, a_member_without_seeds_can_bring_in_one_whose_seed_is_down) {
+  const std::size_t stranded = start("10.0.0.99");
+  link.pass(std::chrono::seconds(1));
+  link.join(0, 2);
+  link.pass(std::chrono::seconds(1));
+  EXPECT_TRUE(is_ready(stranded));
+  EXPECT_TRUE(has_all(stranded));
+}
+
 TEST(SkippedOwners, only_those_of_the_first_transfer_are_waited_for) {
   SkippedOwners skipped;
   skipped.add(1);
