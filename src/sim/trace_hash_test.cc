@@ -39,7 +39,7 @@ TEST(TraceHash, of_some_seeds_of_the_swarm) {
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
   EXPECT_EQ(hash_of(all_swarm_plan(372576)), 11838974454715762500u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 16453252683180426816u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 14527071010404077123u);
 }
 
 }  // namespace

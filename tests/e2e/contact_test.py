@@ -214,6 +214,7 @@ def test_a_start_script_waits_until_the_agent_is_in(cluster):
     assert seeking.returncode == 1 and "none of the peers to join has answered" in seeking.stderr
     other = cluster.hearsay("n2").start()
     other.join(alone)
+    alone.ask("wait", "--timeout", "4s")
     few = alone.ask("wait", "--members", "3", "--timeout", "1s", check=False)
     assert few.returncode == 1 and "2 of 3 members are alive" in few.stderr
 

@@ -11,6 +11,19 @@ namespace hearsay::services::kv {
 using component::Context;
 using wire::HearsayType;
 
+namespace {
+
+// Whether a first copy from this peer is to be repeated, because one of the two has yet to reach its cluster.
+bool asks_again(const Context& context, const ServiceRegistry* registry, const wire::KvAnswer& answer, Copy copy) {
+  if (lacks_seed(context) && copy == Copy::partial) return true;  // the peer may be complete in a moment
+  // A node that is a complete cluster by itself may have joined the peer to be its cluster. Then each would wait
+  // for the other.
+  return answer.lacks_seed && registry != nullptr &&
+         answer_in<ReadCopyState>(registry->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
+}
+
+}  // namespace
+
 // ---- writes of this node ----
 
 void Kv::on_command(Context& context, CommandId id, const WriteKv& write) {
@@ -243,12 +256,8 @@ void Kv::on_answer(Context& context, const Origin& origin, wire::KvAnswer& answe
   const Repair& repair = spreading_.repair();
   if (repair.took_all()) hand_over_.on_copied(repair.found().peer, repair.claims());
   if (repair.copy() != Copy::failed) replica_.compared_at = context.now.steady;
-  // Such a peer must be asked again, when it has reached the cluster. But a node that is a complete cluster by
-  // itself may have joined it to be that cluster, and then each would wait for the other.
-  const bool asks_again =
-      answer.lacks_seed && registry_ != nullptr &&
-      answer_in<ReadCopyState>(registry_->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
-  last_copy_.set(repair.address(), asks_again ? Copy::failed : repair.copy());
+  last_copy_.set(repair.address(),
+                 asks_again(context, registry_, answer, repair.copy()) ? Copy::failed : repair.copy());
   Overflow& overflow = replica_.store.overflow;
   if (answer.overflows && !has_first_copy(context)) {
     if (!overflow.lasts()) {
