@@ -199,6 +199,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1348014, "a new machine joined a remnant of the cluster, restarted, and then took that for the whole fleet"},
       {1365493, "a wiped member without seeds joined, was cut off, and gave a new one its empty copy as complete"},
       {1415301, "the values of a member that had returned and crashed again brought its instance back"},
+      {1453130, "a thief with a valid key replayed the facts of a forgotten member, which no member can prevent"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

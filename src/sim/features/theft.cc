@@ -84,6 +84,11 @@ class Theft final : public Feature {
     const auto* service = notice.as<ServiceChanged>();
     const auto* leader = notice.as<LeaderChanged>();
     const auto* member = notice.as<MemberChange>();
+    if (member != nullptr && member->what == MemberChange::What::joined)
+      forgotten_.erase({place, member->member.name});
+    if (member != nullptr && member->what == MemberChange::What::forgotten &&
+        member->evidence.source == Evidence::Source::own_timer)
+      forgotten_.emplace(place, member->member.name);
     const auto is_forged = [](const std::string& name) { return name == "own" || name == "forbidden"; };
     if ((event != nullptr && is_forged(event->name)) || (query != nullptr && is_forged(query->name)) ||
         (kv != nullptr && std::ranges::any_of(kv->keys, is_forged)) ||
@@ -150,11 +155,19 @@ class Theft final : public Feature {
       send(to, other, thief_->removal(*victim, agents_.node(to).info().lamport));
     for (int left = 0; left < 4 && !seen_.empty(); ++left) {
       const auto& [from, message] = seen_[rng_.bounded(seen_.size())];
-      send(to, mask_of(from), {message});
+      if (is_revoked_at(to) || !revives_forgotten_member(to, message)) send(to, mask_of(from), {message});
     }
     if (!is_revoked_at(to)) return;
     send(to, self_, thief_->writes(self_, "own", now));
     send(to, self_, thief_->facts(self_));
+  }
+
+  // A key that is still valid can do that (SECURITY.md): the node has nothing left that shows the message to be
+  // old.
+  bool revives_forgotten_member(Place place, ByteView message) const {
+    const auto decoded = wire::decode_datagram_message(message);
+    const auto* alive = decoded ? std::get_if<wire::Alive>(&*decoded) : nullptr;
+    return alive != nullptr && forgotten_.contains({place, std::string(alive->node)});
   }
 
   void revoke(Place place, Bytes signature) {
@@ -195,9 +208,10 @@ class Theft final : public Feature {
   const Thief::Mask self_{kStolen, address_of(kClusterNodesMax)};
   std::optional<Thief> thief_;
   std::vector<Bytes> backups_;
-  std::vector<std::pair<Place, Bytes>> seen_;     // messages, with their senders
-  std::set<Place> saved_;                         // they have the revocation on their disks
-  std::map<Place, std::string> keys_since_wipe_;  // of visitors that have lost a disk; empty: it has none yet
+  std::vector<std::pair<Place, Bytes>> seen_;          // messages, with their senders
+  std::set<Place> saved_;                              // they have the revocation on their disks
+  std::map<Place, std::string> keys_since_wipe_;       // of visitors that have lost a disk; empty: it has none yet
+  std::set<std::pair<Place, std::string>> forgotten_;  // by whom, and who
   bool is_over_ = false;
 };
 
