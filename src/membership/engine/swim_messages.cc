@@ -22,8 +22,11 @@ void SwimProtocol::on_message(Context& context, Origin& origin, ByteView message
 
     void hear(MemberId sender, ByteView extension, bool is_short) const {
       if (!sender.valid() || extension.empty()) return;
-      protocol.repair_.on_extension(context, sender, extension, is_short);
-      protocol.announcements_.on_extension(context, sender, extension, is_short);
+      const auto theirs = wire::decode_extension(extension, is_short);
+      if (!theirs) return context.counters.add(Count::dropped_malformed);
+      if (protocol.repair_.on_extension(context, sender, *theirs) == swim::ViewRepair::Next::exchange_tables)
+        protocol.exchange_tables(context, sender);
+      protocol.announcements_.on_extension(context, sender, *theirs);
     }
     void operator()(const wire::Ping& ping) const {
       if (!join::other_cluster(context.config, wire::cluster_in(ping.extension)).empty()) {

@@ -33,12 +33,11 @@ bool gets_gossip(const table::MemberTable& members, MemberId id) {
 
 // ---- who understands announcements ----
 
-void Announcements::on_extension(Context& context, MemberId sender, ByteView extension, bool is_short) {
-  const auto theirs = wire::decode_extension(extension, is_short);
-  if (!theirs || !gets_gossip(context.members, sender)) return;
+void Announcements::on_extension(Context& context, MemberId sender, const wire::Extension& theirs) {
+  if (!gets_gossip(context.members, sender)) return;
   serf_members_.erase(sender);
   old_members_.erase(sender);
-  if ((theirs->features & wire::kReadsAnnouncements) == 0) old_members_.insert(sender);
+  if ((theirs.features & wire::kReadsAnnouncements) == 0) old_members_.insert(sender);
   allow_announcing(context);
 }
 

@@ -29,7 +29,7 @@ class Announcements {
 
   void start(Context& context) const { allow_announcing(context); }
   // A ping or an ack of this member has shown what it understands.
-  void on_extension(Context& context, MemberId sender, ByteView extension, bool is_short);
+  void on_extension(Context& context, MemberId sender, const wire::Extension& theirs);
   void on_no_extension(Context& context, MemberId sender);
   void on_outcome(Context& context, const component::Outcome& outcome);
 

@@ -38,11 +38,8 @@ class AnnouncementsTest : public tests::ComponentFixture {
     announcements.on_input_end(now);
   }
   void hear_features(const char* member, std::uint8_t features) {
-    Bytes extension;
-    base::ByteWriter writer(extension);
-    wire::encode(writer, wire::Extension{.features = features});
     auto now = context();
-    announcements.on_extension(now, id(member), extension, false);
+    announcements.on_extension(now, id(member), {.features = features});
   }
 
   Announcements announcements;

@@ -85,27 +85,24 @@ const std::vector<MemberId>& ViewRepair::changed(const Context& context, Duratio
   return changed_;
 }
 
-void ViewRepair::on_extension(Context& context, MemberId sender, ByteView extension, bool is_short) {
-  const auto theirs = wire::decode_extension(extension, is_short);
-  if (!theirs) {
-    context.counters.add(Count::dropped_malformed);
-    return;
-  }
-  context.members.heard_extension(sender, (theirs->features & wire::kTellsEvidence) != 0,
-                                  (theirs->features & wire::kKeepsState) != 0,
-                                  (theirs->features & wire::kAnswersQueries) != 0);
-  if (theirs->view_hash == context.members.view_hash()) {
+ViewRepair::Next ViewRepair::on_extension(Context& context, MemberId sender, const wire::Extension& theirs) {
+  context.members.heard_extension(sender, (theirs.features & wire::kTellsEvidence) != 0,
+                                  (theirs.features & wire::kKeepsState) != 0,
+                                  (theirs.features & wire::kAnswersQueries) != 0);
+  if (theirs.view_hash == context.members.view_hash()) {
     doubted_at_ = {};
-    return forget_old(context);
+    forget_old(context);
+    return Next::nothing;
   }
-  if (!table::is_up(context.members.self_row().verdict)) return;
+  if (!table::is_up(context.members.self_row().verdict)) return Next::nothing;
   // News takes a moment to spread, so ask at most twice in a probe interval.
-  if (asked_at_ != Time{} && context.now.steady - asked_at_ < context.config.swim.probe_interval / 2) return;
+  if (asked_at_ != Time{} && context.now.steady - asked_at_ < context.config.swim.probe_interval / 2)
+    return Next::nothing;
   asked_at_ = context.now.steady;
-  ask(context, sender);
+  return ask(context, sender);
 }
 
-void ViewRepair::ask(Context& context, MemberId peer) {
+ViewRepair::Next ViewRepair::ask(Context& context, MemberId peer) {
   const Duration window = repair_window(context.config.swim);
   wire::ViewPull pull;
   pull.sender = context.members.name(context.members.self());
@@ -124,14 +121,14 @@ void ViewRepair::ask(Context& context, MemberId peer) {
   if (quiet && doubted_at_ == Time{}) doubted_at_ = context.now.steady;
   const bool lasts = cut || context.now.steady - doubted_at_ >= context.config.swim.probe_interval;
   const bool exchange = quiet && lasts && (exchanged_at_ == Time{} || context.now.steady - exchanged_at_ > window);
-  if (cut && !exchange) return;
+  if (cut && !exchange) return Next::nothing;
   context.counters.add(Count::view_pulls);
   if (exchange) {
     exchanged_at_ = context.now.steady;
-    context.out.join({to_string(context.members.address(peer))});
-    return;
+    return Next::exchange_tables;
   }
   context.out.send_bare(component::peer_of(context.members, peer), pull);
+  return Next::nothing;
 }
 
 void ViewRepair::on_message(Context& context, MemberId sender, const wire::ViewPull& pull) {

@@ -33,8 +33,10 @@ class ViewRepair {
 
   // The extension that our pings and acks carry. Valid until the next call.
   ByteView extension(const table::MemberTable& members);
+  // What the caller must do with the sender of an extension.
+  enum class Next : std::uint8_t { nothing, exchange_tables };
   // A ping or ack with an extension came from the member's own address.
-  void on_extension(component::Context& context, MemberId sender, ByteView extension, bool is_short = false);
+  [[nodiscard]] Next on_extension(component::Context& context, MemberId sender, const wire::Extension& theirs);
   void on_message(component::Context& context, MemberId sender, const wire::ViewPull& pull);
   void on_outcome(component::Context& context, const component::Outcome& outcome);
 
@@ -53,7 +55,7 @@ class ViewRepair {
     }
   };
   void forget_old(const component::Context& context);
-  void ask(component::Context& context, MemberId peer);
+  Next ask(component::Context& context, MemberId peer);
   void tell(component::Context& context, MemberId peer, MemberId subject);
   // Members that changed within `window`, latest first, each once.
   const std::vector<MemberId>& changed(const component::Context& context, Duration window);

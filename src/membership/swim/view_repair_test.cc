@@ -15,13 +15,11 @@ class ViewRepairTest : public tests::ComponentFixture {
     auto now_context = context();
     view_repair.on_outcome(now_context, outcome);
   }
-  // n2 sends a ping or ack with this view hash.
-  void hear(std::uint64_t view_hash) {
-    Bytes bytes;
-    base::ByteWriter writer(bytes);
-    wire::encode(writer, wire::Extension{.run_id = 1, .view_hash = view_hash});
+  // n2 sends a ping or ack with this view hash. Returns whether tables are to be exchanged.
+  bool hear(std::uint64_t view_hash) {
     auto now_context = context();
-    view_repair.on_extension(now_context, id("n2"), bytes);
+    return view_repair.on_extension(now_context, id("n2"), {.run_id = 1, .view_hash = view_hash}) ==
+           ViewRepair::Next::exchange_tables;
   }
   wire::ViewPull asked(std::size_t item) {
     const auto user = message<wire::User>(item);
@@ -80,20 +78,16 @@ TEST_F(ViewRepairTest, it_is_asked_at_most_twice_in_a_probe_interval) {
 TEST_F(ViewRepairTest, when_nothing_changed_lately_and_views_go_on_differing_tables_are_exchanged_once_in_a_while) {
   learn(2);
   steady += repair_window(config.swim) + seconds(1);
-  hear(1);
+  EXPECT_FALSE(hear(1));
   EXPECT_EQ(asked(0).sender, "self") << "it may be news that are still on their way";
-  EXPECT_TRUE(out->take_joins().empty());
   out->clear();
   steady += config.swim.probe_interval;
-  hear(1);
+  EXPECT_TRUE(hear(1));
   EXPECT_TRUE(out->items().empty());
-  EXPECT_EQ(out->take_joins().size(), 1u);
   steady += seconds(1);
-  hear(1);
-  EXPECT_TRUE(out->take_joins().empty());
+  EXPECT_FALSE(hear(1));
   steady += repair_window(config.swim);
-  hear(1);
-  EXPECT_EQ(out->take_joins().size(), 1u);
+  EXPECT_TRUE(hear(1));
 }
 
 TEST_F(ViewRepairTest, views_that_agreed_meanwhile_and_news_end_the_doubt) {
@@ -102,35 +96,28 @@ TEST_F(ViewRepairTest, views_that_agreed_meanwhile_and_news_end_the_doubt) {
   hear(1);
   hear(table->view_hash());
   steady += config.swim.probe_interval;
-  hear(1);
-  EXPECT_TRUE(out->take_joins().empty());
+  EXPECT_FALSE(hear(1));
   learn(3);
   steady += repair_window(config.swim) + seconds(1);
-  hear(1);
-  EXPECT_TRUE(out->take_joins().empty()) << "a new doubt";
+  EXPECT_FALSE(hear(1)) << "a new doubt";
   steady += config.swim.probe_interval;
-  hear(1);
-  EXPECT_EQ(out->take_joins().size(), 1u);
+  EXPECT_TRUE(hear(1));
 }
 
 TEST_F(ViewRepairTest, in_a_storm_of_news_nobody_is_asked) {
   for (std::size_t last = 2; last < 2 + wire::kViewEntriesMax; ++last) learn(static_cast<std::uint8_t>(last));
-  hear(1);
+  EXPECT_FALSE(hear(1));
   EXPECT_TRUE(out->items().empty());
-  EXPECT_TRUE(out->take_joins().empty());
 }
 
 TEST_F(ViewRepairTest, when_a_storm_is_over_tables_are_exchanged_once) {
   for (std::size_t last = 2; last < 2 + wire::kViewEntriesMax; ++last) learn(static_cast<std::uint8_t>(last));
   steady += 2 * config.swim.probe_interval;
-  hear(1);
-  EXPECT_TRUE(out->take_joins().empty()) << "it may still go on";
+  EXPECT_FALSE(hear(1)) << "it may still go on";
   steady += config.swim.probe_interval;
-  hear(1);
-  EXPECT_EQ(out->take_joins().size(), 1u);
+  EXPECT_TRUE(hear(1));
   steady += config.swim.probe_interval;
-  hear(1);
-  EXPECT_TRUE(out->take_joins().empty());
+  EXPECT_FALSE(hear(1));
   EXPECT_TRUE(out->items().empty());
 }
 
