@@ -113,6 +113,24 @@ std::size_t RumorQueue::announceable_bytes() const {
   return bytes;
 }
 
+void RumorQueue::list_fresh(unsigned sent_max, std::span<const wire::MessageId> except, std::size_t parts_max,
+                            std::vector<ByteView>& out) const {
+  std::vector<const Rumor*> fresh;
+  for (std::size_t queue = 0; queue < queues_.size(); ++queue) {
+    if (!may_announce(queue)) continue;
+    const std::span<const Tier> tiers = queues_[queue];
+    for (const Tier& tier : tiers.first(std::min<std::size_t>(sent_max, tiers.size()))) {
+      for (const Waiting& waiting : tier.row()) {
+        if (out.size() + fresh.size() >= parts_max) break;
+        const Rumor& rumor = rumors_[waiting.slot];
+        if (!std::ranges::binary_search(except, rumor.message_id)) fresh.push_back(&rumor);
+      }
+    }
+  }
+  std::ranges::sort(fresh, {}, &Rumor::id);
+  for (const Rumor* rumor : fresh) out.push_back(interner_->view(rumor->message));
+}
+
 void RumorQueue::update_announcing() {
   is_announcing_ =
       announceable_ != Announceable::none && (is_busy_ || announceable_bytes() > limits_.message_bytes_max);

@@ -93,6 +93,10 @@ class RumorQueue {
   bool is_announcing() const { return is_announcing_; }
   // The bytes of the rumors that may be announced, and were queued since the last call.
   std::size_t take_arrived_bytes() { return std::exchange(arrived_bytes_, 0); }
+  // Appends to `out` the rumors that may be announced, were sent fewer than `sent_max` times, and are not among the
+  // sorted ids `except`, until it has `parts_max`. The oldest is first. Views are valid as those of fill.
+  void list_fresh(unsigned sent_max, std::span<const wire::MessageId> except, std::size_t parts_max,
+                  std::vector<ByteView>& out) const;
   // Those that may be announced, here or by peers.
   RecentRumors& recent() { return recent_; }
   const RecentRumors& recent() const { return recent_; }

@@ -29,6 +29,17 @@ bool gets_gossip(const table::MemberTable& members, MemberId id) {
   return members.contains(id) && table::is_up(members.row(id).verdict) && !members.is_far(id);
 }
 
+// An announcement lists all that its sender has heard lately. So the sender lacks a fresh rumor that is not listed.
+void add_unannounced(const Context& context, const wire::RumorAnnouncement& announcement,
+                     std::vector<ByteView>& reply) {
+  if (announcement.ids.size() > kCompleteIdsMax) return;
+  std::vector<wire::MessageId> listed = announcement.ids;
+  std::ranges::sort(listed);
+  // The sender may have finished announcing a rumor that is older.
+  const unsigned sent_max = component::transmit_limit(context.config, context.members) * 3 / 4;
+  context.rumors.list_fresh(sent_max, listed, kCompleteIdsMax, reply);
+}
+
 }  // namespace
 
 // ---- who understands announcements ----
@@ -67,6 +78,25 @@ void Announcements::allow_announcing(Context& context) const {
 void Announcements::on_message(Context& context, const Origin& origin,
                                const wire::RumorAnnouncement& announcement) {
   if (!is_from_member(context, origin)) return;
+  Bytes encoded;
+  std::vector<ByteView> reply;
+  if (const wire::RumorRequest request = make_request(context, announcement); !request.ids.empty()) {
+    base::ByteWriter writer(encoded);
+    wire::encode(writer, request);
+    reply.emplace_back(encoded);
+  }
+  add_unannounced(context, announcement, reply);
+  if (reply.empty() || !may_answer(context)) return;
+  component::send_one_packet(context, peer_at(origin), std::span<const ByteView>(reply));
+}
+
+bool Announcements::may_answer(Context& context) {
+  if (answer_packets_.spend(context.now.steady)) return true;
+  context.counters.add(Count::dropped_output_limit);
+  return false;
+}
+
+wire::RumorRequest Announcements::make_request(Context& context, const wire::RumorAnnouncement& announcement) {
   broadcast::RecentRumors& recent = context.rumors.recent();
   wire::RumorRequest request;
   for (const wire::MessageId id : announcement.ids) {
@@ -80,7 +110,7 @@ void Announcements::on_message(Context& context, const Origin& origin,
       request.ids.push_back(id);
     }
   }
-  if (!request.ids.empty()) context.out.send_bare(peer_at(origin), request);
+  return request;
 }
 
 void Announcements::on_message(Context& context, const Origin& origin, const wire::RumorRequest& request) {
@@ -91,7 +121,7 @@ void Announcements::on_message(Context& context, const Origin& origin, const wir
   }
   std::span<const ByteView> rest = messages;
   for (std::size_t packets = 0; !rest.empty() && packets < kAnswerPacketsMax; ++packets) {
-    if (!answer_packets_.spend(context.now.steady)) return context.counters.add(Count::dropped_output_limit);
+    if (!may_answer(context)) return;
     rest = component::send_one_packet(context, peer_at(origin), rest);
   }
 }

@@ -3,6 +3,9 @@
 // random paths as in plain gossip. This is the lazy push of Plumtree and gossipsub, without their tree
 // (docs/decisions/0080).
 //
+// The packet with the request also carries the peer's fresh rumors that were not announced to it. So rumors travel
+// in both directions (push-pull), in hardly more packets.
+//
 // A node is *busy* while more arrives than its gossip rounds could send whole.
 //
 // Rumors are announced only while all members that read them understand that. Otherwise they would leave the queue
@@ -22,6 +25,8 @@ namespace hearsay::swim {
 inline constexpr std::size_t kRequestedRumorsMax = 128;
 inline constexpr std::size_t kAnswerPacketsMax = 32;
 inline constexpr unsigned kAnswerPacketsPerSecond = 1024;
+// A longer announcement may have been cut off by its share of the packet.
+inline constexpr std::size_t kCompleteIdsMax = 100;
 
 class Announcements {
  public:
@@ -50,6 +55,8 @@ class Announcements {
 
  private:
   void allow_announcing(Context& context) const;
+  wire::RumorRequest make_request(Context& context, const wire::RumorAnnouncement& announcement);
+  bool may_answer(Context& context);
   void measure_load(const Context& context);
 
   // The near members that are up, and understand no announcements.

@@ -119,6 +119,26 @@ TEST_F(AnnouncementsTest, a_rumor_is_requested_from_one_peer_at_a_time_until_it_
   EXPECT_THAT(sent(), ElementsAre("10.0.0.3:7946 rumor-request ids=1 crc"));
 }
 
+TEST_F(AnnouncementsTest, the_sender_of_an_announcement_gets_the_fresh_rumors_that_it_does_not_list) {
+  queue_three();
+  hear(wire::RumorAnnouncement{{id_of(3), id_of(2), id_of(1)}});
+  EXPECT_THAT(sent(), IsEmpty());
+  const wire::RumorAnnouncement without_second{{id_of(1), id_of(3)}};
+  hear(without_second);
+  EXPECT_EQ(to_bytes(out->message(out->part(0))), rumor(2));
+  EXPECT_THAT(sent(), SizeIs(1));
+
+  hear(wire::RumorAnnouncement{std::vector<wire::MessageId>(kCompleteIdsMax + 1, id_of(1))});
+  EXPECT_THAT(sent(), IsEmpty()) << "this list may be incomplete";
+
+  const unsigned limit = component::transmit_limit(config, *table);
+  std::vector<ByteView> packet;
+  for (unsigned times = 0; times < limit; ++times) rumors->fill(Audience::hearsay, limit, 1400, 2, 255, packet);
+  ASSERT_FALSE(rumors->empty());
+  hear(without_second);
+  EXPECT_THAT(sent(), IsEmpty()) << "the sender may have finished with it";
+}
+
 TEST_F(AnnouncementsTest, a_request_is_answered_after_the_last_announcement_but_not_for_ever) {
   queue_three();
   std::vector<ByteView> packet;
