@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/component/join_target.h"
+
 namespace hearsay::crash {
 
 using component::Context;
@@ -157,6 +159,13 @@ MemberId Lifelines::on_farewell(const Context& context, StreamId stream, const R
   return is_of_earlier_run ? MemberId{} : line->member;
 }
 
+// A process that closes the line without an answer does not know this node: it has restarted without its disk, and
+// has reached no seed. With heartbeats it ignores our datagrams, too, so nobody would join it until it has failed.
+void Lifelines::maybe_join(const Context& context, const Line& line) {
+  if (context.config.family != Family::heartbeat || line.pause < kJoinedAfterPause) return;
+  context.out.join({component::join_target(context.members, line.member)});
+}
+
 Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId stream, StreamEnd how) {
   std::erase_if(inbound_, [&](const Inbound& one) { return one.stream == stream; });
   const auto line = find(stream);
@@ -171,6 +180,7 @@ Lifelines::Refused Lifelines::on_stream_end(const Context& context, StreamId str
   const bool is_current = context.members.contains(line->member) &&
                           context.members.row(line->member).incarnation == line->dialled.value;
   line->refused = how == StreamEnd::refused && is_current ? line->refused + 1 : 0;
+  if (how == StreamEnd::closed && is_current) maybe_join(context, *line);
   dial_later(context, *line);
   return line->refused > 0 ? Refused{line->member, line->lost, line->refused} : Refused{};
 }

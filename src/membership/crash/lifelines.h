@@ -28,6 +28,8 @@ inline constexpr std::size_t kInboundOfMachine = kInboundMax / 2;
 inline constexpr Duration kLookAgain = std::chrono::milliseconds(250);
 // A peer that accepts lifelines and ends them again is not called more often than this.
 inline constexpr Duration kOpenAtLeast = std::chrono::seconds(1);
+// Until the pause between two attempts is this long, a restarted member is expected to join by itself.
+inline constexpr Duration kJoinedAfterPause = std::chrono::seconds(2);
 inline constexpr Duration kDialPauseMax = std::chrono::minutes(1);
 
 class Lifelines {
@@ -110,6 +112,7 @@ class Lifelines {
   void dial(component::Context& context, Line& line);
   // Each pause is longer than the one before.
   static void dial_later(const component::Context& context, Line& line);
+  static void maybe_join(const component::Context& context, const Line& line);
 
   std::uint64_t began_ = 0;
   std::vector<Line> lines_;

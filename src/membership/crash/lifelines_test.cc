@@ -64,6 +64,21 @@ class LifelinesTest : public tests::ComponentFixture {
   const wire::HailAnswer kept{"n2", true, tests::ip(1, 40'000), tests::ip(2)};
 };
 
+TEST_F(LifelinesTest, with_heartbeats_a_member_that_keeps_closing_the_line_unanswered_is_joined) {
+  config.family = Family::heartbeat;
+  open_line_to_n2();
+  end(StreamEnd::closed);
+  const auto joins_after = [this](StreamEnd how) {
+    steady = lifelines.next_deadline();
+    dialled();
+    end(how);
+    return out->take_joins();
+  };
+  EXPECT_TRUE(joins_after(StreamEnd::closed).empty()) << "it may be about to join by itself";
+  for (int attempt = 0; attempt < 5; ++attempt) EXPECT_TRUE(joins_after(StreamEnd::refused).empty());
+  EXPECT_EQ(joins_after(StreamEnd::closed).at(0).peers.at(0), "n2/10.0.0.2:7946");
+}
+
 TEST_F(LifelinesTest, a_line_is_kept_and_nothing_travels_on_it) {
   open_line_to_n2();
   EXPECT_TRUE(lifelines.is_open(id("n2")));

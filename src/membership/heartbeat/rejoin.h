@@ -6,9 +6,9 @@
 #pragma once
 
 #include <algorithm>
-#include <string>
 
 #include "membership/component/context.h"
+#include "membership/component/join_target.h"
 
 namespace hearsay::heartbeat {
 
@@ -28,9 +28,7 @@ class Rejoin {
     if (members.up() <= 1 || !table::is_up(members.self_row().verdict)) return on_heard(now);
     if (now - heard_ < kSilentRoundsMax * round || now - joined_ < kRoundsBetweenJoins * round) return;
     joined_ = now;
-    const MemberId peer = next_peer(members);
-    // With its name, because another node may have the address now.
-    context.out.join({std::string(members.name(peer)) + "/" + to_string(members.address(peer))});
+    context.out.join({component::join_target(members, next_peer(members))});
   }
 
   template <class Archive>

@@ -4,6 +4,7 @@
 
 #include "membership/broadcast/peer_picker.h"
 #include "membership/component/ephemeral.h"
+#include "membership/component/join_target.h"
 #include "membership/join/presence.h"
 
 namespace hearsay::join {
@@ -32,9 +33,8 @@ bool is_present(const Context& context, const std::string& seed) {
   const auto address = parse_address(seed);
   return address && is_there(context, *address);
 }
-// With its name, because another node may have the address now.
 void join_member(Context& context, MemberId member) {
-  context.out.join({std::string(context.members.name(member)) + "/" + to_string(context.members.address(member))});
+  context.out.join({component::join_target(context.members, member)});
 }
 }  // namespace
 
