@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "membership/component/join_target.h"
+
 namespace hearsay::zones {
 
 using component::Context;
@@ -49,11 +51,27 @@ void Topology::on_outcome(const Context& context, const component::Outcome& outc
   // A new node, and one that hears of a new zone, would otherwise know no way for its first messages.
   const auto* zone = context.members.zones().of(outcome.member);
   const bool is_new = zone != nullptr && !rosters_.contains(zone->name);
+  const bool has_lost_cut = zone != nullptr && table_lacks_cut(*zone);
   // The successor of one of our gateways must pass on the news of its end.
   const bool has_ended = !table::is_up(outcome.verdict) || context.members.has_said_farewell(outcome.member);
   const bool loses_gateway =
       has_ended && std::ranges::count(roster(context.config.zone).gateways, outcome.member) > 0;
-  review_ = std::min(review_, context.after(is_new || loses_gateway ? Duration{} : kRosterPause));
+  review_ = std::min(review_, context.after(is_new || has_lost_cut || loses_gateway ? Duration{} : kRosterPause));
+}
+
+// The table drops a zone with its last member. If the next one comes before the review, the zone is new only there.
+bool Topology::table_lacks_cut(const table::ZoneTable::Zone& zone) const {
+  const auto other = others_.find(zone.name);
+  return other != others_.end() && other->second.route.is_cut_off() && !zone.cut_off_since;
+}
+
+void Topology::restore_cuts(Context& context) {
+  for (const auto& [name, other] : others_) {
+    const auto* zone = context.members.zones().find(name);
+    if (zone == nullptr || !table_lacks_cut(*zone)) continue;
+    context.members.set_cut_off(name, other.route.since());
+    repairer_->on_zone_changed(context);
+  }
 }
 
 void Topology::maybe_review(Context& context) {
@@ -79,6 +97,7 @@ void Topology::review(Context& context) {
     if (zone.remembered.size() == zone.up) judge(context, name, other.route, true);
     tick_ = now;
   }
+  restore_cuts(context);
   review_role(context);
 }
 
@@ -167,7 +186,7 @@ void Topology::ping_zones(Context& context) {
     for (const MemberId to : members_to_ping(context, roster(name), other)) send_ping(context, to);
     if (other.route.way(now) != nullptr) continue;
     if (const MemberId id = other.link.maybe_join(now, context.config, roster(name)); context.members.contains(id))
-      context.out.join({std::string(context.members.name(id)) + "/" + to_string(context.members.address(id))});
+      context.out.join({component::join_target(context.members, id)});
   }
 }
 

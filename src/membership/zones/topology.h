@@ -90,6 +90,8 @@ class Topology {
   };
 
   void review(Context& context);
+  bool table_lacks_cut(const table::ZoneTable::Zone& zone) const;
+  void restore_cuts(Context& context);
   void review_role(const Context& context);
   void tick(Context& context);
   void ping_zones(Context& context);
