@@ -200,6 +200,10 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1365493, "a wiped member without seeds joined, was cut off, and gave a new one its empty copy as complete"},
       {1415301, "the values of a member that had returned and crashed again brought its instance back"},
       {1453130, "a thief with a valid key replayed the facts of a forgotten member, which no member can prevent"},
+      {1454780,
+       "the swarm admitted its thief in a session that the admitter lacked, and a farewell was sent in it"},
+      {1455561, "with heartbeats, a wiped member whose seed was paused stayed alone until it had failed"},
+      {1455921, "a zone that was cut off lost its last member and got new ones, which then counted as reachable"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -127,8 +127,11 @@ class Theft final : public Feature {
     // Without a permission that release 0.4 lacks, the role would count as one of that release, and have `agent`.
     const Bytes admission = thief_->certificate(
         kStolenKeys, kStolen, {"own", {"event:own", "query:own", "kv:own", "leader:own", "rollout:own"}});
-    agents_.cluster().intrude(1, address_of(0),
-                              thief_->seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), admission));
+    const Bytes sealed = thief_->seal(name_of(1), agents_.node(1).read(engine::ReadLinkKey{}), admission);
+    agents_.cluster().intrude(1, address_of(0), sealed);
+    // The admitter's key is only borrowed for this. n1 must not keep sending to n0 in a session that n0 lacks.
+    if (const auto link_key = agents_.node(0).read(engine::ReadLinkKey{}); link_key && !sealed.empty())
+      agents_.cluster().intrude(1, address_of(0), thief_->refusal_of(sealed, *link_key));
     thief_->keys.set_own(kStolenKeys);
     return true;
   }

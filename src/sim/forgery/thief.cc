@@ -67,6 +67,14 @@ Bytes Thief::seal(const std::string& to, const std::optional<IdentityKey>& link_
   return packet;
 }
 
+Bytes Thief::refusal_of(ByteView sealed, const IdentityKey& link_key) {
+  Bytes proven_link_key = to_bytes(link_key);
+  base::ByteWriter(proven_link_key).raw(keys.prove(Purpose::link_key, link_key));
+  wire::SessionRefusal refusal{wire::decode_pair_frame(sealed).value().head.session};
+  refusal.proven_link_key = proven_link_key;
+  return encoded(refusal);
+}
+
 Thief::Messages Thief::writes(const Mask& as, const std::string& name, WallTime now) {
   wire::UserEvent event{LamportTime{++number_}, name, {}};
   const Bytes event_proof = keys.prove(Purpose::event, encoded(event));

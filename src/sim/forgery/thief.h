@@ -23,6 +23,8 @@ class Thief {
 
   // A datagram that starts a new session with this member. Empty: it has no key for it.
   Bytes seal(const std::string& to, const std::optional<IdentityKey>& link_key, ByteView message);
+  // The datagram with which the real member, which has this link key, refuses the session of such a datagram.
+  Bytes refusal_of(ByteView sealed, const IdentityKey& link_key);
 
   // An event, a query, a kv write and a leader with this name.
   Messages writes(const Mask& as, const std::string& name, WallTime now);
