@@ -8,7 +8,7 @@
 //
 // Gossip rounds cannot keep up with the keys, published values and events if those that wait exceed one packet, or
 // while the node is busy. Then these rumors are *announced*: each transmission carries only the id, and a peer
-// requests what it lacks (swim/announcements.h). News of the membership and queries are always sent whole.
+// requests what it lacks (swim/announcements.h). All other classes are always sent whole.
 //
 // Rumors that were sent equally often form a tier, a sorted vector. They are taken from its front and enter the
 // next tier in much the same order, so both steps are cheap. Messages and subjects are stored in the interner:
@@ -38,8 +38,10 @@ enum class Audience : std::uint8_t { all, hearsay };
 // In the order in which a packet is filled: memberlist's own news, then Serf's, then what hearsay nodes add. A
 // departure has its own class, so that it is sent before and beside the member's next alive message. Without it,
 // peers do not believe a member that returns at another address.
-enum class RumorClass : std::uint8_t { departure, membership, intent, query, user_event, state };
-inline constexpr std::size_t kRumorClasses = 6;
+// A service calls a rumor `urgent` if it must not wait for a request: its sender may be about to end, or a timeout
+// runs.
+enum class RumorClass : std::uint8_t { departure, membership, intent, query, user_event, state, urgent };
+inline constexpr std::size_t kRumorClasses = 7;
 
 // How often a rumor is sent in a cluster of `nodes`: mult * ceil(log10(nodes + 1)).
 unsigned transmit_limit(unsigned mult, std::uint32_t nodes);

@@ -261,7 +261,7 @@ void Leaders::take(Context& context, const Lead& news, bool rumor, std::uint64_t
     const bool is_accepted_as_rumor = may_lead(context, news);
     if (is_accepted_as_rumor &&
         (ours || ((rumor || !is_new || context.members.zones().is_on()) && tells_on(context))))
-      context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, line->first, message);
+      context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, line->first, message);
   }
   known.rival = std::move(rival);
   uphold(context, line->first);

@@ -124,7 +124,8 @@ void StateSync::gossip(Context& context, std::uint64_t since) {
   encoded_.clear();
   base::ByteWriter out(encoded_);
   wire::encode(out, rumor);
-  context.rumors.push_own(broadcast::RumorClass::state, broadcast::Audience::hearsay, self_name(context), encoded_);
+  // These may be the last values of this run. Others pass them on as ordinary rumors.
+  context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, self_name(context), encoded_);
 }
 
 bool StateSync::outbid(Context& context, const wire::StateDigest& known) {

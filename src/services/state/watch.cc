@@ -205,7 +205,7 @@ void StateWatch::ask(Context& context, const Store& store) {
   encoded_.clear();
   base::ByteWriter out(encoded_);
   wire::encode(out, question);
-  context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, question_subject(question.owner),
+  context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, question_subject(question.owner),
                       encoded_);
   context.counters.add(Count::state_questions);
   ++cost_.questions;
@@ -251,7 +251,7 @@ void StateWatch::on_message(Context& context, const Store& store, const componen
   asked.number = question.number;
   asked.until = context.after(std::min<Duration>(std::chrono::milliseconds(question.for_ms), kStateWatchMax));
   asked.forget = context.after(kQuestionKept);
-  context.rumors.push(broadcast::RumorClass::state, broadcast::Audience::hearsay, question_subject(question.owner),
+  context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, question_subject(question.owner),
                       origin.verbatim);
   if (const auto* state = store.find(question.owner); state != nullptr && asked.told == 0)
     maybe_answer(context, state->state, asked);
