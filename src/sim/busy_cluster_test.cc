@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/rng.h"
+#include "hearsay/state.h"
 #include "support/kv_fixture.h"
 
 namespace hearsay::sim {
@@ -96,8 +97,21 @@ TEST_F(BusyCluster, writes_reach_all_soon_although_packets_are_lost_and_a_third_
   pass(seconds(10));
   EXPECT_TRUE(spreading_.empty());
   print_times();
-  EXPECT_LT(percentile(50), seconds(1));
-  EXPECT_LT(percentile(90), seconds(2));
+  // A fifth above the virtual times of release 0.4 (script/bench robustness).
+  EXPECT_LE(percentile(50), milliseconds(230));
+  EXPECT_LE(percentile(90), milliseconds(500));
+}
+
+TEST_F(BusyCluster, a_value_that_a_member_publishes_just_before_it_ends_reaches_the_others) {
+  start(0, 12);
+  write_steadily(100, seconds(2));
+  // Its packets arrive, but it will not live to see a request.
+  for (Place other = 1; other < cluster_->size(); ++other) cluster_->network().block(other, 0);
+  cluster_->command(0, Ask(CommandId{}, WriteState{{{"phase", "ended"}}}));
+  pass(config_.swim.gossip_interval);
+  cluster_->power_off(0);
+  pass(seconds(2));
+  for (Place at = 1; at < cluster_->size(); ++at) EXPECT_TRUE(cluster_->node(at).read(ReadState{"n0"})) << at;
 }
 
 TEST_F(BusyCluster, more_writes_than_gossip_carries_fill_no_queue_and_accuse_nobody) {

@@ -105,5 +105,25 @@ TEST(Updates, of_a_thousand_none_waits_longer_than_three_seconds) {
   EXPECT_LE(each(updates.total(Count::stream_bytes_out) - stream_bytes), 200.0);
 }
 
+TEST(Updates, views_that_differ_in_old_news_are_repaired_without_the_periodic_exchange) {
+  Config config;
+  config.swim.push_pull_interval = {};
+  SimulatedCluster cluster({});
+  const auto members = members_of(config, 3);
+  const auto add = [&](std::span<const Member> known) {
+    config.name = members[cluster.size()].name;
+    cluster.add(config, known);
+  };
+  add(std::span(members).first(2));
+  add(std::span(members).first(2));
+  cluster.run_for(seconds(30));
+  add(std::span(members).last(2));
+  cluster.network().block(0, 2);  // so n2 can learn of n0 only from the table of n1
+  cluster.run_for(seconds(5));
+  ASSERT_FALSE(cluster.node(2).member("n0").has_value());
+  cluster.run_for(seconds(15));
+  EXPECT_TRUE(cluster.node(2).member("n0").has_value());
+}
+
 }  // namespace
 }  // namespace hearsay::sim

@@ -34,6 +34,26 @@ bool is_nobodys(Context& context, std::string_view accuser) {
   return accuser.empty();
 }
 
+// With this many rumors of the services in the last seconds, news often comes twice within an interval.
+constexpr std::size_t kSteadyLoadRumors = 16;
+
+Duration pause_between_news(const Context& context) {
+  const Duration interval = context.config.swim.gossip_interval;
+  return context.rumors.recent().size() >= kSteadyLoadRumors ? interval / 2 : interval;
+}
+
+struct RoundPace {
+  Duration pause;
+  std::size_t peers;
+};
+// An announcement also fetches what this node lacks, so even pauses reach the last member sooner. There are more
+// announcements than the fanout, because they replace the packets that are sent at once, too.
+RoundPace round_pace(const Context& context) {
+  const SwimConfig& swim = context.config.swim;
+  if (!context.rumors.is_announcing() || swim.gossip_fanout == 0) return {swim.gossip_interval, swim.gossip_fanout};
+  return {swim.gossip_interval * 2 / (3 * swim.gossip_fanout), 1};
+}
+
 }  // namespace
 
 void GossipRound::start(Context& context) {
@@ -116,37 +136,42 @@ void GossipRound::maybe_wake(const Context& context) {
 void GossipRound::on_time(Context& context) {
   if (context.now.steady >= at_once_) send_at_once(context);
   if (asleep_ || context.now.steady < tick_) return;
-  tick_ = context.after(context.config.swim.gossip_interval);
+  tick_ = context.after(round_pace(context).pause);
   asleep_ = context.rumors.empty();
   if (!asleep_) send_round(context);
-  told_at_once_.clear();
+  // Several short rounds stand for one, so they should not repeat a peer either.
+  const bool continues =
+      !asleep_ && context.rumors.is_announcing() && told_lately_.size() < context.config.swim.gossip_fanout;
+  if (!continues) return told_lately_.clear();
+  told_lately_.insert(told_lately_.end(), picked_.begin(), picked_.end());
 }
 
 void GossipRound::send_at_once(Context& context) {
   const auto& swim = context.config.swim;
   at_once_ = kNever;
-  next_at_once_ = context.after(swim.gossip_interval);
+  next_at_once_ = context.after(pause_between_news(context));
   // At least half of the transmissions are left for the rounds, which outlast a short outage.
   const std::size_t peers = std::min<std::size_t>(std::size_t{2} * swim.gossip_fanout,
                                                   component::transmit_limit(context.config, context.members) / 2);
   const auto listens = [](MemberId, const table::Row& row) { return table::is_up(row.verdict) && !row.refuses; };
-  broadcast::pick_peers(context.members, rng_, peers, listens, told_at_once_);
-  for (const MemberId peer : told_at_once_) context.out.send_rumors(component::peer_of(context.members, peer));
+  broadcast::pick_peers(context.members, rng_, peers, listens, told_lately_);
+  for (const MemberId peer : told_lately_) context.out.send_rumors(component::peer_of(context.members, peer));
 }
 
 void GossipRound::send_round(Context& context) {
   const auto& swim = context.config.swim;
+  const std::size_t peers = round_pace(context).peers;
   const auto may_listen = [&](MemberId, const table::Row& row) {
     if (table::is_up(row.verdict)) return !row.refuses;
     return row.verdict == Verdict::dead && context.now.steady - row.verdict_since <= swim.gossip_to_the_dead;
   };
   // In a small cluster a rumor may be sent only twice. It must not go to the same peer both times.
   const auto is_untold = [&](MemberId id, const table::Row& row) {
-    return may_listen(id, row) && std::ranges::find(told_at_once_, id) == told_at_once_.end();
+    return may_listen(id, row) && std::ranges::find(told_lately_, id) == told_lately_.end();
   };
-  broadcast::pick_peers(context.members, rng_, swim.gossip_fanout, is_untold, picked_);
-  if (picked_.empty() && !told_at_once_.empty())
-    broadcast::pick_peers(context.members, rng_, swim.gossip_fanout, may_listen, picked_);
+  broadcast::pick_peers(context.members, rng_, peers, is_untold, picked_);
+  if (picked_.empty() && !told_lately_.empty())
+    broadcast::pick_peers(context.members, rng_, peers, may_listen, picked_);
   for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer));
 }
 

@@ -2,9 +2,10 @@
 // message, it is passed on byte for byte. In every gossip interval a few random peers get a packet of rumors.
 // Rumors also travel on pings and acks. While there are none, the timer sleeps; it resumes in its old rhythm.
 //
-// News does not wait for the next round: a part of its transmissions is made at once. That happens at most once in
-// an interval, and only while all rumors fit into a packet, so a flood of news is still sent at the pace of rounds.
-// Rumors that are announced hold no news back, and count as news only on the node that has made the change.
+// News does not wait for the next round: a part of its transmissions is made at once. That happens once in an
+// interval, or twice under a steady load, and only while all rumors fit into a packet. So a flood of news is still
+// sent at the pace of rounds. Rumors that are announced hold no news back, and count as news only on the node that
+// has made the change. While a node announces, its rounds are shorter, and each goes to one peer.
 #pragma once
 
 #include <vector>
@@ -30,7 +31,7 @@ class GossipRound {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(rng_, tick_, asleep_, queued_, at_once_, next_at_once_, told_at_once_);
+    archive(rng_, tick_, asleep_, queued_, at_once_, next_at_once_, told_lately_);
   }
 
  private:
@@ -42,10 +43,10 @@ class GossipRound {
   bool asleep_ = false;
   std::uint64_t queued_ = 0;  // RumorQueue::queued() after the last input
   Time at_once_ = kNever;
-  Time next_at_once_{};                 // the earliest time
-  std::vector<MemberId> told_at_once_;  // since the last round
-  std::vector<MemberId> picked_;        // scratch
-  Bytes encoded_;                       // scratch
+  Time next_at_once_{};                // the earliest time
+  std::vector<MemberId> told_lately_;  // the next round prefers other peers
+  std::vector<MemberId> picked_;       // scratch
+  Bytes encoded_;                      // scratch
 };
 
 }  // namespace hearsay::swim
