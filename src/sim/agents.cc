@@ -46,6 +46,8 @@ void Agents::before_start(Place place, Config& config, Resources& resources) {
 void Agents::after_start(Place place) {
   Agent& agent = agents_[place];
   for (const Command& first : agent.keeper->begin(cluster_.now(place).steady)) cluster_.command(place, first);
+  // A node of a cluster that begins joined is not new, although its directory is empty.
+  if (plan_.joined && cluster_.elapsed() == Duration{}) ask(place, ResumeEvents{{}, false, {}});
   ask(place, RestoreKv{agent.disk.directory.kv.all()});
   for (const auto& feature : features_) feature->on_started(place);
   ask(place, AwaitReady{}, [this, place](const CommandDone&) {

@@ -83,5 +83,13 @@ TEST(PlansWithAgents, after_a_power_cut_of_all_the_voters_elect_again) {
   EXPECT_LT(report.leaders.value().gap_max, seconds(30));
 }
 
+TEST(Agents, a_cluster_that_begins_joined_breaks_no_promise) {
+  ClusterPlan plan;
+  plan.joined = plan.data_dirs = true;
+  plan.services = plan.nodes;
+  plan.duration = seconds(20);
+  EXPECT_THAT(run_cluster(plan, [](double) { return true; }).violations, testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace hearsay::sim
