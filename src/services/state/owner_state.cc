@@ -26,24 +26,28 @@ bool is_newer(const wire::StateDigest& mine, const wire::StateDigest& theirs) {
   return mine.version != theirs.version ? mine.version > theirs.version : mine.floor > theirs.floor;
 }
 
+OwnerState::OwnerState(const OwnerState& other)
+    : epoch_(other.epoch_), version_(other.version_), floor_(other.floor_) {
+  for (const auto& [version, entry] : other.entries_) set(entry);
+}
+
 const Entry* OwnerState::find(std::string_view key) const {
   const auto found = by_key_.find(key);
-  return found == by_key_.end() ? nullptr : &entries_.at(found->second);
+  return found == by_key_.end() ? nullptr : *found;
 }
 
 void OwnerState::set(Entry entry) {
-  const auto found = by_key_.find(entry.key);
-  if (found != by_key_.end()) {
-    const auto old = entries_.find(found->second);
+  auto place = by_key_.lower_bound(entry.key);
+  if (place != by_key_.end() && (*place)->key == entry.key) {
+    const auto old = entries_.find((*place)->version);
     bytes_ -= bytes_of(old->second);
+    place = by_key_.erase(place);
     entries_.erase(old);
-    found->second = entry.version;
-  } else {
-    by_key_.emplace(entry.key, entry.version);
   }
   bytes_ += bytes_of(entry);
   version_ = std::max(version_, entry.version);
-  entries_.emplace_hint(entries_.end(), entry.version, std::move(entry));
+  const auto added = entries_.emplace_hint(entries_.end(), entry.version, std::move(entry));
+  by_key_.insert(place, &added->second);
 }
 
 void OwnerState::put(std::string_view key, std::string_view value, Time since, Time expires) {
@@ -66,7 +70,7 @@ void OwnerState::drop_tombstones() {
       continue;
     }
     bytes_ -= bytes_of(at->second);
-    by_key_.erase(at->second.key);
+    by_key_.erase(&at->second);
     at = entries_.erase(at);
   }
 }

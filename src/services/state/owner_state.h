@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,12 @@ inline constexpr std::string_view kProofKey = "_hearsay.proof";
 
 class OwnerState {
  public:
+  OwnerState() = default;
+  OwnerState(const OwnerState& other);
+  OwnerState(OwnerState&&) = default;
+  OwnerState& operator=(const OwnerState&) = delete;
+  OwnerState& operator=(OwnerState&&) = default;
+
   Epoch epoch() const { return epoch_; }
   std::uint64_t version() const { return version_; }
   std::uint64_t floor() const { return floor_; }
@@ -109,6 +116,13 @@ class OwnerState {
   }
 
  private:
+  struct ByKey {
+    using is_transparent = void;
+    static std::string_view key_of(const Entry* entry) { return entry->key; }
+    static std::string_view key_of(std::string_view key) { return key; }
+    bool operator()(const auto& left, const auto& right) const { return key_of(left) < key_of(right); }
+  };
+
   // The version after which a node that knows `theirs` needs entries.
   std::uint64_t delta_from(const wire::StateDigest& theirs) const {
     const bool continues = theirs.epoch == epoch_ && theirs.version >= floor_;
@@ -123,7 +137,7 @@ class OwnerState {
   std::uint64_t floor_ = 0;
   std::size_t bytes_ = 0;
   std::map<std::uint64_t, Entry> entries_;  // by version
-  std::map<std::string, std::uint64_t, std::less<>> by_key_;
+  std::set<const Entry*, ByKey> by_key_;    // these point into entries_
 };
 
 }  // namespace hearsay::state
