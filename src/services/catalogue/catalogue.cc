@@ -88,9 +88,9 @@ void Catalogue::on_command(Context& context, CommandId id, const RegisterService
   if (catalogue::is_any_address(instance.address)) instance.address.clear();
   const std::string key = catalogue::key_of_id(instance.id);
   const std::string facts = catalogue::encode_facts(instance);
-  const ServiceInstance* before = index_.find(self_, key);
-  const bool is_urgent = before != nullptr && catalogue::encode_facts(*before) == facts &&
-                         only_reports(before->checks, instance.checks);
+  const auto before = index_.find(self_, key);
+  const bool is_urgent =
+      before && catalogue::encode_facts(*before) == facts && only_reports(before->checks, instance.checks);
   // What has not changed gets no new version, and is not sent.
   const std::vector<StateWrite> writes{{facts_key(key), facts},
                                        {health_key(key), catalogue::encode_health(instance)}};
@@ -243,7 +243,7 @@ void Catalogue::update(Context& context, const std::string& member, const std::v
     const bool is_valid = facts != nullptr && catalogue::decode_facts(*facts, instance);
     const bool is_forbidden = is_valid && certificate != nullptr &&
                               !context.keys->permits(*certificate, {trust::Resource::service, instance.service});
-    if (is_forbidden && member == self_ && index_.find(self_, one) != nullptr)
+    if (is_forbidden && member == self_ && index_.find(self_, one))
       context.out.notify(
           {context.now, Warning{"the service " + instance.service + " is no longer listed: this member's role " +
                                 certificate->role.name + " may not write it"}});
@@ -489,13 +489,7 @@ void Catalogue::tell_application(Context& context) {
 }
 
 void Catalogue::fill(NodeInfo& info) const {
-  CatalogueFigures figures;
-  for (const ServiceSummary& one : index_.list().services) {
-    ++figures.services;
-    figures.passing += one.passing;
-    figures.warning += one.warning;
-    figures.critical += one.critical;
-  }
+  CatalogueFigures figures = index_.figures();
   figures.changes = changes_;
   info.services.emplace_back(figures);
 }

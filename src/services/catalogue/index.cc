@@ -9,6 +9,8 @@ namespace hearsay::catalogue {
 namespace {
 
 constexpr std::size_t kToldMax = 64;
+// Of one service: enough for each health of a few versions. An instance that fits none starts a new one.
+constexpr std::size_t kTemplatesMax = 16;
 // The key in an instance's meta data (docs/services.md).
 constexpr const char* kEpochMeta = "hearsay-epoch";
 
@@ -18,16 +20,36 @@ Health overall(const Standing& standing, const ServiceInstance& instance) {
   return std::max(standing.health(), instance.health);
 }
 
-std::string place_of(const Standing& standing, const ServiceInstance& instance) {
+std::string place_of(const Standing& standing, const std::string& address, std::uint16_t port) {
   FoundInstance found;  // only what host() needs, because a whole copy takes long
-  found.address = instance.address;
+  found.address = address;
   found.member_address = standing.address;
   const std::string host = found.host();
   const std::string quoted = host.find(':') == std::string::npos ? host : "[" + host + "]";
-  return instance.port == 0 ? quoted : quoted + ":" + std::to_string(instance.port);
+  return port == 0 ? quoted : quoted + ":" + std::to_string(port);
 }
 
 }  // namespace
+
+ServiceInstance Index::Held::instance() const {
+  ServiceInstance whole = *common;
+  whole.address = address;
+  whole.port = port;
+  return whole;
+}
+
+std::shared_ptr<const ServiceInstance> Index::template_for(Service& service, ServiceInstance instance) {
+  instance.address.clear();
+  instance.port = 0;
+  std::erase_if(service.templates, [](const auto& known) { return known.expired(); });
+  for (const auto& known : service.templates) {
+    if (auto common = known.lock(); *common == instance) return common;
+  }
+  if (service.templates.size() == kTemplatesMax) service.templates.erase(service.templates.begin());
+  auto common = std::make_shared<const ServiceInstance>(std::move(instance));
+  service.templates.emplace_back(common);
+  return common;
+}
 
 std::uint64_t Index::next_version(WallTime now) {
   const auto ms = now.time_since_epoch() / std::chrono::milliseconds(1);
@@ -46,10 +68,10 @@ void Index::touch(WallTime now, const std::string& service, bool listed) {
 
 void Index::count(const MemberEntry& entry, const Held& held, bool is_present) {
   if (!entry.standing.listed) return;
-  Service& service = services_[service_key(held.instance.service)];
+  Service& service = services_[service_key(held.common->service)];
   const auto step = [is_present](std::uint32_t& number) { is_present ? ++number : --number; };
-  step(service.counts[static_cast<std::size_t>(overall(entry.standing, held.instance))]);
-  if (held.instance.meta.contains(kEpochMeta)) step(service.with_epoch);
+  step(service.counts[static_cast<std::size_t>(overall(entry.standing, *held.common))]);
+  if (held.common->meta.contains(kEpochMeta)) step(service.with_epoch);
 }
 
 void Index::set_standing(WallTime now, const std::string& member, const Standing& standing) {
@@ -62,9 +84,9 @@ void Index::set_standing(WallTime now, const std::string& member, const Standing
   for (const auto& [id, held] : entry.instances) {
     count(entry, held, true);
     held.place.clear();
-    names.insert(service_key(held.instance.service));
-    const bool served = before.listed && serves(before.health(), held.instance.health);
-    if (served && !(standing.listed && serves(standing.health(), held.instance.health))) changes_.lost = true;
+    names.insert(service_key(held.common->service));
+    const bool served = before.listed && serves(before.health(), held.common->health);
+    if (served && !(standing.listed && serves(standing.health(), held.common->health))) changes_.lost = true;
   }
   const bool moved = before.listed != standing.listed || before.zone != standing.zone ||
                      before.facts.datacenter != standing.facts.datacenter;
@@ -72,28 +94,32 @@ void Index::set_standing(WallTime now, const std::string& member, const Standing
 }
 
 void Index::put(WallTime now, const std::string& member, ServiceInstance instance) {
-  MemberEntry& entry = members_[member];
+  const auto owner = members_.try_emplace(member).first;
+  MemberEntry& entry = owner->second;
   const std::string id = key_of_id(instance.id);
   const auto before = entry.instances.find(id);
   const bool known = before != entry.instances.end();
-  if (known && before->second.instance == instance) return;
+  if (known && before->second.instance() == instance) return;
   const std::uint64_t created = known ? before->second.created : 0;  // also if it gets another name
-  if (known && service_key(before->second.instance.service) != service_key(instance.service))
+  if (known && service_key(before->second.common->service) != service_key(instance.service))
     remove(now, member, id);
-  Held& held = entry.instances[id];
-  const bool same_list = held.created != 0 && encode_facts(held.instance) == encode_facts(instance);
-  if (held.created != 0 && serves(entry.standing.health(), held.instance.health) &&
+  const auto slot = entry.instances.try_emplace(id).first;
+  Held& held = slot->second;
+  const bool same_list = held.created != 0 && encode_facts(held.instance()) == encode_facts(instance);
+  if (held.created != 0 && serves(entry.standing.health(), held.common->health) &&
       !serves(entry.standing.health(), instance.health))
     changes_.lost = true;
   const std::string key = service_key(instance.service);
   Service& service = services_[key];
   if (service.instances.empty() && service.version != 0) --empty_;
-  service.instances[{member, id}] = {&entry, &held};
+  service.instances.insert({&*owner, &*slot});
   if (held.created != 0) count(entry, held, false);
   touch(now, key, !same_list);
   held.changed = version_;
   held.created = created == 0 ? version_ : created;
-  held.instance = std::move(instance);
+  held.address = instance.address;
+  held.port = instance.port;
+  held.common = template_for(service, std::move(instance));
   held.place.clear();
   count(entry, held, true);
 }
@@ -103,12 +129,12 @@ void Index::remove(WallTime now, const std::string& member, const std::string& i
   if (entry == members_.end()) return;
   const auto held = entry->second.instances.find(id);
   if (held == entry->second.instances.end()) return;
-  const std::string name = service_key(held->second.instance.service);
-  changes_.lost = changes_.lost || serves(entry->second.standing.health(), held->second.instance.health);
+  const std::string name = service_key(held->second.common->service);
+  changes_.lost = changes_.lost || serves(entry->second.standing.health(), held->second.common->health);
   count(entry->second, held->second, false);
-  entry->second.instances.erase(held);
   Service& service = services_[name];
-  service.instances.erase({member, id});
+  service.instances.erase(Listed{&*entry, &*held});
+  entry->second.instances.erase(held);
   touch(now, name, true);
   if (!service.instances.empty() || ++empty_ <= kEmptyServicesMax) return;
   const auto oldest = std::ranges::min_element(services_, {}, [](const auto& one) {
@@ -127,11 +153,11 @@ void Index::forget(WallTime now, const std::string& member) {
   members_.erase(entry);
 }
 
-const ServiceInstance* Index::find(std::string_view member, std::string_view id) const {
+std::optional<ServiceInstance> Index::find(std::string_view member, std::string_view id) const {
   const auto entry = members_.find(member);
-  if (entry == members_.end()) return nullptr;
+  if (entry == members_.end()) return std::nullopt;
   const auto held = entry->second.instances.find(id);
-  return held == entry->second.instances.end() ? nullptr : &held->second.instance;
+  return held == entry->second.instances.end() ? std::nullopt : std::optional(held->second.instance());
 }
 
 std::vector<std::string> Index::listening_ids(std::string_view member) const {
@@ -139,14 +165,14 @@ std::vector<std::string> Index::listening_ids(std::string_view member) const {
   const auto entry = members_.find(member);
   if (entry == members_.end()) return ids;
   for (const auto& [id, held] : entry->second.instances) {
-    if (held.instance.listens) ids.push_back(id);
+    if (held.common->listens) ids.push_back(id);
   }
   return ids;
 }
 
 FoundInstance Index::found(const std::string& member, const MemberEntry& entry, const Held& held) {
   FoundInstance out;
-  static_cast<ServiceInstance&>(out) = held.instance;
+  static_cast<ServiceInstance&>(out) = held.instance();
   out.member = member;
   out.member_address = entry.standing.address;
   out.member_health = entry.standing.health();
@@ -161,8 +187,9 @@ FoundInstance Index::found(const std::string& member, const MemberEntry& entry, 
 template <class F>
 void Index::each_of(const Service& service, F f) const {
   const auto each_listed = [&](auto visit) {
-    for (const auto& [key, listed] : service.instances) {
-      if (listed.entry->standing.listed && !visit(key.first, *listed.entry, *listed.held)) return;
+    for (const Listed& listed : service.instances) {
+      const auto& [member, entry] = *listed.member;
+      if (entry.standing.listed && !visit(member, entry, listed.instance->second)) return;
     }
   };
   if (service.with_epoch == 0) return each_listed(f);
@@ -170,16 +197,16 @@ void Index::each_of(const Service& service, F f) const {
   using Rank = std::tuple<std::size_t, std::string_view, bool, bool>;
   std::map<std::string_view, std::pair<Rank, const Held*>> best;  // by id
   each_listed([&](const std::string&, const MemberEntry& entry, const Held& held) {
-    const auto epoch = held.instance.meta.find(kEpochMeta);
-    if (epoch == held.instance.meta.end()) return true;
-    const Health health = overall(entry.standing, held.instance);
+    const auto epoch = held.common->meta.find(kEpochMeta);
+    if (epoch == held.common->meta.end()) return true;
+    const Health health = overall(entry.standing, *held.common);
     const Rank rank{epoch->second.size(), epoch->second, health != Health::critical, health == Health::passing};
-    auto& so_far = best[held.instance.id];
+    auto& so_far = best[held.common->id];
     if (so_far.second == nullptr || so_far.first < rank) so_far = {rank, &held};
     return true;
   });
   each_listed([&](const std::string& member, const MemberEntry& entry, const Held& held) {
-    const bool is_hidden = held.instance.meta.contains(kEpochMeta) && best.at(held.instance.id).second != &held;
+    const bool is_hidden = held.common->meta.contains(kEpochMeta) && best.at(held.common->id).second != &held;
     return is_hidden || f(member, entry, held);
   });
 }
@@ -188,14 +215,14 @@ Index::Counts Index::counts_of(const Service& service) const {
   if (service.with_epoch == 0) return service.counts;
   Counts counts{};
   each_of(service, [&](const std::string&, const MemberEntry& entry, const Held& held) {
-    ++counts[static_cast<std::size_t>(overall(entry.standing, held.instance))];
+    ++counts[static_cast<std::size_t>(overall(entry.standing, *held.common))];
     return true;
   });
   return counts;
 }
 
 std::string Index::name_of(const std::string& key, const Service& service) const {
-  return service.instances.empty() ? key : service.instances.begin()->second.held->instance.service;
+  return service.instances.empty() ? key : service.instances.begin()->instance->second.common->service;
 }
 
 std::shared_ptr<const ServiceView> Index::view(const std::string& name) const {
@@ -229,7 +256,7 @@ const ServiceSummary& Index::summary_of(const std::string& key, const Service& s
   ServiceSummary summary{name_of(key, service), {}, passing, warning, critical, service.version};
   std::set<std::string_view> tags;
   each_of(service, [&](const std::string&, const MemberEntry&, const Held& held) {
-    tags.insert(held.instance.tags.begin(), held.instance.tags.end());
+    tags.insert(held.common->tags.begin(), held.common->tags.end());
     return true;
   });
   summary.tags = std::vector<std::string>(tags.begin(), tags.end());
@@ -243,6 +270,18 @@ ServiceList Index::list() const {
     if (summary.passing + summary.warning + summary.critical > 0) all.services.push_back(summary);
   }
   return all;
+}
+
+CatalogueFigures Index::figures() const {
+  CatalogueFigures figures;
+  for (const auto& [key, service] : services_) {
+    const auto [passing, warning, critical] = counts_of(service);
+    if (passing + warning + critical > 0) ++figures.services;
+    figures.passing += passing;
+    figures.warning += warning;
+    figures.critical += critical;
+  }
+  return figures;
 }
 
 ServiceChanged Index::summary(const std::string& name) const {
@@ -259,8 +298,8 @@ ServiceChanged Index::summary(const std::string& name) const {
   if (told == 0) return out;
   out.healthy.reserve(told);
   each_of(service->second, [&](const std::string&, const MemberEntry& entry, const Held& held) {
-    if (overall(entry.standing, held.instance) == Health::critical) return true;
-    if (held.place.empty()) held.place = place_of(entry.standing, held.instance);
+    if (overall(entry.standing, *held.common) == Health::critical) return true;
+    if (held.place.empty()) held.place = place_of(entry.standing, held.address, held.port);
     out.healthy.push_back(held.place);
     return out.healthy.size() < told;
   });

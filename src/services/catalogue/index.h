@@ -2,6 +2,8 @@
 //
 // Each change of a service gives it a new version. Answers are built when somebody asks, and kept until the next
 // change. Only the counts of each service are kept up to date, so a change costs the same in a service of any size.
+//
+// Most instances of a service differ only in their address and port. They share all other fields, their *template*.
 #pragma once
 
 #include <array>
@@ -45,8 +47,7 @@ class Index {
   void remove(WallTime now, const std::string& member, const std::string& id);
   void forget(WallTime now, const std::string& member);
 
-  // Null: there is none.
-  const ServiceInstance* find(std::string_view member, std::string_view id) const;
+  std::optional<ServiceInstance> find(std::string_view member, std::string_view id) const;
   bool has_instances(std::string_view member) const {
     const auto entry = members_.find(member);
     return entry != members_.end() && !entry->second.instances.empty();
@@ -64,6 +65,8 @@ class Index {
   std::shared_ptr<const ServiceView> view(const std::string& service) const;
   std::vector<FoundInstance> instances_of(std::string_view member) const;
   ServiceList list() const;
+  // Without the number of changes.
+  CatalogueFigures figures() const;
   ServiceChanged summary(const std::string& service) const;
 
   // The services that have changed since the last call, and whether an instance went out of service.
@@ -80,13 +83,16 @@ class Index {
 
  private:
   struct Held {
-    ServiceInstance instance;
+    std::shared_ptr<const ServiceInstance> common;  // its template
+    std::string address;
+    std::uint16_t port = 0;
     std::uint64_t created = 0;
     std::uint64_t changed = 0;
     mutable std::string place{};  // as in ServiceChanged::healthy; empty: not made since the last change
+    ServiceInstance instance() const;
     template <class Archive>
     void fields(Archive& archive) {
-      archive(instance.service, instance.port, instance.health, created, changed);
+      archive(common->service, port, common->health, created, changed);
     }
   };
   struct MemberEntry {
@@ -100,22 +106,27 @@ class Index {
   };
   // These point into members_.
   struct Listed {
-    const MemberEntry* entry = nullptr;
-    const Held* held = nullptr;
+    const std::pair<const std::string, MemberEntry>* member = nullptr;
+    const std::pair<const std::string, Held>* instance = nullptr;
+    bool operator<(const Listed& other) const {
+      return member == other.member ? instance->first < other.instance->first : member->first < other.member->first;
+    }
   };
   using Counts = std::array<std::uint32_t, 3>;  // by Health
   struct Service {
     std::uint64_t version = 0;
-    std::map<std::pair<std::string, std::string>, Listed> instances;  // by member and id
-    Counts counts{};                                                  // of the instances whose member is listed
-    std::uint32_t with_epoch = 0;                                     // of those; they may hide each other
-    mutable std::shared_ptr<const ServiceView> view;                  // null: not built since the last change
-    mutable std::optional<ServiceSummary> summary;                    // the same
+    std::vector<std::weak_ptr<const ServiceInstance>> templates;  // the latest ones
+    std::set<Listed> instances;                                   // by member and id
+    Counts counts{};                                              // of the instances whose member is listed
+    std::uint32_t with_epoch = 0;                                 // of those; they may hide each other
+    mutable std::shared_ptr<const ServiceView> view;              // null: not built since the last change
+    mutable std::optional<ServiceSummary> summary;                // the same
     template <class Archive>
     void fields(Archive& archive) {
       archive(version);
     }
   };
+  static std::shared_ptr<const ServiceInstance> template_for(Service& service, ServiceInstance instance);
   std::uint64_t next_version(WallTime now);
   const ServiceSummary& summary_of(const std::string& key, const Service& service) const;
   // As its first instance spells it.

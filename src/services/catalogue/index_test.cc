@@ -156,7 +156,7 @@ TEST_F(CatalogueIndex, an_id_can_move_to_another_service) {
   EXPECT_EQ(index.view("cache")->instances.size(), 1u);
   index.forget(kNow, "n2");
   EXPECT_THAT(index.view("cache")->instances, IsEmpty());
-  EXPECT_EQ(index.find("n2", "db"), nullptr);
+  EXPECT_FALSE(index.find("n2", "db"));
 }
 
 TEST_F(CatalogueIndex, services_that_are_gone_are_forgotten_one_day) {
@@ -173,6 +173,23 @@ TEST_F(CatalogueIndex, an_instance_with_another_name_is_as_old_as_before) {
   const std::uint64_t created = index.instances_of("n1").at(0).created;
   index.put(kNow, "n1", instance("shop", "web"));
   EXPECT_EQ(index.instances_of("n1").at(0).created, created);
+}
+
+TEST_F(CatalogueIndex, instances_that_share_a_template_keep_their_own_fields) {
+  base::Rng rng(1);
+  std::map<std::string, ServiceInstance> latest;
+  for (int change = 0; change < 500; ++change) {
+    const std::string member = "m" + std::to_string(rng.bounded(50));
+    ServiceInstance& api = latest[member] =
+        instance("api", "api", rng.chance(0.5) ? Health::passing : Health::warning);
+    api.address = rng.chance(0.5) ? member + ".example" : "";
+    api.port = static_cast<std::uint16_t>(rng.bounded(3));
+    api.tags = {"v" + std::to_string(rng.bounded(20))};
+    index.put(kNow, member, api);
+    ASSERT_EQ(index.view("api")->instances.size(), latest.size());
+    for (const FoundInstance& found : index.view("api")->instances)
+      ASSERT_TRUE(static_cast<const ServiceInstance&>(found) == latest.at(found.member)) << found.member;
+  }
 }
 
 }  // namespace
