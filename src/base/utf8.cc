@@ -9,6 +9,7 @@ namespace {
 constexpr char32_t kReplacement = 0xfffd;
 
 bool is_unseen(char32_t rune) {
+  if (rune >= ' ' && rune <= '~') return false;  // nearly all text, so it skips the search
   constexpr std::pair<char32_t, char32_t> kUnseen[] = {
       {0x00, 0x1f},     {0x7f, 0x9f},     {0xad, 0xad},     {0x34f, 0x34f},   {0x61c, 0x61c},
       {0x115f, 0x1160}, {0x180b, 0x180e}, {0x200b, 0x200f}, {0x2028, 0x202e}, {0x2060, 0x206f},
