@@ -33,13 +33,13 @@ OwnerState::OwnerState(const OwnerState& other)
 
 const Entry* OwnerState::find(std::string_view key) const {
   const auto found = by_key_.find(key);
-  return found == by_key_.end() ? nullptr : *found;
+  return found == by_key_.end() ? nullptr : &found->get();
 }
 
 void OwnerState::set(Entry entry) {
   auto place = by_key_.lower_bound(entry.key);
-  if (place != by_key_.end() && (*place)->key == entry.key) {
-    const auto old = entries_.find((*place)->version);
+  if (place != by_key_.end() && place->get().key == entry.key) {
+    const auto old = entries_.find(place->get().version);
     bytes_ -= bytes_of(old->second);
     place = by_key_.erase(place);
     entries_.erase(old);
@@ -47,7 +47,7 @@ void OwnerState::set(Entry entry) {
   bytes_ += bytes_of(entry);
   version_ = std::max(version_, entry.version);
   const auto added = entries_.emplace_hint(entries_.end(), entry.version, std::move(entry));
-  by_key_.insert(place, &added->second);
+  by_key_.insert(place, added->second);
 }
 
 void OwnerState::put(std::string_view key, std::string_view value, Time since, Time expires) {
@@ -70,7 +70,7 @@ void OwnerState::drop_tombstones() {
       continue;
     }
     bytes_ -= bytes_of(at->second);
-    by_key_.erase(&at->second);
+    by_key_.erase(at->second);
     at = entries_.erase(at);
   }
 }

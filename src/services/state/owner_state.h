@@ -11,6 +11,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -118,7 +119,7 @@ class OwnerState {
  private:
   struct ByKey {
     using is_transparent = void;
-    static std::string_view key_of(const Entry* entry) { return entry->key; }
+    static std::string_view key_of(const Entry& entry) { return entry.key; }
     static std::string_view key_of(std::string_view key) { return key; }
     bool operator()(const auto& left, const auto& right) const { return key_of(left) < key_of(right); }
   };
@@ -136,8 +137,8 @@ class OwnerState {
   std::uint64_t version_ = 0;
   std::uint64_t floor_ = 0;
   std::size_t bytes_ = 0;
-  std::map<std::uint64_t, Entry> entries_;  // by version
-  std::set<const Entry*, ByKey> by_key_;    // these point into entries_
+  std::map<std::uint64_t, Entry> entries_;                       // by version
+  std::set<std::reference_wrapper<const Entry>, ByKey> by_key_;  // those of entries_
 };
 
 }  // namespace hearsay::state
