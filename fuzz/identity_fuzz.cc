@@ -27,7 +27,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace wire;
   check_messages<IdentityNews, RecordsRequest, RecordsAnswer, AdoptionVisit, AdoptionAnswer, IdentityHello,
                  NewcomerRequest, NewcomerAnswer>(bytes);
-  check_messages<OffersRequest, OffersAnswer, Redemption, RedemptionAnswer>(bytes);
+  check_messages<OffersRequest, OffersAnswer, ComingRole, ComingRoleAnswer, Redemption, RedemptionAnswer>(bytes);
   if (const auto invitation = wire::read_invitation(as_text(bytes))) REQUIRE(invitation->admitter.valid());
   return 0;
 }

@@ -72,13 +72,14 @@ constexpr Entry kAll[] = {
     entry<kv::Kv, WriteKv, WatchKv, FindKvHolders, CompareKv, RepairKv, HandOverWrites, KvKept, RestoreKv, ReadKv,
           ReadKvSiblings, ListKv, ReadKvPage, ReadKvHistory, ListKvHistory, ReadUnsavedKv, ReadKvOverflow,
           ResumeKvOverflow, kv::IsComplete, kv::ReadLastComparison, kv::IsComparingWith, kv::IsPermitted,
-          kv::ListProvers>("kv", {HearsayType::kv_view, HearsayType::kv_answer}),
+          kv::ListProvers, kv::IsWaitingForDisk, kv::ExpectRole, kv::IsSavingForbiddenWrites>(
+        "kv", {HearsayType::kv_view, HearsayType::kv_answer}),
     entry<Voting, JoinElection, LeaveElection, VoteKept, ReadElections>(
         "voting", {HearsayType::vote_request, HearsayType::vote_answer}),
     entry<identity::IdentityService, InitIdentities, AdoptMembers, RequireIdentities, Invite, CancelInvitation,
           JoinByInvitation, Certify, Revoke, ChangeOwner, WatchIdentityChange, ReadIdentities, ReadIdentityRecords,
           UseInvitation, ListOwnIdentityChanges, ReadIdentityFile, IdentitySaved, identity::UnknownDigest,
-          identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_offers}),
+          identity::StartIdentities>("identity", {HearsayType::identity_news, HearsayType::identity_coming_role}),
     entry<rollout::Rollouts, StepRollout, ControlRollout, ListRollouts, ReadRolloutVersion>("rollouts", {}),
     entry<Readiness, AwaitReady, ReadCopyState, HasFirstCopy>("readiness", {}),
 };

@@ -111,12 +111,13 @@ enum class HearsayType : std::uint8_t {
   zone_ping = 56,  // these three: zones.h
   zone_ack = 57,
   zone_relay = 58,
-  identity_news = 64,  // these six: identity.h
+  identity_news = 64,  // these seven: identity_messages.h
   identity_pull = 65,
   identity_adopt = 66,
   identity_redeem = 67,
   identity_hello = 68,
   identity_offers = 69,
+  identity_coming_role = 70,
   // Serf's messages that a service handles, as Serf's type + 0xf0. They are never sent in this form.
   serf_user_event = 0xf3,
   serf_query = 0xf4,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
+#include "wire/identity_record.h"
 #include "wire/pair_frame.h"
 
 namespace hearsay::wire {
@@ -110,6 +111,32 @@ bool unpack(const IdentityFields& fields, OffersAnswer& answer) {
   return true;
 }
 
+Bytes pack(const ComingRole& coming) {
+  Bytes data;
+  ByteWriter out(data);
+  write_role(out, coming.role);
+  write_block(out, as_bytes(coming.owner.key));
+  write_block(out, coming.owner.signature);
+  return encode_fields({.numbers = {coming.nonce, coming.is_revocation ? 1u : 0u}, .data = data});
+}
+bool unpack(const IdentityFields& fields, ComingRole& coming) {
+  CheckedReader in(fields.data);
+  coming.role = read_role(in);
+  coming.owner.key = as_text(read_block(in));
+  coming.owner.signature = to_bytes(read_block(in));
+  coming.nonce = fields.number(0);
+  coming.is_revocation = fields.number(1) != 0;
+  return in.good();
+}
+
+Bytes pack(const ComingRoleAnswer& answer) {
+  return encode_fields({.numbers = {answer.is_still_saving ? 1u : 0u}});
+}
+bool unpack(const IdentityFields& fields, ComingRoleAnswer& answer) {
+  answer = {fields.number(0) != 0};
+  return true;
+}
+
 Bytes pack(const IdentityHello& hello) {
   const std::span all(hello.records);
   const auto listed = all.last(std::min(all.size(), kHelloRecordsListed));
@@ -210,6 +237,8 @@ HEARSAY_IDENTITY_MESSAGE(AdoptionVisit)
 HEARSAY_IDENTITY_MESSAGE(AdoptionAnswer)
 HEARSAY_IDENTITY_MESSAGE(OffersRequest)
 HEARSAY_IDENTITY_MESSAGE(OffersAnswer)
+HEARSAY_IDENTITY_MESSAGE(ComingRole)
+HEARSAY_IDENTITY_MESSAGE(ComingRoleAnswer)
 HEARSAY_IDENTITY_MESSAGE(IdentityHello)
 HEARSAY_IDENTITY_MESSAGE(NewcomerRequest)
 HEARSAY_IDENTITY_MESSAGE(NewcomerAnswer)

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "hearsay/identity.h"
 #include "wire/identity.h"
 
 namespace hearsay::wire {
@@ -46,6 +47,20 @@ struct OffersAnswer {
   static constexpr HearsayType kType = HearsayType::identity_offers;
   static constexpr std::size_t kNoncesMax = 255;
   std::vector<std::uint64_t> nonces{};
+};
+
+// "You are about to get this role, so refuse the writes of keys that it forbids."
+struct ComingRole {
+  static constexpr HearsayType kType = HearsayType::identity_coming_role;
+  MemberRole role{};
+  // If an owner has signed the command: what the receiver needs to verify that.
+  OwnerSignature owner{};
+  std::uint64_t nonce = 0;
+  bool is_revocation = false;
+};
+struct ComingRoleAnswer {
+  static constexpr HearsayType kType = HearsayType::identity_coming_role;
+  bool is_still_saving = false;  // such a write had begun, and is on its way to the disk
 };
 
 // Introduces the sender's certificate, or tells the receiver that its own is no longer valid.

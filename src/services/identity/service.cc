@@ -107,7 +107,14 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
 }
 
 void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
-  if (!parts_->narrowing.holds_back(context, parts_->keys.records, id, certify)) certify_now(context, id, certify);
+  parts_->narrowing.on_command(context, certify,
+                               [this, id, certify](Context& then) { certify_now(then, id, certify); });
+}
+
+void IdentityService::run(Context& context, CommandId id, const Revoke& revoke) {
+  parts_->narrowing.on_command(context, revoke, [this, id, revoke](Context& then) {
+    publish(then, id, sign(parts_->keys, then.config.name, revoke));
+  });
 }
 
 void IdentityService::certify_now(Context& context, CommandId id, const Certify& certify) {
@@ -213,6 +220,11 @@ bool IdentityService::on_request(Context& context, const Origin& origin, wire::H
       parts_->offers.on_request(context, origin.stream, request);
       return true;
     });
+  if (type == wire::ComingRole::kType)
+    return decode_and<wire::ComingRole>(context, body, [&](const auto& coming) {
+      Narrowing::on_request(context, *registry_, origin, coming);
+      return true;
+    });
   return decode_and<wire::NewcomerRequest>(context, body, [&](const auto& request) {
     parts_->admitting.on_request(context, origin, request);
     return true;
@@ -230,6 +242,11 @@ bool IdentityService::on_answer(Context& context, const Origin& origin, wire::He
   if (type == wire::OffersAnswer::kType)
     return decode_and<wire::OffersAnswer>(context, body, [&](const auto& answer) {
       return parts_->offers.on_answer(context, origin.stream, answer);
+    });
+  if (type == wire::ComingRoleAnswer::kType)
+    return decode_and<wire::ComingRoleAnswer>(context, body, [&](const auto& answer) {
+      parts_->narrowing.on_answer(origin.stream, answer);
+      return true;
     });
   return decode_and<wire::NewcomerAnswer>(
       context, body, [&](const auto& answer) { return parts_->joining.on_answer(context, origin.stream, answer); });
@@ -250,6 +267,7 @@ void IdentityService::on_stream_end(Context& context, StreamId stream, const std
   parts_->joining.on_stream_end(context, stream, why);
   parts_->adoption.on_stream_end(context, stream, why);
   parts_->offers.on_stream_end(context, stream);
+  parts_->narrowing.on_stream_end(stream);
 }
 
 void IdentityService::on_identities_changed(Context& context) {
@@ -303,8 +321,7 @@ void IdentityService::on_time(Context& context) {
   if (now >= drop_at_) drop_obsolete();
   parts_->spreading.on_time(context);
   parts_->joining.on_time(context);
-  for (const auto& [id, certify] : parts_->narrowing.on_time(context, *registry_))
-    certify_now(context, id, certify);
+  parts_->narrowing.on_time(context, *registry_);
   if (now >= parts_->retiring.next_deadline())
     parts_->retiring.review(context, needed_keys(*registry_, parts_->keys.records, now),
                             answer_in<kv::IsComplete>(registry_->read(kv::IsComplete{}, now)));

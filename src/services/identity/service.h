@@ -75,14 +75,13 @@ class IdentityService final : public Service {
     Retiring retiring{keys, absences, spreading, rng.fork("retiring")};
     Adoption adoption{keys, saving, spreading};
     Offers offers{keys, saving};
-    Narrowing narrowing{};
+    Narrowing narrowing{keys.records};
   };
 
-  // InitIdentities and Revoke.
-  template <class Command>
-  void run(Context& context, CommandId id, const Command& command) {
-    publish(context, id, sign(parts_->keys, context.config.name, command));
+  void run(Context& context, CommandId id, const InitIdentities& init) {
+    publish(context, id, sign(parts_->keys, context.config.name, init));
   }
+  void run(Context& context, CommandId id, const Revoke& revoke);
   void run(Context& context, CommandId id, const Certify& certify);
   void run(Context& context, CommandId id, const ChangeOwner& change);
   void run(Context& context, CommandId id, const Invite& invite);

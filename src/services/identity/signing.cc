@@ -55,6 +55,13 @@ Result<Signed> sign_record(trust::Keys& keys, Result<wire::Record> record, const
   return Signed{*entry};
 }
 
+template <class Command>
+Result<Bytes> text_for_owner(trust::Keys& keys, const Command& command) {
+  auto made = sign_record(keys, trust::record_for(keys.records, command), {command.owner.key});
+  if (!made) return Failure(made.error());
+  return std::move(made->to_sign);
+}
+
 // A record that all members accept, and that says as much as this revocation or removal. Null: there is none.
 const trust::Entry* earlier_ending(const Records& records, const wire::Record& ending) {
   for (const trust::Entry* entry : records.revocations_of(wire::key_id(ending.subject.signing))) {
@@ -120,11 +127,8 @@ Result<Signed> sign(trust::Keys& keys, const Certify& certify) {
   return sign_record(keys, std::move(record), certify.owner);
 }
 
-Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify) {
-  auto made = sign_record(keys, trust::record_for(keys.records, certify), {certify.owner.key});
-  if (!made) return Failure(made.error());
-  return std::move(made->to_sign);
-}
+Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify) { return text_for_owner(keys, certify); }
+Result<Bytes> text_to_sign(trust::Keys& keys, const Revoke& revoke) { return text_for_owner(keys, revoke); }
 
 Result<Signed> sign(trust::Keys& keys, const std::string& self, const Revoke& revoke) {
   auto record = trust::record_for(keys.records, revoke);

@@ -24,6 +24,7 @@ Result<Signed> sign(trust::Keys& keys, const ChangeOwner& change);
 
 // What the owner has to sign for this command. It changes nothing. REQUIRES: the command names an owner.
 Result<Bytes> text_to_sign(trust::Keys& keys, const Certify& certify);
+Result<Bytes> text_to_sign(trust::Keys& keys, const Revoke& revoke);
 std::uint64_t random_nonce(trust::Keys& keys);
 
 }  // namespace hearsay::services::identity

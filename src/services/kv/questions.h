@@ -4,6 +4,7 @@
 #include <set>
 #include <string_view>
 
+#include "hearsay/identity.h"
 #include "hearsay/time.h"
 #include "wire/identity.h"
 
@@ -26,6 +27,24 @@ struct IsComparingWith {
   static constexpr bool kIsQuestion = true;
   using Answer = bool;
   std::string_view member;
+};
+
+// Whether a crash would lose the latest change of a key with this prefix. A disk that refuses is not waited for.
+struct IsWaitingForDisk {
+  static constexpr bool kIsQuestion = true;
+  using Answer = bool;
+  std::string_view prefix;
+};
+
+// A command: this member is about to get this role (coming_role.h).
+struct ExpectRole {
+  struct Answer {};
+  MemberRole role;
+};
+// Whether a write that this role forbids had begun before, and is not yet on the disk.
+struct IsSavingForbiddenWrites {
+  static constexpr bool kIsQuestion = true;
+  using Answer = bool;
 };
 
 // Whether KvConfig::signers allow this value for this key.

@@ -152,6 +152,12 @@ std::shared_ptr<const KvToKeep> Saving::rest(const Store& store, std::uint32_t l
   return is_empty(*what) ? nullptr : what;
 }
 
+bool Saving::is_waiting(const Store& store, std::string_view prefix) const {
+  const auto has_prefix = [prefix](const std::string& key) { return key.starts_with(prefix); };
+  return has_disk_ && fault_.empty() &&
+         (std::ranges::any_of(keys_, has_prefix) || std::ranges::any_of(store.unsaved_keys(), has_prefix));
+}
+
 void Saving::note_known(const Context& context) {
   if (has_disk_) known_due_ = first_of(known_due_, context.after(kKnownPause));
 }

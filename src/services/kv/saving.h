@@ -26,6 +26,7 @@ class Saving {
   bool is_busy() const { return group_ != nullptr; }
   // Whether writes of this node are on their way to the disk.
   bool has_writes() const { return !writes_.empty(); }
+  const std::vector<Write>& writes() const { return writes_; }
   // Passes on the next group with these writes, unless there is nothing to save. REQUIRES: has_disk() &&
   // !is_busy().
   void save(component::Context& context, Store& store, std::uint32_t life, std::vector<Write> writes);
@@ -43,6 +44,8 @@ class Saving {
     return store.unsaved() > 0 ? number_ + 1 : is_busy() ? number_ : 0;
   }
   bool has_saved(std::uint64_t group) const { return group <= complete_ || !fault_.empty(); }
+  // The answer to IsWaitingForDisk.
+  bool is_waiting(const Store& store, std::string_view prefix) const;
   // The answer to ReadUnsavedKv.
   std::shared_ptr<const KvToKeep> rest(const Store& store, std::uint32_t life) const;
 

@@ -22,6 +22,14 @@ bool asks_again(const Context& context, const ServiceRegistry* registry, const w
          answer_in<ReadCopyState>(registry->read(ReadCopyState{}, context.now.steady)) != CopyState::complete;
 }
 
+// Null: it has not just changed, or is no longer valid.
+const wire::Record* changed_own_certificate(const component::Context& context) {
+  if (context.keys == nullptr) return nullptr;
+  const auto& changes = context.keys->records.changes();
+  const bool has_changed = std::ranges::count(changes, context.keys->own_id(), &trust::Records::Change::key) > 0;
+  return has_changed ? context.keys->own_certificate() : nullptr;
+}
+
 }  // namespace
 
 // ---- writes of this node ----
@@ -147,6 +155,14 @@ ServiceRegistry::Reply Kv::on_own_query(Context& context, std::string_view /*ask
 std::optional<KvEntry> Kv::read(const ReadKv& question, Time /*now*/) const {
   const Store::Seen seen = replica_.store.see(question.key);
   return seen.is_there() ? std::optional(replica_.store.read(seen)) : std::nullopt;
+}
+
+bool Kv::read(const IsSavingForbiddenWrites& /*question*/, Time now) const {
+  const auto is_forbidden = [&](const KeptKv& entry) {
+    return writing_.coming_role.refusal_of(now, entry.key).has_value();
+  };
+  return std::ranges::any_of(saving_.writes(),
+                             [&](const Write& write) { return std::ranges::any_of(write.entries, is_forbidden); });
 }
 
 std::set<wire::KeyId> Kv::read(const ListProvers& /*question*/, Time /*now*/) const {
@@ -314,6 +330,9 @@ void Kv::on_outcome(Context& context, const component::Outcome& outcome) {
 }
 
 void Kv::on_identities_changed(Context& context) {
+  // The role has come. Writes that still wait for the disk were checked against the former one.
+  if (const wire::Record* own = changed_own_certificate(context))
+    writing_.coming_role.expect(context.now.steady, own->role);
   replica_.on_identities_changed(context);
   spreading_.on_identities_changed(context);
   ends_ = replica_.next_end(context);

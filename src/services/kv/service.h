@@ -57,6 +57,9 @@ class Kv final : public Service {
     hand_over_.on_command(context, id, command);
     continue_hand_over(context);
   }
+  void on_command(Context& context, CommandId /*id*/, const ExpectRole& coming) {
+    writing_.coming_role.expect(context.now.steady, coming.role);
+  }
   // Commands of the driver.
   void on_command(Context& context, CommandId id, const KvKept& kept);
   void on_command(Context& context, CommandId id, const RestoreKv& restored);
@@ -86,6 +89,10 @@ class Kv final : public Service {
   bool read(const IsPermitted& one, Time /*now*/) const {
     return replica_.store.is_permitted({.key = one.key, .value = one.value, .writer = {}});
   }
+  bool read(const IsWaitingForDisk& question, Time /*now*/) const {
+    return saving_.is_waiting(replica_.store, question.prefix);
+  }
+  bool read(const IsSavingForbiddenWrites& question, Time now) const;
   std::set<wire::KeyId> read(const ListProvers& question, Time now) const;
 
   void meet(ServiceRegistry& registry) override {

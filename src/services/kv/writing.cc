@@ -77,6 +77,7 @@ std::vector<Write> Writing::take(Context& context, std::size_t entries) {
     if (!fault) fault = fault_of_writers(next.changes);
     if (!fault) fault = fault_now(replica_->store, replica_->self, next.changes);
     for (const KvChange& change : next.changes) {
+      if (!fault) fault = coming_role.refusal_of(context.now.steady, change.key);
       if (!fault) fault = replica_->shared_settings.fault_of(replica_->store, change, context.now.steady);
     }
     if (fault) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "services/kv/coming_role.h"
 #include "services/kv/replica.h"
 
 namespace hearsay::services::kv {
@@ -51,6 +52,8 @@ class Writing {
   void take_back(const component::Context& context);
   // After those have arrived, writes our remaining entries again. False: there are none.
   bool write_again(const component::Context& context);
+
+  ComingRole coming_role;
 
   template <class Archive>
   void fields(Archive& archive) {
