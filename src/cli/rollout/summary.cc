@@ -123,7 +123,8 @@ std::string rollout_remarks(const api::Rollout& rollout) {
     return is_in_state(member, MemberState::down) && member.version != rollout.good &&
            past != rollout.history.end() && past->state == name_of(Rollout::State::halted);
   };
-  text += remark("these keep a halted version until their sync runs", members_with(rollout, has_halted_version));
+  text +=
+      remark("these may keep a halted version until their sync runs", members_with(rollout, has_halted_version));
   if (is_taken_back(rollout) && is_after_stages(rollout))
     text += "the version had passed its stages, so those that have it keep it, and late members wait\n";
   if (const auto awaited = members_awaited(rollout); !awaited.empty())

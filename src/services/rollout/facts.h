@@ -12,9 +12,9 @@ enum class Presence : std::uint8_t {
   up,
   unsure,    // it is suspect, or its report has yet to arrive
   down,      // it has fallen silent: it has crashed, or is cut off
-  removed,   // the same, and an operator has forced it to leave
+  removed,   // the same, and an operator has forced it to leave, or has barred it
   stopped,   // its agent says that its sync does not run
-  departed,  // it has said itself that it leaves or shuts down
+  departed,  // it has said itself that it leaves or shuts down; or it runs, and is barred
 };
 
 struct Participant {
@@ -28,6 +28,7 @@ struct Participant {
   bool is_reporting = false;  // that report is still published
   bool has_left = false;      // it has left the cluster, or is forgotten
   bool is_replaced = false;   // it is down, and a new member has come since
+  bool is_barred = false;     // its role does not allow it to take part
 
   bool is_up() const { return presence == Presence::up; }
   bool may_be_up() const { return is_up() || presence == Presence::unsure; }

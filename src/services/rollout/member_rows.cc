@@ -32,6 +32,7 @@ MemberState reported_state(const Facts& facts, const Participant& member, bool i
 
 std::string note_of(const Participant& member, const Run& run) {
   const Report& report = member.report;
+  if (member.is_barred) return "its role does not allow it to take part";
   if (!member.is_known()) return "it has no sync, is down, or was removed or revoked";
   const bool has_failed = member.phase_in(run.trial()) == Phase::failed;
   const std::string failure = has_failed ? "; before: " + report.note : "";

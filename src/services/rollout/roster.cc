@@ -16,6 +16,18 @@ bool seems_failed(const table::MemberTable& members, MemberId id) {
   return status == Status::failed || (status != Status::left && members.is_unreachable(id));
 }
 
+bool is_barred(const Context& context, MemberId id, const std::string& prefix) {
+  if (context.keys == nullptr) return false;
+  const wire::Record* certificate = context.keys->records.certificate(context.key_of(id));
+  return certificate != nullptr && !trust::allows(certificate->role, {trust::Resource::rollout, prefix});
+}
+
+// A barred member no longer counts. If it falls silent, the version may still be the cause.
+Presence presence_of_barred(const table::MemberTable& members, MemberId id) {
+  if (seems_failed(members, id)) return Presence::removed;
+  return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
+}
+
 // The members that count even without a report.
 std::set<std::string> expected_members(const Context& context, const Facts& facts) {
   std::set<std::string> names;
@@ -171,15 +183,16 @@ void Roster::on_report(const Context& context, Facts& facts, const std::string& 
     seen_[name].has_ended_in_order = false;
     member.report = *std::move(report);
   }
-  observe(context, name, member);
+  observe(context, facts.prefix, name, member);
 }
 
 void Roster::on_member(const Context& context, Facts& facts, const std::string& name) {
   if (const auto found = facts.members.find(name); found != facts.members.end())
-    observe(context, name, found->second);
+    observe(context, facts.prefix, name, found->second);
 }
 
-void Roster::observe(const Context& context, const std::string& name, Participant& member) {
+void Roster::observe(const Context& context, const std::string& prefix, const std::string& name,
+                     Participant& member) {
   const table::MemberTable& members = context.members;
   const Time now = context.now.steady;
   Seen& seen = seen_[name];
@@ -187,6 +200,8 @@ void Roster::observe(const Context& context, const std::string& name, Participan
   const Status status = id.valid() ? table::status_of(members.row(id)) : Status::left;
   member.has_left = status == Status::left;
   if (!id.valid()) member.is_reporting = false;
+  // The report of a barred member is dropped, so only those without one need the look-up.
+  member.is_barred = id.valid() && !member.is_reporting && is_barred(context, id, prefix);
   const bool is_there = status == Status::alive && member.is_reporting && !members.is_unreachable(id);
 
   if (id.valid()) {
@@ -208,6 +223,7 @@ void Roster::observe(const Context& context, const std::string& name, Participan
     if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
       return Presence::departed;
     if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
+    if (member.is_barred) return presence_of_barred(members, id);
     if (member.report.is_stopped) return Presence::stopped;
     if (is_there) return Presence::up;
     if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
@@ -239,7 +255,7 @@ void Roster::refresh(const Context& context, Facts& facts) {
   std::set<std::string> expected = expected_members(context, facts);
   expected.insert(awaited_.begin(), awaited_.end());
   for (const std::string& name : expected) facts.members.try_emplace(name);
-  for (auto& [name, member] : facts.members) observe(context, name, member);
+  for (auto& [name, member] : facts.members) observe(context, facts.prefix, name, member);
   std::erase_if(facts.members, [&](const auto& entry) {
     const Participant& member = entry.second;
     // An ephemeral member that is forgotten may only be cut off.

@@ -34,7 +34,7 @@ class Roster {
     bool has_ended_in_order = false;  // since its last report
   };
   void update_awaited(const Facts& facts);
-  void observe(const Context& context, const std::string& name, Participant& member);
+  void observe(const Context& context, const std::string& prefix, const std::string& name, Participant& member);
 
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end

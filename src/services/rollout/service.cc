@@ -107,7 +107,7 @@ void Rollouts::on_command(Context& context, CommandId id, const ListRollouts& li
     if (!tracker.facts().prefix.starts_with(list.prefix)) continue;
     tracker.refresh(context);
     if (tracker.is_deserted()) continue;
-    Rollout& one = all.emplace_back(with_member_rows(tracker.facts(), tracker.shown()));
+    Rollout& one = all.emplace_back(tracker.as_told(with_member_rows(tracker.facts(), tracker.shown())));
     one.history = tracker.ledger.history(tracker.facts(), one);
     for (const MemberId member : context.members.order()) {
       std::string name(context.members.name(member));
@@ -147,9 +147,21 @@ void Rollouts::on_published(Context& context, std::string_view member, const std
   }
 }
 
+// The steps of their syncs are refused from now on. That silence must not count as a failure of the version.
+void Rollouts::end_barred_sessions(Context& context) {
+  const wire::Record* own = context.keys->own_certificate();
+  for (auto& [prefix, session] : sessions_) {
+    const bool is_allowed = own != nullptr && trust::allows(own->role, {trust::Resource::rollout, prefix});
+    if (is_allowed || session.report().is_stopped) continue;
+    session.on_barred();
+    publish(context, session.report());
+  }
+}
+
 // A forbidden report stays among the published values, so it counts once the role allows it.
 void Rollouts::on_identities_changed(Context& context) {
   if (context.keys == nullptr) return;
+  end_barred_sessions(context);
   const trust::Records& records = context.keys->records;
   for (const trust::Records::Change& change : records.changes()) {
     const std::string& member = records.holder(change.key)->certificate.name;
@@ -205,7 +217,7 @@ void Rollouts::fill(NodeInfo& info) const {
   if (trackers_.empty()) return;
   RolloutFigures figures;
   for (const auto& [key, tracker] : trackers_) {
-    const Rollout& rollout = tracker.shown().rollout;
+    const Rollout rollout = tracker.as_told(tracker.shown().rollout);
     if (rollout.state == Rollout::State::running) ++figures.running;
     if (rollout.state == Rollout::State::halted) ++figures.halted;
     if (rollout.state != Rollout::State::blocked) continue;

@@ -29,6 +29,7 @@ class Rollouts final : public Service {
   void hash(component::HashArchive& archive) override;
 
  private:
+  void end_barred_sessions(Context& context);
   // Null: there are too many.
   Tracker* track(const std::string& prefix);
   // No report leads to a prefix whose members are all gone, so its keys must. Such a tracker ends again unless the

@@ -101,6 +101,11 @@ void Session::on_silence(const std::string& good) {
   deadline_ = kNever;
 }
 
+void Session::on_barred() {
+  end_in_order(report_);
+  deadline_ = kNever;
+}
+
 void Session::move(const Input& in, Event event) {
   if (!apply_event(report_, event)) return;
   since_ = in.now;

@@ -34,6 +34,8 @@ class Session {
   void on_heartbeat(Time now);
   // The next step has not come by the deadline. `good` is the last good version.
   void on_silence(const std::string& good);
+  // This member's role no longer allows it to take part.
+  void on_barred();
   Time deadline() const { return deadline_; }
   // This node was paused, so it could take no steps.
   void extend(Time now) { deadline_ = std::max(deadline_, later(now, kStepMax)); }

@@ -36,6 +36,8 @@ bool was_just_found(const Context& context, Time compared_at) {
   return first_came != kNever && compared_at < first_came;
 }
 
+std::string attempt_of(const Run& run) { return run.version + "." + std::to_string(run.orders.attempt); }
+
 }  // namespace
 
 void Tracker::note_change(const Context& context) {
@@ -122,7 +124,25 @@ std::string Tracker::why_incomplete(const Context& context) const {
 }
 
 void Tracker::refresh(const Context& context) {
-  if (!is_stale_ && context.now.steady - refreshed_at_ < kFactsAgeMax) return;
+  if (is_stale_ || context.now.steady - refreshed_at_ >= kFactsAgeMax) judge_again(context);
+  if (!is_halt_unsaved()) return;
+  const std::string halts = ledger.key("halt/");
+  if (!answer_in<kv::IsWaitingForDisk>(services_.read(kv::IsWaitingForDisk{halts}, context.now.steady)))
+    saved_halt_ = attempt_of(facts_.shown());
+}
+
+bool Tracker::is_halt_unsaved() const {
+  return shown().rollout.state == Rollout::State::halted && saved_halt_ != attempt_of(facts_.shown());
+}
+
+Rollout Tracker::as_told(Rollout rollout) const {
+  if (!is_halt_unsaved()) return rollout;
+  rollout.state = Rollout::State::running;
+  rollout.reason = "stopping: " + rollout.reason;
+  return rollout;
+}
+
+void Tracker::judge_again(const Context& context) {
   is_stale_ = false;
   refreshed_at_ = context.now.steady;
   read_values(context);
@@ -150,9 +170,9 @@ void Tracker::note_duty(Time now) {
   Verdict& verdict = facts_.is_present_good() ? verdicts_.late : verdicts_.present;
   verdict.rollout.state = Rollout::State::blocked;
   verdict.rollout.cause = Rollout::Cause::records;
-  verdict.rollout.reason =
-      (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
-      "no member can write its records: the store is full (kv.bytes_max), or none that may write this prefix is up";
+  verdict.rollout.reason = (verdict.due == Verdict::Due::halt ? verdict.failure.failure + "; " : "") +
+                           "no member can write its records: the store is full (kv.bytes_max), or those that may "
+                           "write this prefix are down or have just restarted";
 }
 
 std::optional<Duration> Tracker::delay(const Context& context) const {
@@ -210,7 +230,7 @@ void Tracker::read_zones(const Context& context) {
 void Tracker::announce_missed_halt(Context& context) {
   if (running_ && running_->run.version != facts_.present.version) replaced_ = running_;
   running_.reset();
-  if (!facts_.is_present_good() && !facts_.present.halt)
+  if (!facts_.is_present_good() && (!facts_.present.halt || is_halt_unsaved()))
     running_ = {{facts_.present.version, facts_.present.id}, shown().rollout.stages};
   if (!replaced_) return;
   Run& run = replaced_->run;
@@ -228,7 +248,7 @@ void Tracker::announce(Context& context) {
   const bool is_starting =
       now.cause == Rollout::Cause::incomplete || (now.state == Rollout::State::running && now.stage == 0);
   const std::string news = now.version + name_of(now.state) + std::to_string(now.stage);
-  if (is_starting || news == told_) return;
+  if (is_starting || is_halt_unsaved() || news == told_) return;
   const bool is_old = told_.empty() && now.state == Rollout::State::done;
   told_ = news;
   if (is_old) return;
@@ -249,6 +269,7 @@ void Tracker::on_time(Context& context) {
                           facts_.blocked_by == Rollout::Cause::none &&
                           std::ranges::none_of(facts_.members, is_unsure);
   due_ = is_at_rest ? kNever : context.after(kReview);
+  if (is_halt_unsaved()) due_ = context.after(kSettling);
   announce_missed_halt(context);
   if (is_deserted()) return;
   announce(context);

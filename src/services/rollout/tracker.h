@@ -30,10 +30,15 @@ class Tracker {
   void read_zones(const Context& context);
   // No member takes part any more, and there is no halt to show.
   bool is_deserted() const;
+  // The shown rollout as people are told it. Members go back as soon as they hear of a halt, but it is told only
+  // when this node has it on its disk. Otherwise a crash could take it back.
+  Rollout as_told(Rollout rollout) const;
 
   const Ledger ledger;
 
  private:
+  void judge_again(const Context& context);
+  bool is_halt_unsaved() const;
   void read_values(const Context& context);
   std::string why_incomplete(const Context& context) const;
   void note_duty(Time now);
@@ -64,6 +69,7 @@ class Tracker {
   Time duty_since_{};
   Time next_write_{};
   std::string told_;
+  std::string saved_halt_;  // its version and attempt
   // A run whose end was not announced.
   struct Unfinished {
     Run run;

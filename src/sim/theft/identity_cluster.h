@@ -54,10 +54,14 @@ class IdentityCluster : public testing::TestWithParam<std::uint64_t>, SimulatedC
     return answer_in<T>(last_.answer);
   }
   template <class T>
-  void as_owner(Place place, T command) {
+  T signed_by_owner(Place place, T command) {
     command.owner.key = base::to_base64(crypto.signing_key(kToyOwner));
     command.owner.signature = to_bytes(crypto.sign(kToyOwner, ask(place, command).to_sign));
-    ask(place, command);
+    return command;
+  }
+  template <class T>
+  void as_owner(Place place, T command) {
+    ask(place, signed_by_owner(place, std::move(command)));
   }
 
   std::string valid_at(Place place) {
