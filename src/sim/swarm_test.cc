@@ -204,6 +204,10 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
        "the swarm admitted its thief in a session that the admitter lacked, and a farewell was sent in it"},
       {1455561, "with heartbeats, a wiped member whose seed was paused stayed alone until it had failed"},
       {1455921, "a zone that was cut off lost its last member and got new ones, which then counted as reachable"},
+      {1514399, "the checker expected stages for the first version that any machine had ever applied"},
+      {1528476, "an agent showed a halt that was not yet on its disk, and crashed"},
+      {1528829, "the checker forgot that a command had named a paused member, which still waited for its keyring"},
+      {1529447, "the checker expected stages of wiped machines whose wiped seed was cut off from all with a disk"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -32,7 +32,8 @@ class KeyChanges final : public Feature {
     if (first_.empty()) return;
     commands_.erase(place);
     files_[place] = on_disk(place);
-    if (files_[place] != in_memory(place)) on_change(place, Keyring(files_[place]));
+    // As in on_notice, a member that waits for its keyring is already known to be locked out.
+    if (files_[place] != in_memory(place) && !given_.contains(place)) on_change(place, Keyring(files_[place]));
     // Its reload has not succeeded, and it may have overwritten the file, so the operator copies that again.
     if (const auto given = given_.extract(place)) write_file(place, given.mapped());
   }

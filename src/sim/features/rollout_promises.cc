@@ -37,12 +37,18 @@ void RolloutPromises::on_told_good(Place place, const std::string& version) {
   if (!version.empty()) machines_[place].has_lost_disk = false;
 }
 
-bool RolloutPromises::has_cluster_begun_again() const {
-  return std::ranges::all_of(machines_, [this](const auto& entry) {
+bool RolloutPromises::has_cluster_begun_again(Place observer) const {
+  return std::ranges::all_of(machines_, [&](const auto& entry) {
     const auto& [place, machine] = entry;
     const bool is_new =
         place >= agents_.plan().nodes && machine.printed_good.size() == machine.printed_good.count("");
-    return !agents_.cluster().is_up(place) || machine.has_lost_disk || is_new;
+    // A wiped agent learns of others from its seed. If that is wiped too, a machine that is cut off from it is the
+    // same as one that is down.
+    constexpr Place kSeed = 0;
+    const bool is_hidden = machines_.at(kSeed).has_lost_disk &&
+                           agents_.cluster().network().is_blocked(place, kSeed) &&
+                           machines_.at(observer).has_lost_disk && !agents_.node(observer).member(name_of(place));
+    return !agents_.cluster().is_up(place) || is_hidden || machine.has_lost_disk || is_new;
   });
 }
 
@@ -57,7 +63,11 @@ void RolloutPromises::on_runs(Place place, const std::string& version, bool had_
   machine.since = agents_.cluster().elapsed();
   if (version.empty()) return;
   History& history = histories_[version];
-  if (versions_.at(version).value == kInitialValue || (had_none && has_cluster_begun_again()))
+  // The initial value may have been overwritten before any agent was ready.
+  const bool has_nothing_run =
+      std::ranges::all_of(histories_, [](const auto& entry) { return entry.second.ran.empty(); });
+  if (versions_.at(version).value == kInitialValue || has_nothing_run ||
+      (had_none && has_cluster_begun_again(place)))
     history.is_first = true;
   const bool is_again = !history.ran.insert(place).second;
   if (history.is_first && had_none) history.unwatched.insert(place);

@@ -67,8 +67,8 @@ class RolloutPromises {
     bool has_lost_disk = false;  // and has heard of no good version since
   };
   void note_soaked_machines();
-  // Whether all machines that run have lost their disks. Nothing tells them from a new cluster.
-  bool has_cluster_begun_again() const;
+  // Whether all machines that it could meet have lost their disks. Nothing tells them from a new cluster.
+  bool has_cluster_begun_again(Place observer) const;
   void check_turn(Place place, const std::string& version);
   void check_halt(Place place, const Rollout& rollout);
   void check_success(Place place, const Rollout& rollout);
