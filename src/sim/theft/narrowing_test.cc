@@ -54,6 +54,7 @@ class NarrowedWriter : public sim::IdentityCluster {
     EXPECT_TRUE(!done->error || done->error->is_forbidden);
     if (!done->error) acknowledged.insert(key_of(done->id.value - kFirstCommand));
   }
+  void save(Place, const SaveKeys&) override {}
   void save(Place place, const SaveKv& save) override {
     cluster.later(place, 30ms, [this, place, number = save.what->number] {
       cluster.command(place, Ask(CommandId{}, KvKept{number}));
