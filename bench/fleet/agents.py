@@ -1,6 +1,7 @@
 """Real agents on loopback, and what they cost. REQUIRES: a network namespace and a working directory of their own."""
 import http.client
 import json
+import os
 import re
 import signal
 import subprocess
@@ -12,6 +13,8 @@ from pathlib import Path
 HTTP_PORT = 7980
 SEEDS = 3
 POLL_SECONDS = 0.1
+# When its first process ends, the kernel kills all agents.
+NAMESPACE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
 class WrongResultError(Exception):
@@ -29,6 +32,13 @@ class Cost:
         return Cost(self.seconds - earlier.seconds, self.cpu_ms - earlier.cpu_ms, self.kilobytes - earlier.kilobytes)
 
 
+def enter_namespace(directory: Path) -> None:
+    """Call it first in a process that was started with NAMESPACE."""
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "none", directory], check=True)
+    os.chdir(directory)
+
+
 def ip_of(number: int) -> str:
     """Even and odd agents are in two networks, which a partition separates."""
     return f"127.{20 + number % 2}.{number // 250}.{number % 250 + 1}"
@@ -43,6 +53,10 @@ def cpu_ms_of(process: subprocess.Popen[bytes]) -> float:
         return sum(int(thread.read_text().split()[0]) for thread in Path(f"/proc/{process.pid}/task").glob("*/schedstat")) / 1e6
     except OSError:  # a thread has just ended
         return cpu_ms_of(process) if process.poll() is None else 0
+
+
+def memory_mib_of(process: subprocess.Popen[bytes], field: str = "RssAnon") -> float:
+    return sum(map(int, re.findall(rf"{field}:\s+(\d+)", Path(f"/proc/{process.pid}/status").read_text()))) / 1024
 
 
 class Fleet:
@@ -63,10 +77,13 @@ class Fleet:
             if not keyring.exists():
                 keyring.touch(0o600)
                 keyring.write_text(json.dumps([self.key]))
-            with Path(f"n{number}.log").open("a") as log:
-                self.agents[number] = subprocess.Popen(
-                    [self.program, "agent", "--name", f"n{number}", "--bind", ip_of(number), "--http", self.http_of(number),
-                     "--data-dir", f"data{number}", "--keyring-file", str(keyring), *seeds], stdout=log, stderr=log)
+            self.start_with(number, "--keyring-file", str(keyring), *seeds)
+
+    def start_with(self, number: int, *options: str) -> None:
+        with Path(f"n{number}.log").open("a") as log:
+            self.agents[number] = subprocess.Popen(
+                [self.program, "agent", "--name", f"n{number}", "--bind", ip_of(number), "--http", self.http_of(number),
+                 "--data-dir", f"data{number}", *options], stdout=log, stderr=log)
 
     def start_syncs(self, *options: str) -> None:
         self.syncs += [subprocess.Popen([self.program, "kv", "sync", f"sync{number}", *options, "--http", self.http_of(number)],
@@ -107,8 +124,11 @@ class Fleet:
         if self.call(number, "PUT", path, body) is None:
             raise WrongResultError(f"n{number} has refused PUT {path}")
 
+    def find(self, number: int, path: str, pattern: bytes) -> list[bytes]:
+        return re.findall(pattern, self.call(number, "GET", path) or b"")
+
     def count(self, number: int, path: str, pattern: bytes) -> int:
-        return len(re.findall(pattern, self.call(number, "GET", path) or b""))
+        return len(self.find(number, path, pattern))
 
     def run(self, number: int, *words: str) -> None:
         try:
@@ -137,5 +157,4 @@ class Fleet:
         return Cost(time.monotonic(), cpu_ms / self.size, sent / self.size / 1e3)
 
     def memory_mib(self) -> float:
-        statuses = [Path(f"/proc/{agent.pid}/status").read_text() for agent in self.agents.values()]
-        return sum(int(size) for status in statuses for size in re.findall(r"RssAnon:\s+(\d+)", status)) / len(statuses) / 1024
+        return sum(map(memory_mib_of, self.agents.values())) / len(self.agents)

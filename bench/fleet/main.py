@@ -18,12 +18,10 @@ import tempfile
 from dataclasses import astuple
 from pathlib import Path
 
-from agents import Cost, Fleet, WrongResultError
+from agents import NAMESPACE, Cost, Fleet, WrongResultError, enter_namespace
 from day import PARTS, Day
 
 ROOT = Path(__file__).resolve().parents[2]
-# When its first process ends, the kernel kills all agents.
-NAMESPACE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 NAME_WIDTH = 46
 
 
@@ -53,9 +51,7 @@ def run_day(options: argparse.Namespace, program: Path, costs_file: Path) -> int
     logs = options.logs and options.logs.resolve()
     directory = costs_file.with_suffix("")
     directory.mkdir()
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["mount", "-t", "tmpfs", "none", directory], check=True)
-    os.chdir(directory)
+    enter_namespace(directory)
     fleet, costs, status = Fleet(str(program), options.agents, options.patience), {}, 0
     print(f"{program}: {options.agents} agents, load {os.getloadavg()[0]:.1f}; CPU time, bytes and memory are for each agent")
     for name, step in Day(fleet, options.identities).steps(options.only):
