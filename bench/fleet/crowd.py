@@ -79,7 +79,7 @@ class Crowd:
 
     def introduce(self, agent: tuple[str, int]) -> None:
         """Makes the first member known to the agent."""
-        self.send(bytes([ALIVE]) + pack({"Node": self.names[0], **facts_of(0)}), FIRST_ADDRESS.packed, agent)
+        self.send(bytes([ALIVE]) + pack(dict(facts_of(0), Node=self.names[0])), FIRST_ADDRESS.packed, agent)
 
     def publish(self, member: int, values: dict[str, str], agent: tuple[str, int]) -> None:
         """Sends the agent new values of a member (src/wire/state.h)."""
