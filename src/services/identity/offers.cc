@@ -23,9 +23,9 @@ Error no_fitting_offer() {
 
 }  // namespace
 
-void Offers::start(std::vector<Offer> saved, Publish publish) {
+void Offers::start(std::vector<Offer> saved, Continue with_nonce) {
   offers_ = std::move(saved);
-  publish_ = std::move(publish);
+  with_nonce_ = std::move(with_nonce);
 }
 
 void Offers::forget_former_members() {
@@ -83,7 +83,7 @@ bool Offers::try_nonces(Context& context, CommandId id, Certify certify, const s
     certify.nonce = nonce;
     const auto text = text_to_sign(keys_, certify);
     if (!text || !keys_.crypto.verify(owner, *text, certify.owner.signature)) continue;
-    publish_(context, id, sign(keys_, certify));
+    with_nonce_(context, id, certify);
     return true;
   }
   return false;

@@ -21,11 +21,11 @@ inline constexpr std::size_t kOffersMax = 16384;
 
 class Offers {
  public:
-  // Ends a command with the certificate that it has led to, or with its error.
-  using Publish = std::function<void(Context&, CommandId, const Result<Signed>&)>;
+  // Continues a command, which now has the nonce that its owner has signed.
+  using Continue = std::function<void(Context&, CommandId, const Certify&)>;
   Offers(trust::Keys& keys, Saving& saving) : keys_(keys), saving_(saving) {}
 
-  void start(std::vector<Offer> saved, Publish publish);
+  void start(std::vector<Offer> saved, Continue with_nonce);
   const std::vector<Offer>& all() const { return offers_; }
   void forget_former_members();
 
@@ -50,14 +50,14 @@ class Offers {
   void offer(Context& context, CommandId id, Certify certify, wire::KeyId subject);
   // The latest first.
   std::vector<std::uint64_t> nonces_for(wire::KeyId subject) const;
-  // Ends the command if its signature fits one of these nonces. False: it fits none.
+  // Continues the command if its signature fits one of these nonces. False: it fits none.
   bool try_nonces(Context& context, CommandId id, Certify certify, const std::vector<std::uint64_t>& nonces);
   std::vector<Address> members_to_ask(const Context& context) const;
   void continue_search(Context& context);
 
   trust::Keys& keys_;
   Saving& saving_;
-  Publish publish_;
+  Continue with_nonce_;
   std::vector<Offer> offers_;          // the oldest first
   std::deque<Search> searches_;        // only the first one runs
   std::map<StreamId, Address> asked_;  // by that one

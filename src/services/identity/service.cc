@@ -78,7 +78,7 @@ trust::Keys* IdentityService::open(const Config& config, const Resources& resour
   trust::Keys& keys = parts_->keys;
   FileExtras saved = resources.saved_identity ? read_file(*resources.saved_identity, keys).value() : FileExtras{};
   old_invitations_ = std::move(saved.old_invitations);
-  parts_->offers.start(std::move(saved.offers), std::bind_front(&IdentityService::publish, this));
+  parts_->offers.start(std::move(saved.offers), std::bind_front(&IdentityService::certify_with_nonce, this));
   is_invited_ = !config.invitation.empty();
   version_ = keys.version();
   reported_cluster_ = keys.records.cluster();
@@ -107,19 +107,20 @@ void IdentityService::publish(Context& context, CommandId id, const Result<Signe
 }
 
 void IdentityService::run(Context& context, CommandId id, const Certify& certify) {
-  parts_->narrowing.on_command(context, certify,
-                               [this, id, certify](Context& then) { certify_now(then, id, certify); });
+  // The nonce comes first, because the member that is narrowed needs it to verify the owner's signature.
+  if (parts_->offers.is_responsible_for(certify)) return parts_->offers.on_command(context, id, certify);
+  certify_with_nonce(context, id, certify);
+}
+
+void IdentityService::certify_with_nonce(Context& context, CommandId id, const Certify& certify) {
+  parts_->narrowing.on_command(
+      context, certify, [this, id, certify](Context& then) { publish(then, id, sign(parts_->keys, certify)); });
 }
 
 void IdentityService::run(Context& context, CommandId id, const Revoke& revoke) {
   parts_->narrowing.on_command(context, revoke, [this, id, revoke](Context& then) {
     publish(then, id, sign(parts_->keys, then.config.name, revoke));
   });
-}
-
-void IdentityService::certify_now(Context& context, CommandId id, const Certify& certify) {
-  if (parts_->offers.is_responsible_for(certify)) return parts_->offers.on_command(context, id, certify);
-  publish(context, id, sign(parts_->keys, certify));
 }
 
 void IdentityService::run(Context& context, CommandId id, const ChangeOwner& change) {

@@ -105,7 +105,7 @@ class IdentityService final : public Service {
   }
   void run(Context& context, CommandId id, const WatchIdentityChange& watch);
   void run(Context& context, CommandId id, const IdentitySaved& saved);
-  void certify_now(Context& context, CommandId id, const Certify& certify);
+  void certify_with_nonce(Context& context, CommandId id, const Certify& certify);
   void publish(Context& context, CommandId id, const Result<Signed>& made);
   // Spreads a record that this member has made, and returns its ID.
   std::string announce(Context& context, const trust::Entry& entry);

@@ -87,6 +87,16 @@ TEST_P(NarrowedWriter, obeys_a_limited_member_that_has_the_signature_of_an_owner
   EXPECT_EQ(acknowledged.size(), kWrites);
 }
 
+TEST_P(NarrowedWriter, loses_no_acknowledged_write_when_the_owner_brings_no_nonce) {
+  write_during(2, signed_by_owner(2, Certify{"n1", {"one", {"kv:kept/*"}}}));
+  EXPECT_LT(acknowledged_under("lost/"), kWrites / 2);
+}
+
+TEST_P(NarrowedWriter, loses_no_acknowledged_write_when_another_member_has_the_nonce) {
+  write_during(2, signed_by_owner(0, Certify{"n1", {"one", {"kv:kept/*"}}}));
+  EXPECT_LT(acknowledged_under("lost/"), kWrites / 2);
+}
+
 TEST_P(NarrowedWriter, loses_no_acknowledged_write_when_an_owner_revokes_it_at_a_limited_member) {
   write_during(2, signed_by_owner(2, Revoke{"n1"}));
   EXPECT_EQ(valid_at(0), "n0n2");
