@@ -4,6 +4,7 @@ import http.client
 import os
 import shlex
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -493,3 +494,21 @@ def test_a_member_keeps_the_version_if_its_agent_stops_right_after_the_command(f
         agent.process.terminate()
     time.sleep(13)
     assert list(map(has, agents)) == ["3"] * 3
+
+
+def test_a_first_version_is_watched_and_a_machine_with_earlier_files_goes_back(fleet):
+    empty, earlier = fleet.add(), fleet.add()
+    run(earlier, "kv put web/conf earlier")
+    run(earlier, f"kv sync {earlier.home}/web --prefix web/ --once")
+    run(earlier, "kv put web/conf first --wait 2")
+    with socket.create_server((empty.ip, 8080)):
+        run(empty, f"service register web --port 8080 --check tcp://{empty.ip}:8080 --interval 1s")
+        fleet.sync(empty, "--healthy", "web", soak="10m")
+        wait_until("it is applied", (empty.home / "seen").exists)
+        assert "during their soak: n1" in run(empty, "rollout status web/ --wait")
+        fleet.sync(earlier, soak="10m")
+        wait_until("both have it", lambda: has(earlier) == "first")
+        time.sleep(3)  # for a check that begins after the version, and ends the time that a new machine has to become healthy
+    wait_until("it is halted", lambda: rollout(earlier)["state"] == "halted")
+    wait_until("one has gone back", lambda: (has(empty), has(earlier)) == ("first", "earlier"))
+    assert "it is the first version" in run(empty, "rollout status web/ --wait", 1)

@@ -26,6 +26,11 @@ bool is_left_out(const api::RolloutMember& member) {
 // The version has passed its stages, and only late members are concerned.
 bool is_after_stages(const api::Rollout& rollout) { return rollout.now.version == rollout.good; }
 
+// The history has a line for each plan, and a first version has none.
+bool had_stages(const api::Rollout& rollout) {
+  return std::ranges::count(rollout.history, rollout.now.version, &api::PastRollout::version) > 0;
+}
+
 std::string remark(const std::string& what, const std::vector<std::string>& names) {
   constexpr std::size_t kNamedMax = 10;
   return names.empty() ? "" : what + ": " + printable(base::listed(names, kNamedMax)) + "\n";
@@ -48,9 +53,14 @@ std::string success_text(const api::Rollout& rollout) {
   const std::vector<std::string> excluded = members_with(rollout, [&](const api::RolloutMember& member) {
     return member.excluded && !is_left_out(member) && member.version == rollout.good;
   });
+  const auto is_soaking = [](const api::RolloutMember& member) {
+    return is_in_state(member, MemberState::soaking);
+  };
   const std::size_t applied = members_with_good(rollout).size() - excluded.size();
   return "done: " + counted(applied, "member has", "members have") + " applied it\n" +
-         remark("its changes are not for these (--where)", excluded);
+         remark("its changes are not for these (--where)", excluded) +
+         remark("these took it without a turn, and halt it if they fail during their soak",
+                members_with(rollout, is_soaking));
 }
 
 // Those that `rollout skip` would help against.
@@ -126,7 +136,14 @@ std::string rollout_remarks(const api::Rollout& rollout) {
   text +=
       remark("these may keep a halted version until their sync runs", members_with(rollout, has_halted_version));
   if (is_taken_back(rollout) && is_after_stages(rollout))
-    text += "the version had passed its stages, so those that have it keep it, and late members wait\n";
+    text +=
+        had_stages(rollout)
+            ? "the version had passed its stages, so those that have it keep it, and late members wait\n"
+            : "it is the first version, so members keep it if they have passed with it, or had no other files\n";
+  if (rollout.cause == name_of(Rollout::Cause::too_few_members) && !members_awaited(rollout).empty())
+    text +=
+        "skip only members that are gone: if this agent is the one that is cut off, the others continue by "
+        "themselves\n";
   if (const auto awaited = members_awaited(rollout); !awaited.empty())
     text += std::string(is_taken_back(rollout) ? "if the version is not the cause, " : "") +
             (awaited.size() == 1 ? "to continue without it" : "to continue without them, for each") +

@@ -82,8 +82,6 @@ struct Facts {
     return found == members.end() ? unknown : found->second;
   }
   bool is_present_good() const { return !good.version.empty() && present.version == good.version; }
-  // The good version was there before the first sync, and had no stages.
-  bool is_good_initial() const { return !good.plan && good.id == id_of({good.version, ""}); }
   // The run that operators see and control.
   const Run& shown() const { return is_present_good() ? good : present; }
 };

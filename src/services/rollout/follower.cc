@@ -6,6 +6,14 @@
 #include "services/rollout/session.h"
 
 namespace hearsay::services::rollout {
+namespace {
+
+// The commands of a first version may be repeated, but it does not replace earlier files before it has passed.
+bool may_be_taken_back(const RolloutTask& task) {
+  return task.is_trial || (task.fallback == kLocalVersion && task.version != kLocalVersion);
+}
+
+}  // namespace
 
 std::string memory_after_fetch(const std::string& memory, const std::string& prefix, const std::string& version) {
   Report report = decode<Report>(memory);
@@ -61,7 +69,7 @@ void Follower::save(const std::string& memory) {
 // The agent names the fallback with every task. So a version that has become the good one is kept even if the
 // next trial begins in the same step.
 void Follower::maybe_keep(const RolloutTask& task) {
-  const bool is_settled = !task.is_trial && !task.id.empty() && held_ == task.version;
+  const bool is_settled = !may_be_taken_back(task) && !task.id.empty() && held_ == task.version;
   if (held_.empty() || !(is_settled || held_ == task.fallback)) return;
   if (kept_ != held_ || !machine_.has_fallback()) machine_.keep_as_fallback();
   kept_ = held_;
@@ -112,14 +120,14 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   }
   const auto applied = machine_.apply(task.version, task.is_trial);
   if (!applied) return Failure(applied.error());
-  if (task.is_trial) on_trial_ = task.version;
+  if (may_be_taken_back(task)) on_trial_ = task.version;
   held_.clear();
   kept_.clear();
   // A command that was ended together with this process has not failed.
   const bool is_finished = *applied != Machine::Applied::interrupted;
   step_.done = is_finished ? task.id : "";
   step_.fault = is_finished ? machine_.error() : "";
-  step_.is_unchanged = *applied == Machine::Applied::unchanged;
+  step_.is_unchanged = *applied == Machine::Applied::unchanged && step_.fault.empty();
   if (is_finished && step_.fault.empty()) held_ = task.version;
   maybe_keep(task);
   return true;

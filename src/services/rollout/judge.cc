@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/listed.h"
+#include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
@@ -24,16 +25,6 @@ std::string some_of(const std::vector<std::string>& names, const char* singular,
   if (names.size() == 1) return names[0] + singular;
   return names[0] + " and " + (names.size() == 2 ? names[1] : std::to_string(names.size() - 1) + " others") +
          plural;
-}
-
-// No member has seen another version, so there is nothing to protect. An isolated node cannot know that.
-bool is_first_version(const Facts& facts) {
-  return facts.knows_fleet && facts.good.version.empty() && !facts.present.plan &&
-         std::ranges::all_of(facts.members, [&](const auto& member) {
-           const Report& report = member.second.report;
-           return report.trial.empty() &&
-                  (report.has.empty() || report.has == kLocalVersion || report.has == facts.present.version);
-         });
 }
 
 class Judge {
@@ -68,10 +59,10 @@ class Judge {
     verdict_.course = Course::take_turns;
     if (run_.version.empty()) return say(State::done, "there is nothing under this prefix");
     if (!is_late_ && facts_.is_present_good()) return say(State::done, "");
-    if (!is_late_ && is_first_version(facts_)) return give_first_version();
     if (const auto failure = find_reported_failure()) return halt(*failure);
     if (const auto failure = find_lost_member()) return halt_unless_cut_off(*failure);
     if (is_late_) return follow_late_members();
+    if (is_present_first(facts_)) return give_first_version();
     if (is_isolated()) return describe_isolation();
     if (!run_.plan) return ask_for_plan();
     if (const auto failure = find_repeated_shutdown()) return halt(*failure);
@@ -317,6 +308,8 @@ class Judge {
       const Participant& member = facts_.member(name);
       if (member.is_up() && member.report.is_stuck)
         return block(Cause::member_stuck, name + ": " + member.report.note);
+      if (member.is_barred && member.presence == Presence::departed)
+        return say(State::running, name + " may no longer take part, so the next member gets its place");
       const Phase phase = member.phase_in(trial_);
       (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : away).push_back(name);
       quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);

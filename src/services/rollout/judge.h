@@ -18,7 +18,7 @@ struct Verdict {
   enum class Course : std::uint8_t {
     undecided,   // leave everything as it is
     take_turns,  // see `may_begin`
-    take_now,    // it was there before the first sync
+    take_now,    // see first_version.h
     go_back,
   };
   Course course = Course::undecided;

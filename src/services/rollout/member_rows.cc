@@ -7,12 +7,14 @@ namespace {
 
 using MemberState = Rollout::MemberState;
 
-// `is_for_all`: the version has passed its stages, or needs none.
+// `is_for_all`: the version has passed its stages.
 MemberState reported_state(const Facts& facts, const Participant& member, bool is_for_all) {
   switch (member.phase_in(facts.shown().trial())) {
     case Phase::announced:
       return MemberState::waiting;
     case Phase::applying:
+      // Its sync tries again, but no member has got any further.
+      if (member.report.is_new && !is_for_all && !member.report.note.empty()) return MemberState::failed;
       return MemberState::applying;
     case Phase::soaking:
       return MemberState::soaking;
@@ -66,7 +68,7 @@ Rollout::Member row_of(const Facts& facts, const std::string& name, std::uint32_
 Rollout with_member_rows(const Facts& facts, const Verdict& verdict) {
   Rollout rollout = verdict.rollout;
   const Queue& queue = verdict.queue;
-  const bool is_for_all = facts.is_present_good() || verdict.course == Verdict::Course::take_now;
+  const bool is_for_all = facts.is_present_good();
   std::set<std::string> listed;
   const auto add = [&](const std::string& name, std::uint32_t stage) {
     if (listed.insert(name).second) rollout.members.push_back(row_of(facts, name, stage, is_for_all));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
+#include "services/rollout/first_version.h"
 #include "services/rollout/plan.h"
 
 namespace hearsay::services::rollout {
@@ -19,6 +20,10 @@ Run next_attempt(Run run, Facts facts) {
 }
 
 Result<Run> after_abort(Run run, const Facts& facts) {
+  if (facts.is_present_good() && is_good_first(facts))
+    return fail(Errc::wrong_state,
+                "this is the first version of " + facts.prefix + ", so there is none to go back to",
+                "write other values");
   if (facts.is_present_good())
     return fail(Errc::wrong_state, "this version of " + facts.prefix + " has passed all stages",
                 "to go back, write the earlier values");

@@ -26,7 +26,7 @@ inline bool has_begun(Phase phase) { return phase == Phase::announced || is_tryi
 
 enum class Event : std::uint8_t {
   turn,        // its stage has begun, and it is ready
-  first_boot,  // it has no files at all, so it takes the last good version without a turn
+  first_boot,  // it needs no turn: it has no files at all, or the version is the first
   confirmed,   // the others have heard the announcement
   applied,     // its commands have succeeded
   soaked,      // it was healthy for the soak time

@@ -88,7 +88,6 @@ bool is_behind(const Report& report, const Facts& facts) {
   const std::string& good = facts.good.version;
   if (report.format < kReportFormat || good.empty() || report.fallback.empty() || report.passed == good)
     return false;
-  if (report.fallback == kLocalVersion && facts.is_good_initial()) return false;
   return report.fallback != good || report.is_unproven;
 }
 

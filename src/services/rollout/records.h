@@ -43,7 +43,7 @@ struct Report {
   std::string excluded{};  // whose changes are only for other members
 
   bool is_late = false;             // its trial is of a version that has passed all stages
-  bool is_new = false;              // ... and needed no turn, because the member had nothing before
+  bool is_new = false;              // ... and needed no turn, because the member or the prefix is new
   bool is_unproven = false;         // it has taken its fallback as a new member, and has not passed with it
   bool is_held_up = false;          // it cannot begin yet, and `note` says why
   bool is_stuck = false;            // ... and that needs an operator
@@ -63,6 +63,8 @@ struct Report {
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
 
+  // It has other files than those of its trial.
+  bool can_go_back() const { return !is_new || fallback == kLocalVersion; }
   bool operator==(const Report&) const = default;
   void each(auto field) {
     field("prefix", prefix);

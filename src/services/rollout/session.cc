@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/duration_text.h"
+#include "services/rollout/first_version.h"
 #include "services/rollout/queue.h"
 #include "services/rollout/stages.h"
 
@@ -53,7 +54,7 @@ void restart_trial(Report& report) {
 
 void interrupt_trial(Report& report) {
   count_interruption(report);
-  if (is_trying(report.phase) && !report.is_new) report.has.clear();
+  if (is_trying(report.phase) && report.can_go_back()) report.has.clear();
   apply_event(report, Event::withdrawal);
 }
 
@@ -164,10 +165,20 @@ void Session::take_result(const StepRollout& step) {
     return;
   }
   report_.has = step.fault.empty() ? task_.version : "";
+  maybe_keep_first_version(step);
   constexpr const char* kNotBack = "going back has failed, too: ";
-  const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && !report_.is_new;
+  const bool goes_back = report_.phase == Phase::failed && !task_.is_trial && report_.can_go_back();
   if (goes_back && !step.fault.empty() && !report_.note.starts_with(kNotBack))
     report_.note = kNotBack + step.fault.substr(0, kReasonBytesMax / 2) + "; before: " + report_.note;
+}
+
+// It is all that the member has, if that had no files before, or the very same ones.
+void Session::maybe_keep_first_version(const StepRollout& step) {
+  if (report_.has.empty() || report_.has != report_.tried || task_.is_trial) return;
+  const bool had_the_same = report_.fallback == kLocalVersion && step.is_unchanged && report_.interruptions == 0;
+  if (!report_.fallback.empty() && !had_the_same) return;
+  report_.fallback = report_.has;
+  report_.is_unproven = true;
 }
 
 // ---- events that the program reports ----
@@ -242,22 +253,25 @@ void Session::update_fallback(const Input& in) {
   if (is_over && report_.passed != good) report_.passed.clear();
 
   const bool has_own_files = report_.tried.empty() && !report_.has.empty() && report_.has != good;
-  if (report_.fallback.empty() && has_own_files) report_.fallback = report_.has;
-  if (good.empty()) return;
-  if (in.facts.is_good_initial() && (report_.fallback.empty() || report_.fallback == kLocalVersion))
-    report_.fallback = good;
-  if (report_.fallback.empty()) take_first_files(in);
+  if (report_.fallback.empty() && has_own_files) {
+    report_.fallback = report_.has;
+    report_.is_unproven = true;
+  }
+  if (report_.fallback.empty() && !good.empty()) take_first_files(in);
 }
 
-// A member without files has nothing that a turn would protect, and an autoscaler is waiting for it. It is watched
-// like any other.
+// A member without files has nothing that a turn would protect, and an autoscaler is waiting for it.
 void Session::take_first_files(const Input& in) {
   report_.fallback = in.facts.good.version;
   report_.is_unproven = true;
+  begin_without_turn(in, in.facts.good);
+}
+
+void Session::begin_without_turn(const Input& in, const Run& run) {
   if (report_.phase != Phase::waiting) return;
   move(in, Event::first_boot);
-  report_.trial = in.facts.good.trial();
-  report_.tried = in.facts.good.version;
+  report_.trial = run.trial();
+  report_.tried = run.version;
   report_.is_late = report_.is_new = true;
   had_contact_ = false;
 }
@@ -275,7 +289,6 @@ bool Session::follows_late_turns(const Input& in) const {
 
 void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   next_.clear();
-  if (verdict.course == Verdict::Course::take_now) return;
   if (report_.trial != run.trial()) {
     move(in, Event::new_trial);
     report_.trial = run.trial();
@@ -284,6 +297,9 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   const bool is_late = &run == &in.facts.good;
   const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);
   if (verdict.course == Verdict::Course::go_back || is_skipped) return move(in, Event::withdrawal);
+  const bool is_among_first =
+      report_.fallback == kLocalVersion && report_.tried.empty() && admits_first_syncs(in.facts);
+  if (verdict.course == Verdict::Course::take_now || is_among_first) return begin_without_turn(in, run);
   if (is_late && !is_behind(report_, in.facts)) {
     // The next late members count those that have passed before them.
     const bool is_awaited = report_.is_late && !report_.is_new && verdict.rollout.state != Rollout::State::done;
@@ -344,7 +360,8 @@ RolloutTask Session::fallback_task(const Input& in) const {
   const auto stay_with = [](const std::string& version) { return RolloutTask{"", version}; };
   const std::string& good = in.facts.good.version;
   const std::string& fallback = report_.fallback;
-  if (in.verdicts.present.course == Verdict::Course::take_now) return take(in.facts.present.version);
+  // With nothing to go back to, the program may go on repeating the commands of a first version that have failed.
+  if (fallback.empty() && is_done(in.step) && !task_.is_trial) return {task_.id, task_.version};
   if (!report_.has.empty() && report_.has == report_.passed && report_.has != fallback)
     return stay_with(report_.has);
   if (fallback.empty() || fallback == good) return take(fallback);

@@ -59,12 +59,14 @@ class Session {
 
   void judge_crash(const Input& in);
   void take_result(const StepRollout& step);
+  void maybe_keep_first_version(const StepRollout& step);
   void watch(const Input& in);
   void watch_health(const Input& in);
   Duration recovery_time(const StepRollout& step) const;
   void keep_unknown_failure(const Facts& facts);
   void update_fallback(const Input& in);
   void take_first_files(const Input& in);
+  void begin_without_turn(const Input& in, const Run& run);
   bool follows_late_turns(const Input& in) const;
   void follow(const Input& in, const Run& run, const Verdict& verdict);
   void take_turn(const Input& in, const Run& run, const Verdict& verdict);

@@ -241,4 +241,77 @@ TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
 }
 
+// Member a is the only one, and "new" was there before its sync.
+class FirstVersion : public RolloutSession {
+ protected:
+  void start_with(const std::string& files) {
+    facts.good = {};
+    facts.present = {"new", id_of({"new", ""})};
+    set("bcdef", Presence::departed);
+    for (auto& [name, member] : facts.members) member.report = {.prefix = "web/"};
+    machine = {};
+    machine.present = files;
+    reboot();
+  }
+  void record() {
+    ASSERT_EQ(verdict().due, Verdict::Due::good);
+    finish("");
+  }
+};
+
+TEST_F(FirstVersion, is_applied_at_once_and_passes_after_the_soak) {
+  for (const char* files : {"", "own"}) {
+    start_with(files);
+    EXPECT_EQ(run(1), "new");
+    run(1);
+    record();
+    run(25);
+    EXPECT_EQ(own().phase, Phase::soaking);
+    run(10);
+    EXPECT_EQ(own().passed, "new");
+    EXPECT_EQ(machine.applied["new"], 1);
+    EXPECT_EQ(machine.fallback, "new");
+  }
+}
+
+TEST_F(FirstVersion, is_halted_by_a_failure_and_gives_way_to_earlier_files) {
+  for (const std::string files : {"", "own"}) {
+    unhealthy.clear();
+    start_with(files);
+    run(5);
+    record();
+    unhealthy = "web is critical";
+    EXPECT_EQ(run(3), files.empty() ? "new" : files);
+    EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  }
+}
+
+TEST_F(FirstVersion, is_halted_and_never_good_if_it_kills_its_machine) {
+  start_with("own");
+  run(1);
+  reboot();
+  EXPECT_EQ(run(3), "own");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(FirstVersion, may_be_repeated_by_a_machine_that_is_still_booting) {
+  start_with("");
+  machine.failure = "nginx does not run";
+  run(40);
+  EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  run(10);
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+  machine.failure.clear();
+  run(3);
+  EXPECT_EQ(own().fallback, "new");
+}
+
+TEST_F(FirstVersion, needs_a_turn_on_a_machine_with_files_once_another_has_passed) {
+  start_with("own");
+  finish("b");
+  EXPECT_EQ(run(1), "own");
+  EXPECT_EQ(run(5), "new");
+  EXPECT_EQ(own().turns, 1u);
+}
+
 }  // namespace hearsay::services::rollout::test

@@ -22,7 +22,7 @@ void RolloutPromises::note_soaked_machines() {
     if (agents_.cluster().elapsed() - machine.since < kRolloutSoak * 9 / 10) continue;
     History& history = histories_[machine.version];
     for (Group* group : {&history.staged, &history.late}) {
-      if (group->exposed.erase(place) > 0) group->proven.insert(place);
+      if (group->exposed.erase(place) > 0 || history.at_once.contains(place)) group->proven.insert(place);
     }
   }
 }
@@ -52,7 +52,8 @@ bool RolloutPromises::has_cluster_begun_again(Place observer) const {
   });
 }
 
-void RolloutPromises::on_runs(Place place, const std::string& version, bool had_none) {
+void RolloutPromises::on_runs(Place place, const std::string& version, FilesBefore before) {
+  const bool had_none = before == FilesBefore::none;
   note_soaked_machines();
   MachineLog& machine = machines_[place];
   if (!machine.version.empty() && versions_.at(machine.version).flaw_at(place) == RolledVersion::Flaw::none) {
@@ -66,16 +67,12 @@ void RolloutPromises::on_runs(Place place, const std::string& version, bool had_
   // The initial value may have been overwritten before any agent was ready.
   const bool has_nothing_run =
       std::ranges::all_of(histories_, [](const auto& entry) { return entry.second.ran.empty(); });
-  if (versions_.at(version).value == kInitialValue || has_nothing_run ||
-      (had_none && has_cluster_begun_again(place)))
+  const bool is_new = before != FilesBefore::version;
+  if (versions_.at(version).is_initial || has_nothing_run || (is_new && has_cluster_begun_again(place)))
     history.is_first = true;
   const bool is_again = !history.ran.insert(place).second;
-  if (history.is_first && had_none) history.unwatched.insert(place);
-  if (history.unwatched.contains(place)) {
-    if (versions_.at(version).flaw_at(place) != RolledVersion::Flaw::none) return;
-    for (Group* group : {&history.staged, &history.late}) group->proven.insert(place);
-    return;
-  }
+  if (history.is_first && is_new) history.at_once.insert(place);
+  if (history.at_once.contains(place)) return;
   const bool is_good = machine.printed_good.contains(version);
   Group& group = is_good ? history.late : history.staged;
   if (versions_.at(version).flaw_at(place) == RolledVersion::Flaw::none && is_good && (is_again || had_none))
@@ -109,6 +106,11 @@ void RolloutPromises::on_shutdown(Place place) {
   history.late.exposed.erase(place);
 }
 
+void RolloutPromises::on_barred(Place place) {
+  on_shutdown(place);
+  machines_[place].up_since = Duration::max();
+}
+
 // The operator has decided to try it again.
 void RolloutPromises::on_order(const std::string& version) {
   History& history = histories_[version];
@@ -128,6 +130,10 @@ void RolloutPromises::on_status(Place place, const Rollout& rollout) {
     if (is_said_to_have_it && std::ranges::none_of(history.ran, is_it))
       agents_.found(place, "the status of a rollout shows what members have done",
                     row.name + " never ran " + versions_.at(rollout.version).value);
+    if (row.status == Rollout::MemberState::passed && std::ranges::any_of(history.at_once, is_it) &&
+        std::ranges::none_of(history.staged.proven, is_it))
+      agents_.found(place, "no member applies a version unwatched",
+                    row.name + " has passed without a soak with " + versions_.at(rollout.version).value);
   }
   check_halt(place, rollout);
   if (rollout.good == rollout.version) check_success(place, rollout);
@@ -179,8 +185,7 @@ std::string RolloutPromises::disagreement(const std::vector<Place>& together, co
       return name_of(place) + " has shown a halt that others do not show";
     const bool has_it = machine.version == rollout.version;
     if (!is_halted && !has_it) return name_of(place) + " lacks \"" + present.value + "\", which is done";
-    const bool was_watched = !histories_[rollout.version].unwatched.contains(place);
-    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none && was_watched)
+    if (!is_halted && present.flaw_at(place) != RolledVersion::Flaw::none)
       return "\"" + present.value + "\" fails on " + name_of(place) + ", but is done";
   }
   return {};

@@ -14,8 +14,9 @@ namespace hearsay::sim {
 // One member, two more, and the rest.
 inline constexpr const char* kRolloutStages = "1,3";
 inline constexpr Duration kRolloutSoak = std::chrono::seconds(3);
-// It is there before the first sync, so it has no stages.
-inline constexpr const char* kInitialValue = "good 0";
+
+// What a machine could go back to: nothing, files from before its first sync, or a version that it has applied.
+enum class FilesBefore : std::uint8_t { none, own, version };
 
 struct RolledVersion {
   enum class Flaw : std::uint8_t { none, does_not_start, turns_unhealthy, kills_machine };
@@ -23,6 +24,7 @@ struct RolledVersion {
   Flaw flaw = Flaw::none;
   std::uint64_t victims = ~std::uint64_t{0};  // a bit for each place
   Duration deadly_until{};                    // afterwards it only does not start
+  bool is_initial = false;                    // it is there before the first sync
   Flaw flaw_at(Place place) const { return (victims >> place % 64 & 1) != 0 ? flaw : Flaw::none; }
 };
 
@@ -32,10 +34,11 @@ class RolloutPromises {
   RolloutPromises(Agents& agents, const std::map<std::string, RolledVersion>& versions)
       : agents_(agents), versions_(versions) {}
 
-  // The machine runs this version from now on; empty: none. `had_none`: it had no version that works.
-  void on_runs(Place place, const std::string& version, bool had_none);
+  // The machine runs this version from now on; empty: none.
+  void on_runs(Place place, const std::string& version, FilesBefore before);
   void on_started(Place place);
   void on_shutdown(Place place);
+  void on_barred(Place place);
   void on_disk_replaced(Place place);
   void on_told_good(Place place, const std::string& version);
   void on_order(const std::string& version);
@@ -55,8 +58,8 @@ class RolloutPromises {
     std::set<Place> ran{};
     bool is_done = false;
     bool has_orders = false;
-    bool is_first = false;  // of a cluster, so machines without files take it unwatched
-    std::set<Place> unwatched{};
+    bool is_first = false;      // of a cluster, so it has a single stage
+    std::set<Place> at_once{};  // the machines of that stage
   };
   struct MachineLog {
     std::string version{};

@@ -14,11 +14,18 @@ namespace hearsay::sim {
 namespace {
 
 using Flaw = RolledVersion::Flaw;
+using services::rollout::kLocalVersion;
 
 constexpr const char* kRolledPrefix = "web/";
 constexpr Duration kStepPause = std::chrono::milliseconds(500);
 constexpr Duration kHealthyAtFirst = std::chrono::seconds(1);  // with Flaw::turns_unhealthy
 constexpr unsigned kOperatorPauseSeconds = 10;
+
+RolledVersion pick_initial_version(base::Rng rng) {
+  if (rng.chance(0.8)) return {.value = "good 0", .is_initial = true};
+  const Flaw flaw = rng.chance(0.5) ? Flaw::does_not_start : Flaw::turns_unhealthy;
+  return {.value = "bad on some 0", .flaw = flaw, .victims = rng.next(), .is_initial = true};
+}
 
 // A server with a directory, and a program that runs what is in it.
 class RolledMachine final : public services::rollout::Machine {
@@ -34,6 +41,7 @@ class RolledMachine final : public services::rollout::Machine {
   };
   Directory directory;
   bool is_running = false;  // its program
+  bool is_barred = false;   // its agent has refused its last step, for lack of the permission
   std::optional<services::rollout::Follower> sync;
   Rollout status;  // that its agent has last shown
 
@@ -69,7 +77,10 @@ class RolledMachine final : public services::rollout::Machine {
     is_running = true;
     since_ = agents_.cluster().elapsed();
     agents_.say(place_, "applies: " + versions_.at(version).value);
-    promises_.on_runs(place_, version, !has_fallback());
+    const auto before = !has_fallback()                       ? FilesBefore::none
+                        : directory.fallback == kLocalVersion ? FilesBefore::own
+                                                              : FilesBefore::version;
+    promises_.on_runs(place_, version == kLocalVersion ? "" : version, before);
     if (flaw() == Flaw::kills_machine && agents_.clock() < versions_.at(version).deadly_until)
       agents_.later(place_, {}, [this] { agents_.kill_machine(place_); });
     return Applied::changed;
@@ -88,8 +99,13 @@ class StagedVersions final : public Feature {
 
   void on_started(Place place) override {
     if (!is_used_) return;
-    if (versions_.empty()) write(place, {.value = kInitialValue});
-    RolledMachine& machine = machines_.try_emplace(place, agents_, place, versions_, promises_).first->second;
+    if (versions_.empty()) {
+      write(place, pick_initial_version(rng_.fork("version")));
+      versions_.emplace(kLocalVersion, RolledVersion{"its own files"});
+    }
+    const auto [entry, is_new] = machines_.try_emplace(place, agents_, place, versions_, promises_);
+    RolledMachine& machine = entry->second;
+    if (is_new && may_have_own_files_ && rng_.chance(0.5)) machine.directory.present = kLocalVersion;
     machine.sync.emplace(machine, StepRollout{.prefix = kRolledPrefix,
                                               .stages = kRolloutStages,
                                               .soak = kRolloutSoak,
@@ -113,7 +129,7 @@ class StagedVersions final : public Feature {
   void on_ended(Place place, bool /*in_order*/) override {
     if (!is_used_) return;
     machines_.at(place).is_running = false;
-    promises_.on_runs(place, "", false);
+    promises_.on_runs(place, "", FilesBefore::none);
   }
 
   void on_directory_replaced(Place place, bool by_backup) override {
@@ -137,7 +153,7 @@ class StagedVersions final : public Feature {
       version.victims = rng.next();
       version.value += " on some";
     }
-    version.value += " " + std::to_string(versions_.size());
+    version.value += " " + std::to_string(versions_.size() - 1);
     agents_.say(fault.place, "rolls out: " + version.value);
     write(fault.place, std::move(version));
     return true;
@@ -155,7 +171,9 @@ class StagedVersions final : public Feature {
 
   std::string disagreement(const std::vector<Place>& together) override {
     if (!is_used_ || agents_.plan().patience == Duration{}) return {};
-    for (const Place place : together) {
+    std::vector<Place> taking_part = together;
+    std::erase_if(taking_part, [this](Place place) { return machines_.at(place).is_barred; });
+    for (const Place place : taking_part) {
       const RolledMachine& machine = machines_.at(place);
       // The members that had all keys are gone, and it says so.
       const Node& node = agents_.node(place);
@@ -163,7 +181,7 @@ class StagedVersions final : public Feature {
       if (lacks_keys &&
           (machine.status.cause == Rollout::Cause::incomplete || machine.status.state == Rollout::State::halted))
         continue;
-      if (auto wrong = promises_.disagreement(together, machine.status); !wrong.empty())
+      if (auto wrong = promises_.disagreement(taking_part, machine.status); !wrong.empty())
         return name_of(place) + ": " + wrong;
       if (machine.has_fallback() && machine.directory.present != machine.directory.fallback)
         return name_of(place) + " has not gone back from \"" + versions_.at(machine.directory.present).value + "\"";
@@ -207,6 +225,8 @@ class StagedVersions final : public Feature {
     agents_.ask(place, next, [this, place, &machine](const CommandDone& done) {
       if (!machine.sync) return;
       const Time now = agents_.cluster().now(place).steady;
+      const bool is_barred = done.error && done.error->is_forbidden;
+      if (std::exchange(machine.is_barred, is_barred) != is_barred && is_barred) promises_.on_barred(place);
       if (done.error) {
         machine.sync->on_no_answer(now);
       } else {
@@ -257,6 +277,8 @@ class StagedVersions final : public Feature {
 
   const bool is_used_ =
       has_fault(agents_.plan(), Fault::What::rollout) || has_fault(agents_.plan(), Fault::What::deadly_rollout);
+  base::Rng rng_ = base::Rng(agents_.plan().seed).fork("first syncs");
+  const bool may_have_own_files_ = rng_.chance(0.25);
   std::map<std::string, RolledVersion> versions_;
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;

@@ -1,0 +1,43 @@
+#include "services/rollout/first_version.h"
+
+#include <algorithm>
+
+namespace hearsay::services::rollout {
+namespace {
+
+Run first_run_of(const std::string& version) { return {version, id_of({version, ""})}; }
+
+// Whether this member has a version to protect, or has taken part before this one came.
+bool has_past_before(const Report& report, const std::string& version) {
+  const auto is_another = [&](const std::string& held) {
+    return !held.empty() && held != kLocalVersion && held != version;
+  };
+  if (is_another(report.has) || is_another(report.fallback)) return true;
+  return !report.trial.empty() && (report.tried != version || report.trial != first_run_of(version).trial());
+}
+
+}  // namespace
+
+// An isolated node cannot know what the others have.
+bool is_present_first(const Facts& facts) {
+  const auto has_past = [&](const auto& member) {
+    return has_past_before(member.second.report, facts.present.version);
+  };
+  return facts.knows_fleet && facts.good.version.empty() && !facts.present.plan &&
+         facts.present.orders.attempt == 0 && std::ranges::none_of(facts.members, has_past);
+}
+
+bool is_good_first(const Facts& facts) {
+  return !facts.good.plan && facts.good.id == first_run_of(facts.good.version).id;
+}
+
+bool admits_first_syncs(const Facts& facts) {
+  const auto has_passed = [&good = facts.good.version](const auto& member) {
+    const Report& report = member.second.report;
+    return report.passed == good || (report.fallback == good && !report.is_unproven);
+  };
+  return facts.is_present_good() && is_good_first(facts) && facts.good.orders.attempt == 0 &&
+         std::ranges::none_of(facts.members, has_passed);
+}
+
+}  // namespace hearsay::services::rollout
