@@ -132,7 +132,9 @@ void Tracker::refresh(const Context& context) {
 }
 
 bool Tracker::is_halt_unsaved() const {
-  return shown().rollout.state == Rollout::State::halted && saved_halt_ != attempt_of(facts_.shown());
+  const Rollout::State state = shown().rollout.state;
+  return (state == Rollout::State::halted || state == Rollout::State::aborted) &&
+         saved_halt_ != attempt_of(facts_.shown());
 }
 
 Rollout Tracker::as_told(Rollout rollout) const {
