@@ -3,8 +3,8 @@
 
     script/bench files            100 MiB to 10 and to 20 members, beside libtorrent (Debian's python3-libtorrent),
                                   and then `changes`
-    script/bench files changes    a file with 1 % changed, to 2 and to 20 members, beside rsync; needs 50 GB of disk,
-                                  or less with --mebibytes
+    script/bench files changes    a file with 1 % changed, into the directories of 3 and of 20 members, beside rsync;
+                                  needs 23 GB of disk, or less with --mebibytes
     script/bench files gossip     how long events take at rest, and while a file fills lines of 100 Mbit/s; needs root
     script/bench files memory     the agents' peak memory with 100 MB and with 20 GB; needs 45 GB of disk
 
@@ -23,7 +23,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests"))
@@ -51,9 +51,10 @@ def put(agent: Any, path: Path, *flags: str) -> dict[str, Any]:
     return answer
 
 
-def cpu_of(agents: list[Any]) -> float:
-    """Of the agents, and of the commands that have ended."""
-    ticks = sum(sum(map(int, Path(f"/proc/{a.process.pid}/stat").read_text().rpartition(")")[2].split()[11:13])) for a in agents)
+def cpu_of(processes: list[subprocess.Popen[bytes]]) -> float:
+    """Of these, and of the commands that have ended."""
+    ticks = sum(sum(map(int, Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+                for process in processes)
     return ticks / os.sysconf("SC_CLK_TCK") + sum(os.times()[2:4])
 
 
@@ -62,10 +63,11 @@ def with_hearsay(directory: Path, source: Path, members: int) -> Figures:
     cluster = Cluster(directory)
     try:
         agents = started(cluster, members + 1)
-        began, cpu = time.monotonic(), cpu_of(agents)
+        processes = [agent.process for agent in agents]
+        began, cpu = time.monotonic(), cpu_of(processes)
         status = put(agents[0], source, "--wait", "all")
         assert status["held"] == members + 1
-        return time.monotonic() - began, cpu_of(agents) - cpu, status["file"]["bytes_sent"] / SIZE
+        return time.monotonic() - began, cpu_of(processes) - cpu, status["file"]["bytes_sent"] / SIZE
     finally:
         cluster.close()
 
@@ -142,50 +144,73 @@ def write_versions(directory: Path, size: int) -> tuple[Path, Path]:
     return old, new
 
 
-def change_with_hearsay(directory: Path, old: Path, new: Path, members: int) -> tuple[float, int, int]:
-    """Returns the seconds, the most bytes that a member has received, and the bytes that the origin has sent."""
-    cluster = Cluster(directory)
+class ChangeCost(NamedTuple):
+    seconds: float
+    cpu_seconds: float
+    received: int  # the most bytes of any member
+    sent: int      # by the origin
+
+
+def change_with_hearsay(directory: Path, old: Path, new: Path, members: int) -> ChangeCost:
+    """Until `file sync` has put the new version into a directory on each member."""
+    cluster, syncs = Cluster(directory), []
+
+    def spread(version: Path) -> dict[str, Any]:
+        for mark in directory.glob("*.applied"):
+            mark.unlink()
+        status = put(agents[0], version, "--as", "app", "--wait", "all")
+        wait_until("all have applied it", lambda: len(list(directory.glob("*.applied"))) == members, 600)
+        return status
+
     try:
         agents = started(cluster, members + 1)
-        put(agents[0], old, "--as", "app", "--wait", "all")
+        for agent in agents[1:]:
+            folder = directory / f"{agent.name}-files"
+            syncs.append(subprocess.Popen(
+                [agent.program, "file", "sync", folder, "--then", f"test ! -e {folder}/app || touch {folder}.applied"],
+                env=agent.environment(), stdout=subprocess.DEVNULL))
+        spread(old)
         before = [agent.info()["node"]["files"]["bytes_received_total"] for agent in agents]
-        began = time.monotonic()
-        status = put(agents[0], new, "--as", "app", "--wait", "all")
-        took = time.monotonic() - began
-        assert status["held"] == members + 1
+        processes = [agent.process for agent in agents] + syncs
+        began, cpu = time.monotonic(), cpu_of(processes)
+        status = spread(new)
+        took, cpu = time.monotonic() - began, cpu_of(processes) - cpu
         received = [agent.info()["node"]["files"]["bytes_received_total"] - first for agent, first in zip(agents, before)]
-        return took, max(received), status["file"]["bytes_sent"]
+        return ChangeCost(took, cpu, max(received), status["file"]["bytes_sent"])
     finally:
+        for sync in syncs:
+            sync.terminate()
+            sync.wait()
         cluster.close()
 
 
-def change_with_rsync(directory: Path, old: Path, new: Path, members: int) -> tuple[float, int, int]:
+def change_with_rsync(directory: Path, old: Path, new: Path, members: int) -> ChangeCost:
     """One rsync for each member, all at once, over local sockets instead of ssh. They sync their copies, as agents do."""
     copies = [shutil.copy(old, directory / str(number)) for number in range(members)]
     os.sync()
-    began = time.monotonic()
+    began, cpu = time.monotonic(), cpu_of([])
     running = [subprocess.Popen(["rsync", "--no-whole-file", "--fsync", "--stats", "--no-h", new, copy], stdout=subprocess.PIPE, text=True)
                for copy in copies]
     sent = [int(re.findall(r"Total bytes sent: (\d+)", one.communicate()[0])[0]) for one in running]
     assert all(one.returncode == 0 for one in running)
-    return time.monotonic() - began, max(sent), sum(sent)
+    return ChangeCost(time.monotonic() - began, cpu_of([]) - cpu, max(sent), sum(sent))
 
 
 def changes(directory: Path, mebibytes: int, counts: list[int]) -> None:
     if not shutil.which("rsync"):
         sys.exit("rsync is missing: apt-get install rsync")
-    disk, needed = shutil.disk_usage(directory), 2 * (max(counts) + 2) * mebibytes * MIB
+    disk, needed = shutil.disk_usage(directory), 4 * (max(counts) + 1) * mebibytes * MIB
     if needed + disk.total // 20 > disk.free:
         sys.exit(f"the copies need {needed / 1e9:.0f} GB, and agents leave 5 % of the disk free: choose fewer --mebibytes")
     old, new = write_versions(directory, mebibytes * MIB)
     size = new.stat().st_size
-    print(f"{f'{mebibytes} MiB, 1 % changed':<28}{'seconds':>9}{'a member receives':>20}{'the origin sends':>19}")
+    print(f"{f'{mebibytes} MiB, 1 % changed':<28}{'seconds':>9}{'CPU seconds':>14}{'a member receives':>20}{'the origin sends':>19}")
     for members in counts:
         for name, run in (("hearsay", change_with_hearsay), ("rsync", change_with_rsync)):
             os.sync()
             with tempfile.TemporaryDirectory() as copies:
-                took, received, sent = run(Path(copies), old, new, members)
-            print(f"{f'{name}, {members} members':<28}{took:>9.1f}{received / size:>20.1%}{sent / size:>19.1%}", flush=True)
+                took, cpu, received, sent = run(Path(copies), old, new, members)
+            print(f"{f'{name}, {members} members':<28}{took:>9.1f}{cpu:>14.1f}{received / size:>20.1%}{sent / size:>19.1%}", flush=True)
 
 
 def gossip(directory: Path, source: Path) -> None:
@@ -241,8 +266,8 @@ def main() -> None:
     parser.add_argument("what", nargs="?", choices=["speed", "changes", "gossip", "memory"])
     parser.add_argument("--rounds", type=int, default=3, help="of speed (default 3)")
     parser.add_argument("--gigabytes", type=int, default=20, help="of the larger file of memory (default 20)")
-    parser.add_argument("--mebibytes", type=int, default=1024, help="of the file of changes (default 1024)")
-    parser.add_argument("--members", type=int, nargs="+", default=[2, 20], help="that receive the changes (default 2 20)")
+    parser.add_argument("--mebibytes", type=int, default=256, help="of the file of changes (default 256)")
+    parser.add_argument("--members", type=int, nargs="+", default=[3, 20], help="that receive the changes (default 3 20)")
     options = parser.parse_args()
     if options.what == "memory":
         return memory(options.gigabytes * 10**9)
