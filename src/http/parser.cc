@@ -182,6 +182,9 @@ Request RequestParser::take() {
 
 // Beast refuses heads that curl and Go accept, so it reads only chunked bodies here.
 struct ResponseParser::Impl {
+  // A body that grows step by step is copied each time, into pages that the kernel must clear first.
+  static constexpr std::size_t kReservedBytesMax = std::size_t{4} << 20;
+
   static constexpr std::size_t kHeadBytesMax = 10u << 20;  // as in Go; interim responses count
   static constexpr std::size_t kKeptBytesMax = 64u << 10;  // of one line, and of all ordinary fields
 
@@ -287,6 +290,8 @@ Result<void> ResponseParser::Impl::on_head_end() {
     chunks->body_limit(boost::none);
     std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
     feed(*chunks, head);
+  } else if (length && *length <= std::min(body_bytes_max, kReservedBytesMax)) {
+    body.reserve(*length);
   }
   return {};
 }

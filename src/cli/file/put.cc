@@ -1,5 +1,6 @@
 // `hearsay file put`: gives a file to the agent, which announces it, and waits for the other members.
 // `hearsay file rollback` does the same with a version that the members still have.
+#include <malloc.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -75,10 +76,19 @@ Result<api::UploadRequest> plan_of(const FilePutOptions& options, const std::str
   });
 }
 
+// glibc would return the buffers of each part to the kernel, which would clear them again for the next one.
+void keep_freed_buffers() {
+#ifdef __GLIBC__
+  ::mallopt(M_MMAP_THRESHOLD, 4 * api::kFilePartBytes);
+  ::mallopt(M_TRIM_THRESHOLD, 16 * api::kFilePartBytes);
+#endif
+}
+
 Result<void> send_parts(const ApiClient& client, const std::string& id, transfer::Source& source,
                         Terminal& terminal) {
   console::Progress progress(terminal);
   const console::Interrupts interrupts;
+  keep_freed_buffers();
   for (std::uint64_t offset = 0;;) {
     auto bytes = source.read(api::kFilePartBytes, interrupts.fd());
     if (interrupts.wait(0)) return Failure(interrupted("nothing was put"));

@@ -170,6 +170,7 @@ Result<std::string> Store::read(const files::Contents& contents, std::uint32_t f
   const net::Fd list = open_entry(entry_of(contents, kHashesEnding), O_RDONLY);
   if (!list.valid() && errno != ENOENT) return fault("open a file", errno);
   std::string out;
+  out.reserve(std::min(contents.size, std::uint64_t{count} * files::kPieceBytes));
   for (std::uint32_t piece = first; piece < contents.pieces() && piece - first < count; ++piece) {
     const std::size_t begin = out.size();
     out.resize(begin + contents.bytes_of(piece));
