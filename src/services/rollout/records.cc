@@ -29,6 +29,15 @@ const char* name_of(Phase phase) {
   return kNames[static_cast<std::size_t>(phase)];
 }
 
+// To the others, a member is waiting in every trial that its report does not name.
+bool is_news(const Report& published, Report present) {
+  const bool only_waits = present.phase == Phase::waiting && present.lost.empty() && present.failure.empty() &&
+                          present.interruptions == 0;
+  // Without a version, its trial is the only sign that the next one is not the first.
+  if (only_waits && !present.passed.empty()) present.trial = published.trial;
+  return present != published;
+}
+
 template <class Record>
 std::string encode(Record record) {
   std::string text;

@@ -98,6 +98,9 @@ struct Report {
   }
 };
 
+// Whether the others must hear this report. Each costs every member a rumor.
+bool is_news(const Report& published, Report present);
+
 // The last version that has passed all stages, and the run in which it did.
 struct Good {
   std::string version{};

@@ -82,7 +82,7 @@ void Rollouts::on_command(Context& context, CommandId id, const StepRollout& ste
   const RolloutTask task = session.step(context.now.steady, step, tracker->facts(), tracker->verdicts());
   const auto own = tracker->facts().members.find(self);
   if (is_new || own == tracker->facts().members.end() || !own->second.is_reporting ||
-      own->second.report != session.report())
+      is_news(own->second.report, session.report()))
     publish(context, session.report());
   done<StepRollout>(context, id, task);
 }
