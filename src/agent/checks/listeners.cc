@@ -2,7 +2,6 @@
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
-#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -29,7 +28,7 @@ constexpr std::chrono::milliseconds kListenersPause{200};
 
 struct DiagRequest {
   nlmsghdr head{};
-  inet_diag_req_v2 what{};
+  inet_diag_req what{};
   nlattr filter_head{};
   std::array<inet_diag_bc_op, 4> filter{};
 };
@@ -44,15 +43,14 @@ std::array<inet_diag_bc_op, 4> filter_for(PortRange ports) {
            {0, 0, ports.last}}};
 }
 
-bool ask_for_listeners(int socket, int family, PortRange ports) {
+// The older kind of request covers IPv4 and IPv6, so the kernel walks through its table only once.
+bool ask_for_listeners(int socket, PortRange ports) {
   DiagRequest request;
   request.filter_head = {sizeof request.filter_head + sizeof request.filter, INET_DIAG_REQ_BYTECODE};
   request.filter = filter_for(ports);
   request.head.nlmsg_len = sizeof request;
-  request.head.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.head.nlmsg_type = TCPDIAG_GETSOCK;
   request.head.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-  request.what.sdiag_family = static_cast<std::uint8_t>(family);
-  request.what.sdiag_protocol = IPPROTO_TCP;
   request.what.idiag_states = 1u << TCP_LISTEN;
   return ::send(socket, &request, sizeof request, 0) == static_cast<ssize_t>(sizeof request);
 }
@@ -101,10 +99,8 @@ bool take_listeners(int socket, std::vector<Address>& to) {
 std::optional<std::vector<Address>> listeners_of_netlink(PortRange ports) {
   const net::Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
   std::vector<Address> found;
-  for (const int family : {AF_INET, AF_INET6}) {
-    if (!socket.valid() || !ask_for_listeners(socket.get(), family, ports) || !take_listeners(socket.get(), found))
-      return std::nullopt;
-  }
+  if (!socket.valid() || !ask_for_listeners(socket.get(), ports) || !take_listeners(socket.get(), found))
+    return std::nullopt;
   return found;
 }
 
