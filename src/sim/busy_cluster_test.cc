@@ -74,6 +74,15 @@ class BusyCluster : public SharedConfiguration {
   std::vector<Duration> took_;
 };
 
+TEST_F(BusyCluster, values_that_are_published_in_a_row_need_no_comparison) {
+  start(0);
+  for (const char* key : {"a", "b", "c", "d", "e"})
+    cluster_->command(0, Ask(CommandId{}, WriteState{{{key, std::string(150, 'v')}}}));
+  pass(seconds(1));
+  for (Place at = 0; at < kNodes; ++at)
+    EXPECT_EQ(cluster_->node(at).read(ReadState{name_of(0)}).value_or(NodeState{}).items.size(), 5u) << at;
+}
+
 TEST_F(BusyCluster, a_write_costs_little_more_than_its_size_and_the_traffic_ends_with_the_load) {
   start(0);
   const std::uint64_t before = bytes_for_each();

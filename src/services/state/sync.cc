@@ -99,6 +99,16 @@ void StateSync::on_identities_changed(Context& context) {
 }
 
 void StateSync::gossip(Context& context, std::uint64_t since) {
+  // A rumor replaces the one before it, here and on the way. Those who have missed that one could not use this.
+  const bool replaces = context.rumors.pending(broadcast::RumorClass::urgent, self_name(context));
+  if (replaces && rumor_since_ < since && try_rumor(context, rumor_since_)) return;
+  rumor_since_ = since;
+  if (try_rumor(context, since)) return;
+  eager_ = kEager;
+  tick_ = std::min(tick_, context.after(context.config.state.sync_interval / kEagerPart));
+}
+
+bool StateSync::try_rumor(Context& context, std::uint64_t since) {
   const auto& own = store_.own();
   std::size_t bytes = 0;
   for (auto at = own.entries().rbegin(); at != own.entries().rend(); ++at) {
@@ -116,16 +126,14 @@ void StateSync::gossip(Context& context, std::uint64_t since) {
   rumor.deltas.emplace_back();
   wire::StateDelta& delta = rumor.deltas[0];
   const std::size_t room = context.rumors.message_bytes_max() - kHeadBytes - 3;
-  if (!own.make_delta(self_name(context), known, context.now.steady, room, delta) || delta.to < own.version()) {
-    eager_ = kEager;
-    tick_ = std::min(tick_, context.after(context.config.state.sync_interval / kEagerPart));
-    return;
-  }
+  if (!own.make_delta(self_name(context), known, context.now.steady, room, delta) || delta.to < own.version())
+    return false;
   encoded_.clear();
   base::ByteWriter out(encoded_);
   wire::encode(out, rumor);
   // These may be the last values of this run. Others pass them on as ordinary rumors.
   context.rumors.push(broadcast::RumorClass::urgent, broadcast::Audience::hearsay, self_name(context), encoded_);
+  return true;
 }
 
 bool StateSync::outbid(Context& context, const wire::StateDigest& known) {

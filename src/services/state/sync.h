@@ -92,7 +92,7 @@ class StateSync {
   void fields(Archive& archive) {
     archive(rng_, store_, tick_, eager_, pauses_, passed_over_, notice_, changed_, fetch_, fetch_from_,
             fetch_after_, piece_, greeting_rng_, greetings_, fetch_first_, fetch_began_, fetch_failures_, answers_,
-            refused_, warned_, pace_, watch_);
+            refused_, warned_, pace_, watch_, rumor_since_);
     for (auto& [owner, refused] : refused_for_room_) archive(refused.version);
   }
 
@@ -108,6 +108,8 @@ class StateSync {
   // Our own values have changed since this version.
   void spread(component::Context& context, std::uint64_t since);
   void gossip(component::Context& context, std::uint64_t since);
+  // False: the changes do not fit into a packet.
+  bool try_rumor(component::Context& context, std::uint64_t since);
   // Signs our changed values, and gossips them.
   void sign(component::Context& context);
   void compare(component::Context& context);
@@ -151,7 +153,8 @@ class StateSync {
   StateWatch watch_;
   std::optional<std::uint64_t> unsigned_since_;  // changes after this version wait for their signature
   Time sign_at_{};
-  Time tick_ = kNever;  // when to compare with a peer
+  std::uint64_t rumor_since_ = 0;  // our latest rumor has all changes after this version
+  Time tick_ = kNever;             // when to compare with a peer
   base::Rng greeting_rng_;
   Greetings greetings_;
   unsigned eager_ = 0;  // how many of the next comparisons are early, because there is news that no rumor carries
