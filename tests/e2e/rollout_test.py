@@ -512,3 +512,13 @@ def test_a_first_version_is_watched_and_a_machine_with_earlier_files_goes_back(f
     wait_until("it is halted", lambda: rollout(earlier)["state"] == "halted")
     wait_until("one has gone back", lambda: (has(empty), has(earlier)) == ("first", "earlier"))
     assert "it is the first version" in run(empty, "rollout status web/ --wait", 1)
+
+
+def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
+    one = fleet.add()
+    run(one, "kv put web/conf bad")
+    run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
+    fleet.sync(one, "--check", FAILS_IF_BAD, then="true")
+    wait_until("it is checked", (one.home / "seen").exists)
+    assert "exited with status 1" in run(one, "rollout status web/ --wait", 1)
+    assert not rollout(one)["good"]

@@ -133,6 +133,8 @@ class FollowedRollout {
     for (const api::RolloutMember& member : last_.members) {
       if (is_in_state(member, Rollout::MemberState::soaking) && !member.note.empty())
         return tell(member.name + ": " + member.note);
+      if (is_in_state(member, Rollout::MemberState::soaking) && member.on_trial)
+        return tell(member.name + " had other files before, so its soak must end first");
     }
     // Each hears with its next step that the rollout is done. A script may stop its agent right after this command.
     if (std::ranges::any_of(last_.members, &api::RolloutMember::on_trial)) return;

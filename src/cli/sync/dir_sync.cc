@@ -219,13 +219,22 @@ void DirSync::try_again() {
   if (dir_.compare_some(wanted_, kind_.contents) || is_due) update(is_due);
 }
 
+bool DirSync::run_check(const std::string& version) {
+  auto failure = options_.check.empty() ? std::nullopt : run(options_.check, version, Purpose::check);
+  if (!failure) {
+    if (std::exchange(is_unchecked_, false)) publish_refusal(std::nullopt);
+    return true;
+  }
+  publish_refusal(failure->why);
+  return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
+}
+
 bool DirSync::write() {
   const auto version = dir_.write(wanted_, kind_.contents);
   if (!version) return fail_for_now(version.error());
-  if (auto failure = options_.check.empty() ? std::nullopt : run(options_.check, *version, Purpose::check)) {
+  if (!run_check(*version)) {
     dir_.refuse();
-    publish_refusal(failure->why);
-    return fail_for_now(*std::move(failure), dir_.path() + " stays as it is; it runs again");
+    return false;
   }
   if (!options_.stages) dir_.drop_fallback();  // a later sync with --stages begins from this version
   if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
@@ -268,6 +277,8 @@ bool DirSync::update(bool is_due) {
   if (!dir_.holds(wanted_, kind_.contents)) {
     if (!is_due) again_.reset();
     if (!write()) return false;
+  } else if (is_unchecked_ && ((again_ && !is_due) || !run_check(dir_.path()))) {
+    return false;
   } else if (!options_.then.empty() && !dir_.is_told()) {
     if ((again_ && !is_due) || !run_then()) return false;
   }

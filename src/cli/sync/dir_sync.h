@@ -58,6 +58,8 @@ class DirSync {
   void replace_now(const Files& files, bool will_retry);
   // Switches to the fallback without `--check`, and runs `--then`, even if this process was told to end.
   void go_back();
+  // Another command has written the present files, so --check must see them even if they stay.
+  void distrust_present() { is_unchecked_ = true; }
   // Makes the directory again if somebody has removed it.
   Result<void> reopen_if_lost();
   const LinkedDir& dir() const { return dir_; }
@@ -96,6 +98,7 @@ class DirSync {
     bool operator==(const Failed&) const = default;
   };
   bool update(bool is_due);
+  bool run_check(const std::string& version);
   bool write();
   enum class Purpose : std::uint8_t { check, then, going_back };
   bool run_then(Purpose purpose = Purpose::then);
@@ -133,6 +136,7 @@ class DirSync {
   FileFaults told_;
   bool is_refusal_known_ = true;  // an earlier run may have published one
   std::optional<std::chrono::steady_clock::time_point> again_;
+  bool is_unchecked_ = false;
   bool will_retry_ = true;
   Duration pause_{};
   std::optional<Failed> failed_;  // the last failure

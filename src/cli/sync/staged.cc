@@ -220,7 +220,9 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
   if (const auto saved = disk::read_file(memory_path(sync))) first.memory = *saved;
-  const bool has_run_before = !services::rollout::decode<services::rollout::Report>(first.memory).stages.empty();
+  const auto memory = services::rollout::decode<services::rollout::Report>(first.memory);
+  const bool has_run_before = !memory.stages.empty();
+  if (!has_run_before || memory.is_unproven) sync.distrust_present();
 
   SyncedMachine machine(*client, source, sync, interrupts);
   Follower follower(machine, first);
@@ -230,7 +232,8 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
     if (agent::inherits_orphans()) agent::reap_orphans();
     const auto task = ask_for_task(*client, follower.next_step(), options, !has_run_before && !has_begun);
     if (!task) {
-      follower.on_no_answer(clock.now().steady);
+      follower.on_no_answer(clock.now().steady, task.error().code == Errc::refused ? Follower::Silence::refused
+                                                                                   : Follower::Silence::agent_away);
       const bool is_passing = task.error().code == Errc::unreachable || task.error().code == Errc::timed_out;
       if (!is_passing && !has_begun) return report(terminal, source.command, task.error());
     }

@@ -67,6 +67,7 @@ struct Facts {
   std::map<std::string, Participant> members{};
   bool is_in_minority = false;  // this node has lately lost more members than it still sees
   bool is_cut_off = false;      // it has lost all of them
+  bool is_alone = false;        // no other member is up
   // False: since its start, it misses so many members that it cannot know who takes part.
   bool knows_fleet = true;
   bool misses_members = false;        // by its own count, and not only by that of a member that it has joined

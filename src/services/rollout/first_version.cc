@@ -31,13 +31,21 @@ bool is_good_first(const Facts& facts) {
   return !facts.good.plan && facts.good.id == first_run_of(facts.good.version).id;
 }
 
+std::string member_retrying(const Facts& facts) {
+  const std::string trial = facts.shown().trial();
+  for (const auto& [name, member] : facts.members) {
+    if (member.is_up() && member.phase_in(trial) == Phase::applying && !member.report.note.empty()) return name;
+  }
+  return {};
+}
+
 bool admits_first_syncs(const Facts& facts) {
   const auto has_passed = [&good = facts.good.version](const auto& member) {
     const Report& report = member.second.report;
     return report.passed == good || (report.fallback == good && !report.is_unproven);
   };
   return facts.is_present_good() && is_good_first(facts) && facts.good.orders.attempt == 0 &&
-         std::ranges::none_of(facts.members, has_passed);
+         std::ranges::none_of(facts.members, has_passed) && member_retrying(facts).empty();
 }
 
 }  // namespace hearsay::services::rollout

@@ -13,6 +13,8 @@ namespace hearsay::services::rollout {
 bool is_present_first(const Facts& facts);
 // The last good version is such a one.
 bool is_good_first(const Facts& facts);
+// A member on which the commands for the present version have failed, and are tried again; empty: none.
+std::string member_retrying(const Facts& facts);
 // Whether a sync that starts now is still one of the first, so that even with files of its own it needs no turn.
 bool admits_first_syncs(const Facts& facts);
 

@@ -66,6 +66,12 @@ void Follower::save(const std::string& memory) {
   save_error_ = saved ? "" : saved.error().cause;
 }
 
+void Follower::log_new_failure(const std::string& memory) {
+  if (memory == step_.memory || decode<Report>(step_.memory).phase == Phase::failed) return;
+  if (const auto report = decode<Report>(memory); report.phase == Phase::failed)
+    machine_.log("version " + report.tried + " has failed here: " + report.note);
+}
+
 // The agent names the fallback with every task. So a version that has become the good one is kept even if the
 // next trial begins in the same step.
 void Follower::maybe_keep(const RolloutTask& task) {
@@ -80,6 +86,7 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
   silent_since_ = kNever;
   task_ = task;
   maybe_keep(task);
+  log_new_failure(task.memory);
   save(task.memory);
   if (!task.is_trial && task.version != on_trial_) leave_trial();
   if (task.id.empty() || maybe_ask_for_turn(task)) return false;
@@ -90,6 +97,7 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
     return false;
   }
   machine_.maybe_retry();
+  if (!step_.fault.empty() && machine_.error().empty()) step_.is_unchanged = false;  // the retry may have written
   step_.fault = machine_.error();
   held_ = step_.fault.empty() ? task.version : "";
   return false;
@@ -127,7 +135,7 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
   const bool is_finished = *applied != Machine::Applied::interrupted;
   step_.done = is_finished ? task.id : "";
   step_.fault = is_finished ? machine_.error() : "";
-  step_.is_unchanged = *applied == Machine::Applied::unchanged && step_.fault.empty();
+  step_.is_unchanged = *applied == Machine::Applied::unchanged;
   if (is_finished && step_.fault.empty()) held_ = task.version;
   maybe_keep(task);
   return true;
@@ -151,7 +159,7 @@ void Follower::leave_trial() {
 }
 
 // Without its agent, nobody watches the version here, and the version may be what has ended the agent.
-void Follower::on_no_answer(Time now) {
+void Follower::on_no_answer(Time now, Silence why) {
   silent_since_ = std::min(silent_since_, now);
   if (on_trial_.empty()) return;
   Report report = decode<Report>(step_.memory);
@@ -162,7 +170,7 @@ void Follower::on_no_answer(Time now) {
     fail_trial(report, step_.fault);
   }
   if (report.phase != Phase::failed && now - silent_since_ < kStepMax) return;
-  interrupt_trial(report);
+  why == Silence::refused ? withdraw_from_trial(report) : interrupt_trial(report);
   report.has.clear();
   report.is_edited = true;
   save(encode(report));

@@ -56,7 +56,8 @@ class Follower {
   StepRollout next_step();
   // True: it has done the task, so the next step should follow at once. Errors: those of Machine::apply.
   Result<bool> on_task(Time now, const RolloutTask& task);
-  void on_no_answer(Time now);
+  enum class Silence : std::uint8_t { agent_away, refused };
+  void on_no_answer(Time now, Silence why = Silence::agent_away);
 
   // The process was told to end. Returns its last step, which needs no answer. finish() follows.
   StepRollout last_step();
@@ -64,6 +65,7 @@ class Follower {
 
  private:
   void save(const std::string& memory);
+  void log_new_failure(const std::string& memory);
   void maybe_keep(const RolloutTask& task);
   bool maybe_ask_for_turn(const RolloutTask& task);
   Result<bool> perform(Time now, const RolloutTask& task);

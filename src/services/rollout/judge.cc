@@ -83,6 +83,9 @@ class Judge {
       return member.second.is_up() && member.second.report.has == run_.version;
     };
     if (std::ranges::any_of(facts_.members, has_it)) verdict_.due = Due::good;
+    if (const std::string name = member_retrying(facts_); !name.empty())
+      return say(State::running, name + " tries the first version again, and halts it if this stays: " +
+                                     facts_.member(name).report.note);
     say(State::running, "all members take the first version at once");
   }
 
@@ -309,7 +312,10 @@ class Judge {
       if (member.is_up() && member.report.is_stuck)
         return block(Cause::member_stuck, name + ": " + member.report.note);
       if (member.is_barred && member.presence == Presence::departed)
-        return say(State::running, name + " may no longer take part, so the next member gets its place");
+        return say(
+            State::running,
+            name +
+                " may no longer take part; the next member follows in a few seconds, once that one has gone back");
       const Phase phase = member.phase_in(trial_);
       (member.is_up() ? by_phase[phase == Phase::announced ? Phase::waiting : phase] : away).push_back(name);
       quiet_for = std::min(quiet_for, member.is_up() ? member.phase_age : member.absent_for);

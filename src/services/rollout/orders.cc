@@ -20,10 +20,6 @@ Run next_attempt(Run run, Facts facts) {
 }
 
 Result<Run> after_abort(Run run, const Facts& facts) {
-  if (facts.is_present_good() && is_good_first(facts))
-    return fail(Errc::wrong_state,
-                "this is the first version of " + facts.prefix + ", so there is none to go back to",
-                "write other values");
   if (facts.is_present_good())
     return fail(Errc::wrong_state, "this version of " + facts.prefix + " has passed all stages",
                 "to go back, write the earlier values");
@@ -70,7 +66,12 @@ Result<Run> run_after(const ControlRollout& control, const Facts& facts, const V
   const bool skips_late_member =
       control.action == Action::skip && facts.is_present_good() && facts.members.contains(control.member);
   const bool is_over = verdict.rollout.state == Rollout::State::done && !skips_late_member;
-  if (is_over || verdict.course == Verdict::Course::take_now)
+  const bool aborts_first = control.action == Action::abort && facts.is_present_good() && is_good_first(facts);
+  if (aborts_first || verdict.course == Verdict::Course::take_now)
+    return fail(Errc::wrong_state,
+                "no version of " + facts.prefix + " is being rolled out in stages, because this is the first one",
+                "to replace it, write other values");
+  if (is_over)
     return fail(Errc::wrong_state, "no version of " + facts.prefix + " is being rolled out",
                 "a write of other values begins a rollout");
   if (control.action == Action::abort) return after_abort(facts.shown(), facts);

@@ -39,7 +39,7 @@ class Revision {
     if (member.presence == Presence::departed) {
       const bool is_unfinished = has_begun(phase) && phase != Phase::passed;
       if (is_unfinished && member.absent_for < kAbsentWait) return false;
-      if (is_unfinished || was_interrupted) ++plan_.interrupted;
+      if ((is_unfinished && !member.is_barred) || was_interrupted) ++plan_.interrupted;
       plan_.gone.insert(name);
       return true;
     }

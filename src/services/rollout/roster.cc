@@ -160,7 +160,8 @@ void judge_own_view(const Context& context, Facts& facts) {
   const MemberId writer = members.find(facts.writer);
   facts.sees_writer = writer.valid() && is_seen(members, writer);
   facts.is_in_minority = lost > seen;
-  facts.is_cut_off = lost > 0 && members.up() <= 1;
+  facts.is_alone = members.up() <= 1;
+  facts.is_cut_off = lost > 0 && facts.is_alone;
 }
 
 }  // namespace

@@ -52,10 +52,14 @@ void restart_trial(Report& report) {
   apply_event(report, Event::restart);
 }
 
-void interrupt_trial(Report& report) {
-  count_interruption(report);
+void withdraw_from_trial(Report& report) {
   if (is_trying(report.phase) && report.can_go_back()) report.has.clear();
   apply_event(report, Event::withdrawal);
+}
+
+void interrupt_trial(Report& report) {
+  count_interruption(report);
+  withdraw_from_trial(report);
 }
 
 void end_in_order(Report& report) {
@@ -103,6 +107,7 @@ void Session::on_silence(const std::string& good) {
 }
 
 void Session::on_barred() {
+  if (report_.phase != Phase::passed) withdraw_from_trial(report_);
   end_in_order(report_);
   deadline_ = kNever;
 }
@@ -186,9 +191,10 @@ void Session::maybe_keep_first_version(const StepRollout& step) {
 void Session::watch(const Input& in) {
   const StepRollout& step = in.step;
   if (!step.fault.empty()) {
-    // A machine that is still booting may need a second try.
+    // A machine that is still booting may need a second try. It gets that unless it has better files to go back to.
+    const bool may_retry = report_.is_new && (!report_.can_go_back() || step.is_unchanged);
     failing_since_ = std::min(failing_since_, in.now);
-    if (!report_.is_new || in.now - failing_since_ >= recovery_time(step)) fail_trial(report_, step.fault);
+    if (!may_retry || in.now - failing_since_ >= recovery_time(step)) fail_trial(report_, step.fault);
     return;
   }
   if (step.is_stopping) return;  // its services may have been stopped first
@@ -273,6 +279,8 @@ void Session::begin_without_turn(const Input& in, const Run& run) {
   report_.trial = run.trial();
   report_.tried = run.version;
   report_.is_late = report_.is_new = true;
+  // If a version that no member has survived yet kills this one, the others must know that it had begun.
+  if (in.facts.good.version.empty() && !in.facts.is_alone) heard_at_ = later(in.now, kAnnouncement);
   had_contact_ = false;
 }
 
@@ -289,7 +297,13 @@ bool Session::follows_late_turns(const Input& in) const {
 
 void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   next_.clear();
+  // While a first version fails elsewhere, it must not replace files that work.
+  const bool has_own_files = report_.fallback == kLocalVersion && report_.tried.empty();
+  if (has_own_files && verdict.course == Verdict::Course::take_now && !member_retrying(in.facts).empty()) return;
   if (report_.trial != run.trial()) {
+    // A second version must not send it through files that are older than the first.
+    if (report_.is_new && report_.phase == Phase::soaking && report_.has == in.facts.good.version)
+      report_.fallback = report_.has;
     move(in, Event::new_trial);
     report_.trial = run.trial();
     report_.interruptions = 0;
@@ -297,9 +311,8 @@ void Session::follow(const Input& in, const Run& run, const Verdict& verdict) {
   const bool is_late = &run == &in.facts.good;
   const bool is_skipped = (is_late ? run.orders.left_out : run.orders.skipped).contains(self_);
   if (verdict.course == Verdict::Course::go_back || is_skipped) return move(in, Event::withdrawal);
-  const bool is_among_first =
-      report_.fallback == kLocalVersion && report_.tried.empty() && admits_first_syncs(in.facts);
-  if (verdict.course == Verdict::Course::take_now || is_among_first) return begin_without_turn(in, run);
+  if (verdict.course == Verdict::Course::take_now || (has_own_files && admits_first_syncs(in.facts)))
+    return begin_without_turn(in, run);
   if (is_late && !is_behind(report_, in.facts)) {
     // The next late members count those that have passed before them.
     const bool is_awaited = report_.is_late && !report_.is_new && verdict.rollout.state != Rollout::State::done;
@@ -346,6 +359,7 @@ void Session::bear_witness(const Input& in) {
 // ---- the answer ----
 
 RolloutTask Session::choose_task(const Input& in) const {
+  if (is_trying(report_.phase) && in.now < heard_at_) return {.version = report_.tried};
   if (is_trying(report_.phase)) return {.id = report_.trial, .version = report_.tried, .is_trial = !report_.is_new};
   RolloutTask task = fallback_task(in);
   // Otherwise all members would apply a version again, at the same moment, when it has become the good one.
@@ -379,7 +393,8 @@ void Session::write_note(const Input& in) {
   report_.is_stuck = (is_held_up && step.is_stuck) || in.facts.lacks_room;
   if (report_.phase == Phase::failed) return;
   report_.note = is_done(step) ? step.fault : "";
-  const bool has_gone_back = !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
+  const bool has_gone_back =
+      !is_trying(report_.phase) && !report_.tried.empty() && !report_.has.empty() && report_.has != report_.tried;
   if (has_gone_back && !step.unhealthy.empty()) report_.note = kStillUnhealthy;
   if (report_.phase == Phase::soaking) report_.note = step.unhealthy;
   if (is_held_up) report_.note = step.not_ready;

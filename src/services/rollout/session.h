@@ -21,6 +21,8 @@ void fail_trial(Report& report, const std::string& why);
 // The soak begins again, unless that has happened too often.
 void restart_trial(Report& report);
 // The trial ends without a result, and the member goes back.
+void withdraw_from_trial(Report& report);
+// The same, if the version may be the cause. That counts as a failure if it happens too often.
 void interrupt_trial(Report& report);
 // The sync was told to end. A version that has passed stays.
 void end_in_order(Report& report);
@@ -83,6 +85,7 @@ class Session {
   Time deadline_ = kNever;
   Time task_deadline_ = kNever;             // heartbeats do not move it
   Time since_{};                            // of the phase
+  Time heard_at_{};                         // a first version is applied no earlier
   bool has_crashed_after_passing_ = false;  // and it is not yet known whether that counts
   bool has_read_store_ = false;
   Time crash_judged_by_ = kNever;

@@ -172,6 +172,15 @@ TEST_F(RolloutSession, a_sync_goes_back_by_itself_if_the_version_has_killed_its_
   EXPECT_EQ(run_without_agent(11), "old");
 }
 
+TEST_F(RolloutSession, losing_the_permission_is_no_failure_however_often) {
+  for (const int seconds : {1, 1, 1, 11, 11, 11}) {
+    EXPECT_EQ(run(5), "new");
+    session->on_barred();
+    for (int left = seconds; left > 0; --left) sync->on_no_answer(now += 1s, Follower::Silence::refused);
+  }
+  EXPECT_EQ(run(5), "new");
+}
+
 TEST_F(RolloutSession, a_sync_that_cannot_save_its_memory_tries_nothing) {
   machine.is_full = true;
   EXPECT_EQ(run(10), "old");
@@ -244,7 +253,7 @@ TEST_F(RolloutSession, a_new_machine_needs_no_turn_but_is_watched) {
 // Member a is the only one, and "new" was there before its sync.
 class FirstVersion : public RolloutSession {
  protected:
-  void start_with(const std::string& files) {
+  void prepare_with(const std::string& files) {
     facts.good = {};
     facts.present = {"new", id_of({"new", ""})};
     set("bcdef", Presence::departed);
@@ -252,6 +261,10 @@ class FirstVersion : public RolloutSession {
     machine = {};
     machine.present = files;
     reboot();
+  }
+  void start_with(const std::string& files) {
+    prepare_with(files);
+    EXPECT_EQ(run(1), files) << "the others hear of it first";
   }
   void record() {
     ASSERT_EQ(verdict().due, Verdict::Due::good);
@@ -306,8 +319,38 @@ TEST_F(FirstVersion, may_be_repeated_by_a_machine_that_is_still_booting) {
   EXPECT_EQ(own().fallback, "new");
 }
 
-TEST_F(FirstVersion, needs_a_turn_on_a_machine_with_files_once_another_has_passed) {
+TEST_F(FirstVersion, is_not_repeated_in_place_of_earlier_files) {
   start_with("own");
+  machine.failure = "no reload";
+  EXPECT_EQ(run(3), "own");
+  EXPECT_EQ(verdict().due, Verdict::Due::halt);
+}
+
+TEST_F(FirstVersion, replaces_no_files_while_it_fails_elsewhere) {
+  prepare_with("own");
+  set("b", Presence::up);
+  Report& other = facts.members.at("b").report;
+  other = {.prefix = "web/",
+           .trial = facts.present.trial(),
+           .phase = Phase::applying,
+           .note = "no reload",
+           .tried = "new"};
+  EXPECT_EQ(run(5), "own");
+  other.note.clear();
+  EXPECT_EQ(run(2), "new");
+}
+
+TEST_F(FirstVersion, is_what_a_second_version_during_its_soak_returns_to) {
+  start_with("own");
+  run(5);
+  record();
+  facts.present = {"newer", "4", Plan{"newer", "1", {"a"}}};
+  EXPECT_EQ(run(1), "new");
+  EXPECT_EQ(machine.fallback, "new");
+}
+
+TEST_F(FirstVersion, needs_a_turn_on_a_machine_with_files_once_another_has_passed) {
+  prepare_with("own");
   finish("b");
   EXPECT_EQ(run(1), "own");
   EXPECT_EQ(run(5), "new");

@@ -228,7 +228,8 @@ class StagedVersions final : public Feature {
       const bool is_barred = done.error && done.error->is_forbidden;
       if (std::exchange(machine.is_barred, is_barred) != is_barred && is_barred) promises_.on_barred(place);
       if (done.error) {
-        machine.sync->on_no_answer(now);
+        using Silence = services::rollout::Follower::Silence;
+        machine.sync->on_no_answer(now, is_barred ? Silence::refused : Silence::agent_away);
       } else {
         const RolloutTask task = answer_in<StepRollout>(done.answer);
         promises_.on_told_good(place, task.good);
