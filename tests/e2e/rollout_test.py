@@ -418,6 +418,8 @@ def test_a_check_that_began_before_the_command_ended_does_not_pass_a_version(fle
     run(one, "service register web --ttl 1h")
     run(one, "service report service:web passing")
     fleet.sync(one, "--healthy", "web", soak="0s")
+    wait_until("the first version is watched", lambda: rollout(one)["members"][0]["state"] == "soaking")
+    run(one, "service report service:web passing")
     fleet.settle()
     assert "is being watched" in run(one, "kv put web/conf 2 --wait applied --timeout 10s", 1)
     run(one, "service report service:web passing")
