@@ -517,10 +517,14 @@ def test_a_first_version_is_watched_and_a_machine_with_earlier_files_goes_back(f
 
 
 def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
-    one = fleet.add()
-    run(one, "kv put web/conf bad")
+    one, other = fleet.add(), fleet.add()
+    run(other, "kv put web/conf earlier")
+    run(other, f"kv sync {other.home}/web --prefix web/ --once")
+    run(other, "kv put web/conf bad --wait 2")
     run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
-    fleet.sync(one, "--check", FAILS_IF_BAD, then="true")
+    fleet.sync(one, "--check", FAILS_IF_BAD, then="true", soak="10m")
     wait_until("it is checked", (one.home / "seen").exists)
     assert "exited with status 1" in run(one, "rollout status web/ --wait", 1)
     assert not rollout(one)["good"]
+    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
+    assert has(other) == "earlier"

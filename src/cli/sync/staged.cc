@@ -183,6 +183,12 @@ Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, cons
   return send_step(client, step, std::chrono::seconds(5));
 }
 
+bool is_first_version_unproven(const ApiClient& client, const StagedSource& source) {
+  const auto all = client.call(api::kListRollouts, {source.prefix});
+  return all && !all->rollouts.empty() && all->rollouts[0].now.prefix == source.prefix &&
+         all->rollouts[0].good.empty();
+}
+
 // Waits for the agent to be complete, and for the contents of files.
 Result<Files> await_last_good(const ApiClient& client, const StagedSource& source, DirSync& sync,
                               const console::Interrupts& interrupts) {
@@ -257,6 +263,10 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
   const auto values = await_last_good(*client, source, sync, interrupts);
+  if (values && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
+    sync.complain("no member has applied the first version yet, so the directory keeps its files");
+    return kDone;
+  }
   const auto files = values ? source.prepare(*values) : values;
   if (!files) return report(terminal, source.command, files.error());
   if (!sync.replace(*files)) return kFailed;

@@ -8,6 +8,8 @@
 namespace hearsay::services::rollout {
 namespace {
 
+constexpr Duration kBootRetryPause = std::chrono::seconds(5);
+
 // The commands of a first version may be repeated, but it does not replace earlier files before it has passed.
 bool may_be_taken_back(const RolloutTask& task) {
   return task.is_trial || (task.fallback == kLocalVersion && task.version != kLocalVersion);
@@ -96,8 +98,10 @@ Result<bool> Follower::on_task(Time now, const RolloutTask& task) {
     if (!step_.fault.empty() && now >= retry_at_) return_to_own_copy(now, task);
     return false;
   }
+  // The machine's own pauses grow, so a halt could rest on a failure that is long over.
+  if (!step_.fault.empty() && decode<Report>(task.memory).phase == Phase::applying)
+    return now < retry_at_ ? Result<bool>(false) : perform(now, task);
   machine_.maybe_retry();
-  if (!step_.fault.empty() && machine_.error().empty()) step_.is_unchanged = false;  // the retry may have written
   step_.fault = machine_.error();
   held_ = step_.fault.empty() ? task.version : "";
   return false;
@@ -126,6 +130,7 @@ Result<bool> Follower::perform(Time now, const RolloutTask& task) {
     step_.fault = save_error_;
     return true;
   }
+  retry_at_ = later(now, kBootRetryPause);
   const auto applied = machine_.apply(task.version, task.is_trial);
   if (!applied) return Failure(applied.error());
   if (may_be_taken_back(task)) on_trial_ = task.version;

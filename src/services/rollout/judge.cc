@@ -79,8 +79,11 @@ class Judge {
 
   void give_first_version() {
     verdict_.course = Course::take_now;
+    // Having the files is not enough, because a boot script may have fetched them.
     const auto has_it = [this](const auto& member) {
-      return member.second.is_up() && member.second.report.has == run_.version;
+      const Report& report = member.second.report;
+      const bool has_applied = report.phase == Phase::soaking || report.phase == Phase::passed;
+      return member.second.is_up() && report.has == run_.version && (has_applied || report.format < kReportFormat);
     };
     if (std::ranges::any_of(facts_.members, has_it)) verdict_.due = Due::good;
     if (const std::string name = member_retrying(facts_); !name.empty())

@@ -312,6 +312,7 @@ TEST_F(FirstVersion, may_be_repeated_by_a_machine_that_is_still_booting) {
   machine.failure = "nginx does not run";
   run(40);
   EXPECT_EQ(verdict().due, Verdict::Due::nothing);
+  EXPECT_EQ(machine.applied["new"], 8);
   run(10);
   EXPECT_EQ(verdict().due, Verdict::Due::halt);
   machine.failure.clear();
