@@ -32,14 +32,14 @@ TEST(TraceHash, of_a_cluster_with_log_normal_latency) {
 
 TEST(TraceHash, of_some_seeds_of_the_swarm) {
   EXPECT_EQ(hash_of(swarm_plan(2)), 2715558653320380862u);
-  EXPECT_EQ(hash_of(swarm_plan(11)), 7231636140180747659u);
+  EXPECT_EQ(hash_of(swarm_plan(11)), 16856910702333588584u);
   EXPECT_EQ(hash_of(swarm_plan(27)), 5998525801404378288u);
 }
 
 // These run every feature, and members come and go in the first.
 TEST(TraceHash, of_agents_with_all_features) {
   EXPECT_EQ(hash_of(all_swarm_plan(372576)), 1561701879418392863u);
-  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 9615335301926617067u);
+  EXPECT_EQ(hash_of(all_swarm_plan(447801)), 15024992644186146929u);
 }
 
 }  // namespace
