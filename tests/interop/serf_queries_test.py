@@ -1,6 +1,9 @@
 """Queries and events between two Serf agents and two hearsay agents, in both directions."""
 import signal
 import subprocess
+import time
+
+import pytest
 
 from support.cluster import SERF, wait_until
 from support.mixed import Mixed
@@ -82,3 +85,18 @@ def test_the_last_events_of_an_agent_reach_a_cluster_of_serf_agents(cluster):
     assert agent.end(signal.SIGTERM) == 0
     wait_until("each hears each once", lambda: sorted(heard.read_text().splitlines()) ==
                sorted(f"{who} {name}" for who in ("s1", "s2") for name in names))
+
+
+@pytest.mark.alone
+def test_a_stream_of_events_that_must_be_sent_whole_reaches_both_kinds(cluster):
+    """It is longer than the 512 events that members remember, and more than the usual rounds carry."""
+    serf = cluster.serf("s1", profile="lan").start()
+    sender, receiver = (cluster.hearsay(name, profile="lan").start() for name in ("h1", "h2"))
+    for agent in (sender, receiver):
+        agent.join(serf)
+    cluster.agree(dict.fromkeys(("s1", "h1", "h2"), "alive"))
+    for number in range(1000):
+        sender.api("POST", "/v1/events", {"name": f"stream-{number}", "payload": "x" * 200})
+        time.sleep(0.01)
+    wait_until("hearsay has all", lambda: receiver.info()["counters"]["user_events"] == 1000)
+    wait_until("Serf has all", lambda: serf.log_text().count("Received event: user-event: stream-") == 1000)

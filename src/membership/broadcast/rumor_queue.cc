@@ -13,6 +13,9 @@ constexpr std::size_t kRumorsKept = 16;
 bool is_of_services(RumorClass rumor_class) {
   return rumor_class == RumorClass::user_event || rumor_class == RumorClass::state;
 }
+std::size_t queue_of(RumorClass rumor_class, Audience audience) {
+  return static_cast<std::size_t>(rumor_class) * 2 + static_cast<std::size_t>(audience);
+}
 Audience audience_of_queue(std::size_t queue) { return static_cast<Audience>(queue % 2); }
 }  // namespace
 
@@ -69,8 +72,7 @@ RumorId RumorQueue::push(RumorClass rumor_class, Audience audience, std::string_
   rumor.subject = interner_->acquire(subject);
   rumor.message = interner_->acquire(message);
   rumor.length = static_cast<std::uint32_t>(message.size());
-  rumor.queue =
-      static_cast<std::uint8_t>(static_cast<std::size_t>(rumor_class) * 2 + static_cast<std::size_t>(audience));
+  rumor.queue = static_cast<std::uint8_t>(queue_of(rumor_class, audience));
   rumor.rumor_class = rumor_class;
   if (is_of_services(rumor_class)) {
     rumor.message_id = id_of_message(message);
@@ -111,6 +113,14 @@ std::size_t RumorQueue::announceable_bytes() const {
     if (may_announce(queue)) bytes += queue_bytes_[queue];
   }
   return bytes;
+}
+
+RumorQueue::Backlog RumorQueue::whole_events() const {
+  const std::size_t queue = queue_of(RumorClass::user_event, Audience::all);
+  if (may_announce(queue)) return {};
+  Backlog backlog{.bytes = queue_bytes_[queue]};
+  for (const Tier& tier : queues_[queue]) backlog.rumors += tier.row().size();
+  return backlog;
 }
 
 void RumorQueue::list_fresh(unsigned sent_max, std::span<const wire::MessageId> except, std::size_t parts_max,

@@ -116,6 +116,12 @@ class RumorQueue {
   std::size_t bytes() const { return bytes_; }
   // Without the rumors that are being announced.
   std::size_t whole_bytes() const { return bytes_ - (is_announcing_ ? announceable_bytes() : 0); }
+  // The user events that wait, and cannot be announced.
+  struct Backlog {
+    std::size_t rumors = 0;
+    std::size_t bytes = 0;
+  };
+  Backlog whole_events() const;
   // If this grows, there is news: a rumor that is sent whole, or one of our own.
   std::uint64_t queued() const { return news_; }
 

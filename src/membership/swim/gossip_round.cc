@@ -42,6 +42,16 @@ Duration pause_between_news(const Context& context) {
   return context.rumors.recent().size() >= kSteadyLoadRumors ? interval / 2 : interval;
 }
 
+// Members drop an event once 512 later ones have come, so events cannot wait for a load to end, as keys can. If
+// they must be sent whole, rounds come early, while one packet still holds them all and so each peer of a round
+// gets each.
+constexpr int kEarlyRoundsPerInterval = 20;
+bool do_events_pile_up(const Context& context) {
+  const auto waiting = context.rumors.whole_events();
+  return waiting.rumors > 1 && 2 * waiting.bytes > context.rumors.message_bytes_max() &&
+         context.members.near_up() > 1;
+}
+
 struct RoundPace {
   Duration pause;
   std::size_t peers;
@@ -50,7 +60,8 @@ struct RoundPace {
 // announcements than the fanout, because they replace the packets that are sent at once, too.
 RoundPace round_pace(const Context& context) {
   const SwimConfig& swim = context.config.swim;
-  if (!context.rumors.is_announcing() || swim.gossip_fanout == 0) return {swim.gossip_interval, swim.gossip_fanout};
+  if (!context.rumors.is_announcing() || swim.gossip_fanout == 0 || do_events_pile_up(context))
+    return {swim.gossip_interval, swim.gossip_fanout};
   return {swim.gossip_interval * 2 / (3 * swim.gossip_fanout), 1};
 }
 
@@ -126,11 +137,11 @@ void GossipRound::maybe_wake(const Context& context) {
   if (has_news && context.now.steady >= next_at_once_ && rumors.whole_bytes() <= rumors.message_bytes_max() &&
       context.members.near_up() > 1)
     at_once_ = context.now.steady;
-  if (!asleep_ || rumors.empty()) return;
-  asleep_ = false;
+  if (rumors.empty()) return;
   const Duration interval = context.config.swim.gossip_interval;
-  if (tick_ < context.now.steady)
+  if (std::exchange(asleep_, false) && tick_ < context.now.steady)
     tick_ += (context.now.steady - tick_ + interval - Duration(1)) / interval * interval;
+  if (do_events_pile_up(context)) tick_ = std::min(tick_, context.after(interval / kEarlyRoundsPerInterval));
 }
 
 void GossipRound::on_time(Context& context) {
@@ -160,7 +171,12 @@ void GossipRound::send_at_once(Context& context) {
 
 void GossipRound::send_round(Context& context) {
   const auto& swim = context.config.swim;
-  const std::size_t peers = round_pace(context).peers;
+  // In a small cluster, a rumor is sent so few times that each member misses one in some hundreds, and Serf agents
+  // do not fetch it in time. So a stream of events goes to all, and only the usual number of packets counts.
+  constexpr std::size_t kSmallCluster = 10;
+  const std::size_t counted = round_pace(context).peers;
+  const bool tells_all = counted > 0 && context.members.near_up() < kSmallCluster && do_events_pile_up(context);
+  const std::size_t peers = tells_all ? kSmallCluster : counted;
   const auto may_listen = [&](MemberId, const table::Row& row) {
     if (table::is_up(row.verdict)) return !row.refuses;
     return row.verdict == Verdict::dead && context.now.steady - row.verdict_since <= swim.gossip_to_the_dead;
@@ -172,7 +188,8 @@ void GossipRound::send_round(Context& context) {
   broadcast::pick_peers(context.members, rng_, peers, is_untold, picked_);
   if (picked_.empty() && !told_lately_.empty())
     broadcast::pick_peers(context.members, rng_, peers, may_listen, picked_);
-  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer));
+  for (std::size_t place = 0; place < picked_.size(); ++place)
+    context.out.send_rumors(component::peer_of(context.members, picked_[place]), place + counted < picked_.size());
 }
 
 }  // namespace hearsay::swim

@@ -112,6 +112,15 @@ void Events::fire(Context& context, const Fire& fire) {
          "send less, for example where the rest can be read, or raise events.bytes_max on all members"});
   }
   if (auto fault = too_much_news(context)) return refuse(context, fire.id, *std::move(fault));
+  const std::size_t waiting = context.members.near_up() > 1 ? context.rumors.whole_events().rumors : 0;
+  if (waiting >= kEventTimesMax / 2) crowded_until_ = context.after(kCrowdedFor);
+  if (waiting >= kEventTimesMax) {
+    return refuse(context, fire.id,
+                  {Errc::wrong_state,
+                   std::to_string(kEventTimesMax) +
+                       " events wait to be sent, and members would drop those if later ones came first",
+                   "wait a moment, or send smaller events"});
+  }
   if (!own_pace_.allows(context.now.steady, fired_, fired_ + 1, kEventsASecond)) {
     return refuse(context, fire.id,
                   {Errc::wrong_state,
@@ -270,6 +279,7 @@ bool Events::take(Context& context, const wire::UserEvent& event) {
   if (!pace_.allows(context.now.steady, clock_.reading().value, clock_.reading().value, kEventsASecond))
     crowded_until_ = context.after(kCrowdedFor);
   wake(context);
+  compare_before_forgetting(context, event);
   fetches_.on_event(context, event.time, hash);
   const bool is_skipped = event.time < since_;
   if (is_skipped) skipped_.is_new(event.time, hash, clock_.reading());
@@ -418,6 +428,15 @@ void Events::wake(const Context& context) {
   tick_ = std::min(latest_, context.after(compare_pause(context) + rng_.within(compare_pause(context))));
 }
 
+void Events::compare_before_forgetting(const Context& context, const wire::UserEvent& event) {
+  // A small event takes one of the list's times. One beyond a packet is fetched, and should not travel in lists,
+  // too.
+  const std::size_t bytes = event.name.size() + event.payload.size() + kEventExtraBytes;
+  uncompared_bytes_ +=
+      std::max<std::size_t>(std::min(bytes, context.rumors.message_bytes_max()), kEventsBytesMax / kEventTimesMax);
+  if (knows_clock_ && uncompared_bytes_ >= kEventsBytesMax / 2) tick_ = context.now.steady;
+}
+
 void Events::look_again(const Context& context) {
   if (!knows_clock_) return;  // the clock is requested first, and the comparison follows
   quiet_ = std::min(quiet_, kQuietMax - 1);
@@ -451,6 +470,7 @@ void Events::on_time(Context& context) {
   hand_over_.on_time(context, rng_);
   if (context.now.steady < tick_) return;
   latest_ = kNever;
+  uncompared_bytes_ = 0;
   if (knows_clock_) {
     tick_ = ++quiet_ < kQuietMax ? context.after(compare_pause(context) * (1 << quiet_)) : kNever;
   } else {
@@ -537,7 +557,7 @@ void Events::fill(NodeInfo& info) const {
 void Events::hash(component::HashArchive& archive) {
   archive(rng_, clock_, seen_, recent_, fetches_, delivery_, knows_clock_, since_, clock_due_, fetch_due_, tick_,
           latest_, quiet_, fired_, own_pace_, pace_, crowded_until_, exchange_, exchange_after_, exchange_pause_,
-          hand_over_, is_new_, skipped_);
+          hand_over_, is_new_, skipped_, uncompared_bytes_);
 }
 
 }  // namespace hearsay::services

@@ -124,6 +124,8 @@ class Events final : public Service {
   void learn(Context& context, const Origin& origin, LamportTime time);
   // There may be something to compare.
   void wake(const Context& context);
+  // Compares whenever half of the list is new, while peers still have what this node has missed.
+  void compare_before_forgetting(const Context& context, const wire::UserEvent& event);
   // Compares again, because an event is known to be missing.
   void look_again(const Context& context);
   // Requests missing events from the nodes that asked for them.
@@ -168,6 +170,7 @@ class Events final : public Service {
   Time latest_ = kNever;     // until then at the latest, even if events keep coming
   unsigned quiet_ = 0;       // comparisons since the last new event, or requests for the clock
   std::uint64_t fired_ = 0;  // number of our events
+  std::size_t uncompared_bytes_ = 0;
   base::Pace own_pace_;
   base::Pace pace_;  // of all events
   Time crowded_until_{};

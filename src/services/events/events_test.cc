@@ -53,6 +53,22 @@ TEST_F(EventsTest, an_event_is_told_to_all_and_to_our_own_application) {
   EXPECT_EQ(events.reading(), LamportTime{3});
 }
 
+TEST_F(EventsTest, a_stream_is_compared_before_peers_forget_it_and_is_refused_if_gossip_falls_behind) {
+  meet_n2();
+  hear(wire::EventView{"n2", LamportTime{1}, 0, false});
+  pass(seconds(1));
+  for (std::uint64_t time = 1; time <= kEventTimesMax; ++time) {
+    EXPECT_EQ(events.next_deadline() <= steady, time > kEventTimesMax / 2) << time;
+    hear(wire::UserEvent{LamportTime{time}, "tick", {}, false});
+  }
+  sent();
+  fire("deploy");
+  EXPECT_TRUE(sent().back().starts_with("notify command 7 failed wrong_state: 512 events wait"));
+  rumors->clear();
+  fire("deploy");
+  EXPECT_EQ(sent().back(), "notify command 7 done value=0");
+}
+
 TEST_F(EventsTest, what_is_too_large_or_has_no_name_is_refused_and_nobody_is_told) {
   fire("");
   fire("a\nb");
