@@ -320,6 +320,9 @@ void Spreading::end_repair(const Context& context, bool answered) {
   repair_.end();
   const std::string& peer = repair_.found().peer;
   silent_ = answered ? "" : peer;
+  // A broken connection is no refusal to countersign, and the other copies may be lost at any time.
+  if (!answered && std::exchange(witness_pause_, {}) != Duration{})
+    next_witness_ = context.after(context.config.swim.gossip_interval);
   if (repair_.differed()) ++repairs_;
   if (answered && !repair_.found().differs) review_overflow(context, *replica_);
   if (const MemberId member = context.members.find(peer); answered && member.valid() && repair_.can_vouch_for_all())
