@@ -175,7 +175,8 @@ void GossipRound::send_round(Context& context) {
   // do not fetch it in time. So a stream of events goes to all, and only the usual number of packets counts.
   constexpr std::size_t kSmallCluster = 10;
   const std::size_t counted = round_pace(context).peers;
-  const bool tells_all = counted > 0 && context.members.near_up() < kSmallCluster && do_events_pile_up(context);
+  const bool tells_all =
+      counted > 0 && context.members.near_up() < kSmallCluster && context.rumors.whole_events().rumors > 1;
   const std::size_t peers = tells_all ? kSmallCluster : counted;
   const auto may_listen = [&](MemberId, const table::Row& row) {
     if (table::is_up(row.verdict)) return !row.refuses;
