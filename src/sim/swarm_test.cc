@@ -210,6 +210,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1529447, "the checker expected stages of wiped machines whose wiped seed was cut off from all with a disk"},
       {1542776, "the correction of a first version that had failed everywhere was applied without stages"},
       {1577127, "after broken connections, a narrowed member waited ever longer to have its write countersigned"},
+      {1605025, "the swarm took a leave for a clean one, although no member had been up to hear it"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

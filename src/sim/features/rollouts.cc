@@ -159,9 +159,19 @@ class StagedVersions final : public Feature {
     return true;
   }
 
+  // A leave that nobody was up to hear is an accident, and its command says so. To a member that returns, it looks
+  // like a partition.
+  void on_notice(Place place, const Notice& notice) override {
+    const auto* done = notice.as<CommandDone>();
+    if (is_used_ && done != nullptr && done->error && done->error->code == Errc::unreachable &&
+        agents_.node(place).info().has_left)
+      has_leave_failed_ = true;
+  }
+
   // Once the faults are over, an operator looks after what accidents have stopped.
   void each_second() override {
-    if (!is_used_ || agents_.clock() < agents_.plan().duration || has_only_orderly_churn(agents_.plan())) return;
+    if (!is_used_ || agents_.clock() < agents_.plan().duration) return;
+    if (has_only_orderly_churn(agents_.plan()) && !has_leave_failed_) return;
     if (++seconds_ % kOperatorPauseSeconds != 0) return;
     for (std::size_t tries = 0; tries < agents_.cluster().size(); ++tries) {
       operator_at_ = (operator_at_ + 1) % agents_.cluster().size();
@@ -284,6 +294,7 @@ class StagedVersions final : public Feature {
   RolloutPromises promises_{agents_, versions_};
   std::map<Place, RolledMachine> machines_;
   std::set<std::tuple<Place, std::string, std::string>> skipped_;  // where, in which version, and whom
+  bool has_leave_failed_ = false;
   unsigned seconds_ = 0;
   Place operator_at_ = 0;
 };
