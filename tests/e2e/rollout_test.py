@@ -522,9 +522,11 @@ def test_files_that_a_boot_script_has_fetched_are_checked_too(fleet):
     run(other, f"kv sync {other.home}/web --prefix web/ --once")
     run(other, "kv put web/conf bad --wait 2")
     run(one, f"kv sync {one.home}/web --prefix web/ --once --last-good")
-    fleet.sync(one, "--check", FAILS_IF_BAD, then="true", soak="10m")
+    fleet.sync(one, "--check", FAILS_IF_BAD, then="true", soak="5s")
     wait_until("it is checked", (one.home / "seen").exists)
     assert "exited with status 1" in run(one, "rollout status web/ --wait", 1)
     assert not rollout(one)["good"]
+    assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
+    wait_until("it is halted", lambda: rollout(other)["state"] == "halted", 60)
     assert "keeps its files" in run(other, f"kv sync {other.home}/web --prefix web/ --once --last-good")
     assert has(other) == "earlier"

@@ -150,7 +150,7 @@ std::string rollout_remarks(const api::Rollout& rollout) {
             ": hearsay rollout skip " + prefix + " " + printable(awaited[0]) + "\n";
   if (is_taken_back(rollout))
     text += "write a better version, or try this one again: hearsay rollout resume " + prefix + "\n";
-  if (is_taken_back(rollout) && prefix.starts_with(kFileKeyPrefix))
+  if (is_taken_back(rollout) && !rollout.good.empty() && prefix.starts_with(kFileKeyPrefix))
     text += "to return to the last good file: hearsay file rollback NAME\n";
   return text;
 }

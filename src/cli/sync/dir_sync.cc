@@ -112,8 +112,9 @@ bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pa
   const bool is_known = !is_last && failure == failed_;
   if (is_known) text += " once more";
   if (!is_last) look_again(pause_max);
+  const char* when = options_.stages ? " within " : " in ";  // a rollout may repeat it sooner
   complain(!will_retry_ ? text
-                        : text + "; " + again + (is_last ? " next time" : " in " + agent::duration_text(pause_)));
+                        : text + "; " + again + (is_last ? " next time" : when + agent::duration_text(pause_)));
   for (std::string_view rest = is_known ? std::string_view() : failure.output; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     terminal_.err("  " + printable(rest.substr(0, end)) + "\n");

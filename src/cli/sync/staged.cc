@@ -185,8 +185,10 @@ Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, cons
 
 bool is_first_version_unproven(const ApiClient& client, const StagedSource& source) {
   const auto all = client.call(api::kListRollouts, {source.prefix});
-  return all && !all->rollouts.empty() && all->rollouts[0].now.prefix == source.prefix &&
-         all->rollouts[0].good.empty();
+  if (!all || all->rollouts.empty()) return false;
+  const api::Rollout& rollout = all->rollouts.front();
+  return rollout.now.prefix == source.prefix && rollout.good.empty() &&
+         rollout.cause != name_of(Rollout::Cause::incomplete);
 }
 
 // Waits for the agent to be complete, and for the contents of files.
@@ -263,8 +265,8 @@ int fetch_last_good(const SyncOptions& options, const StagedSource& source, DirS
   const auto client = ApiClient::create(options);
   if (!client) return report(terminal, source.command, client.error());
   const auto values = await_last_good(*client, source, sync, interrupts);
-  if (values && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
-    sync.complain("no member has applied the first version yet, so the directory keeps its files");
+  if (!interrupts.wait(0) && !sync.dir().present().empty() && is_first_version_unproven(*client, source)) {
+    sync.complain("no version has succeeded yet (see `hearsay rollout status`), so the directory keeps its files");
     return kDone;
   }
   const auto files = values ? source.prepare(*values) : values;
