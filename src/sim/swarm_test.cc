@@ -211,6 +211,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1542776, "the correction of a first version that had failed everywhere was applied without stages"},
       {1577127, "after broken connections, a narrowed member waited ever longer to have its write countersigned"},
       {1605025, "the swarm took a leave for a clean one, although no member had been up to hear it"},
+      {1620185, "an agent took itself for cut off from members that the operator had skipped"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -85,6 +85,10 @@ struct Facts {
   bool is_present_good() const { return !good.version.empty() && present.version == good.version; }
   // The run that operators see and control.
   const Run& shown() const { return is_present_good() ? good : present; }
+  // An operator has said to continue that run without this member.
+  bool is_skipped(const std::string& name) const {
+    return (is_present_good() ? good.orders.left_out : present.orders.skipped).contains(name);
+  }
 };
 
 }  // namespace hearsay::services::rollout

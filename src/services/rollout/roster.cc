@@ -50,14 +50,12 @@ bool is_seen(const table::MemberTable& members, MemberId id) {
 }
 
 std::vector<std::string> missed_members(const Context& context, const Facts& facts) {
-  const Orders& orders = facts.shown().orders;
   std::vector<std::string> names;
   for (const MemberId id : context.members.order()) {
     const table::Row& row = context.members.row(id);
     if (is_seen(context.members, id) || table::is_leaving_or_left(row)) continue;
     const std::string name(context.members.name(id));
-    const bool is_skipped = (facts.is_present_good() ? orders.left_out : orders.skipped).contains(name);
-    if (!is_skipped && context.now.steady - row.status_since < kAbsenceCounted) names.push_back(name);
+    if (!facts.is_skipped(name) && context.now.steady - row.status_since < kAbsenceCounted) names.push_back(name);
   }
   return names;
 }
@@ -144,7 +142,7 @@ void judge_own_view(const Context& context, Facts& facts) {
   std::size_t lost = 0;
   for (const auto& [name, member] : facts.members) {
     const bool is_missed = member.presence == Presence::down || member.presence == Presence::unsure;
-    if (is_missed && member.absent_for < incident) ++lost;
+    if (is_missed && member.absent_for < incident && !facts.is_skipped(name)) ++lost;
   }
   const table::MemberTable& members = context.members;
   for (const MemberId id : members.order()) {
