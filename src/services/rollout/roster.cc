@@ -23,8 +23,10 @@ bool is_barred(const Context& context, MemberId id, const std::string& prefix) {
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
-Presence presence_of_barred(const table::MemberTable& members, MemberId id) {
+Presence presence_of_barred(const table::MemberTable& members, MemberId id, const Participant& member) {
   if (seems_failed(members, id)) return Presence::removed;
+  // It may have failed before this node started, and is no longer believed. Those that have its last report decide.
+  if (!member.is_known()) return Presence::removed;
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
 }
 
@@ -222,7 +224,7 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
     if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
       return Presence::departed;
     if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
-    if (member.is_barred) return presence_of_barred(members, id);
+    if (member.is_barred) return presence_of_barred(members, id, member);
     if (member.report.is_stopped) return Presence::stopped;
     if (is_there) return Presence::up;
     if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;

@@ -249,6 +249,11 @@ class StagedVersions final : public Feature {
     });
   }
 
+  bool is_barred(const std::string& name) const {
+    return std::ranges::any_of(
+        machines_, [&](const auto& entry) { return name_of(entry.first) == name && entry.second.is_barred; });
+  }
+
   // It does not run, or is in another cluster by now.
   bool is_gone(Place seen_from, const std::string& name) const {
     const auto machine = std::ranges::find(machines_, name, [](const auto& entry) { return name_of(entry.first); });
@@ -274,7 +279,7 @@ class StagedVersions final : public Feature {
       agents_.command(place, [&](CommandId id) { return ForceLeave{id, member.name}; });
     }
     for (const Rollout::Member& row : status.members) {
-      if (row.status == Rollout::MemberState::down && is_gone(place, row.name))
+      if (row.status == Rollout::MemberState::down && (is_gone(place, row.name) || is_barred(row.name)))
         return order(place, status, {kRolledPrefix, Action::skip, row.name});
     }
   }
