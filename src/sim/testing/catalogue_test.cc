@@ -362,8 +362,8 @@ TEST_P(ServicesOfARestartingMember, lose_only_the_one_whose_port_refuses_until_i
   EXPECT_TRUE(stays("batch db", 2s));
   start();
   offer();
-  // With heartbeats, values that were published before the join spread in rounds of a second.
-  cluster.run_for(GetParam().family == Family::heartbeat ? 4s : 2s);
+  // Values that were published before the join spread by comparisons, in rounds of a second.
+  cluster.run_for(4s);
   EXPECT_TRUE(stays("batch db web", 20s));
 }
 
