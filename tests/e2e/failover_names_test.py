@@ -60,11 +60,10 @@ def test_a_working_primary_stays_named_and_no_former_one_beside_it(make_group):
         first.call("CONFIG", "SET", "replica-priority", 0)
         second = group.settled(group.others(first))
         hanging.program.send_signal(signal.SIGCONT)
-        reporter = group.coordinator(group.others(second))
-        last, = group.others(reporter, second)
-        wait_until("the last one names it", lambda: last.agent.json("leader", "redis")["member"] == reporter.name)
-        time.sleep(2)
-        for node in (reporter, second):
+        time.sleep(2)  # by then, the resumed program names the primary, too
+        # Each program announces a primary as soon as it sees one, so the reporter need not be the coordinator.
+        reporter = wait_until("a member reports it", lambda: app.agent.json("leader", "redis")["member"])
+        for node in sorted(group.servers, key=lambda node: (node.name != reporter, node is not second))[:2]:
             node.agent.kill()
             time.sleep(3)
     assert by_dns == by_command == [[first.agent.ip], [second.agent.ip]]
