@@ -1,6 +1,7 @@
 #include "membership/broadcast/rumor_queue.h"
 
 #include <algorithm>
+#include <boost/container/static_vector.hpp>
 #include <iterator>
 
 namespace hearsay::broadcast {
@@ -17,6 +18,7 @@ std::size_t queue_of(RumorClass rumor_class, Audience audience) {
   return static_cast<std::size_t>(rumor_class) * 2 + static_cast<std::size_t>(audience);
 }
 Audience audience_of_queue(std::size_t queue) { return static_cast<Audience>(queue % 2); }
+RumorClass class_of_queue(std::size_t queue) { return static_cast<RumorClass>(queue / 2); }
 }  // namespace
 
 unsigned transmit_limit(unsigned mult, std::uint32_t nodes) {
@@ -104,7 +106,7 @@ bool RumorQueue::may_announce(std::size_t queue) const {
   const bool is_understood =
       announceable_ == Announceable::all ||
       (announceable_ == Announceable::only_for_hearsay && audience_of_queue(queue) == Audience::hearsay);
-  return is_understood && is_of_services(static_cast<RumorClass>(queue / 2));
+  return is_understood && is_of_services(class_of_queue(queue));
 }
 
 std::size_t RumorQueue::announceable_bytes() const {
@@ -300,25 +302,43 @@ void RumorQueue::order_events(std::span<ByteView> taken) const {
   }
 }
 
+bool RumorQueue::announces_to(Audience peer, std::size_t queue) const {
+  return is_announcing_ && peer == Audience::hearsay && may_announce(queue);
+}
+
+// A rumor that is larger than a fair share would never be sent while the other queues fill theirs. So the queues
+// take turns, and get room for their best rumor. News of the membership does not give way, because timeouts run.
+RumorQueue::Shares RumorQueue::next_shares(std::span<const std::size_t> waiting, Audience peer, std::size_t room,
+                                           std::size_t overhead) {
+  const std::size_t fair = room / waiting.size();
+  const std::size_t queue = waiting[turn_++ % waiting.size()];
+  const auto is_of_membership = [](std::size_t at) { return class_of_queue(at) <= RumorClass::membership; };
+  if (announces_to(peer, queue) || (is_of_membership(waiting.front()) && !is_of_membership(queue))) return {fair};
+  const std::size_t best = std::ranges::find_if_not(queues_[queue], &Tier::empty)->row().front().length + overhead;
+  if (best <= fair || best > room) return {fair};
+  return {(room - best) / (waiting.size() - 1), queue, best};
+}
+
 void RumorQueue::fill(Audience peer, unsigned limit, std::size_t room, std::size_t overhead, std::size_t parts_max,
                       std::vector<ByteView>& out) {
   forget_spent();
   if (empty()) return;
   Taking taking{room, overhead, parts_max, &out};
-  const auto waits = [](const Tiers& tiers) {
-    return std::ranges::any_of(tiers, [](const Tier& tier) { return !tier.empty(); });
-  };
-  const auto waiting = static_cast<std::size_t>(std::ranges::count_if(queues_, waits));
-  // First each queue gets its fair share, then the rest is filled in order.
-  for (const bool fair : {true, false}) {
-    if (fair && waiting < 2) continue;
-    for (std::size_t at = 0; at < queues_.size(); ++at) {
-      if (audience_of_queue(at) == Audience::hearsay && peer != Audience::hearsay) continue;
-      const std::size_t budget = fair ? room / waiting : room;
-      const bool announces = is_announcing_ && peer == Audience::hearsay && may_announce(at);
-      announces ? take_ids(queues_[at], budget, taking) : take(queues_[at], budget, taking);
-    }
+  boost::container::static_vector<std::size_t, kRumorClasses * 2> waiting;
+  for (std::size_t queue = 0; queue < queues_.size(); ++queue) {
+    const bool is_for_peer = audience_of_queue(queue) == Audience::all || peer == Audience::hearsay;
+    if (is_for_peer && !std::ranges::all_of(queues_[queue], &Tier::empty)) waiting.push_back(queue);
   }
+  const auto take_from = [&](std::size_t queue, std::size_t budget) {
+    announces_to(peer, queue) ? take_ids(queues_[queue], budget, taking) : take(queues_[queue], budget, taking);
+  };
+  // First each queue gets its share, then the rest is filled in order.
+  if (waiting.size() > 1) {
+    const Shares shares = next_shares({waiting.data(), waiting.size()}, peer, room, overhead);
+    for (const std::size_t queue : waiting)
+      take_from(queue, queue == shares.favoured_queue ? shares.favoured : shares.usual);
+  }
+  for (const std::size_t queue : waiting) take_from(queue, room);
   order_events(std::span(out).last(taken_.size()));
   if (!announced_.empty()) out.push_back(encode_announcement());
   const auto put_back = [&](std::vector<Slot>& sent, unsigned sent_max) {

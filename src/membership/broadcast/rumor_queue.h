@@ -4,7 +4,7 @@
 // reached every member, and push/pull repairs the rest. Rumors that were sent least often go first; among equals
 // the longest, so that packets are filled well. A rumor keeps the bytes it came with. A newer rumor about the same
 // subject replaces the older one. Each class gets a fair share of a packet, so that a storm of membership news
-// does not starve the others.
+// does not starve the others. Rumors that are larger than a share take turns.
 //
 // Gossip rounds cannot keep up with the keys, published values and events if those that wait exceed one packet, or
 // while the node is busy. Then these rumors are *announced*: each transmission carries only the id, and a peer
@@ -92,6 +92,7 @@ class RumorQueue {
   void set_busy(bool is_busy) {
     if (std::exchange(is_busy_, is_busy) != is_busy) update_announcing();
   }
+  bool may_announce_events() const { return announceable_ == Announceable::all; }
   bool is_announcing() const { return is_announcing_; }
   // The bytes of the rumors that may be announced, and were queued since the last call.
   std::size_t take_arrived_bytes() { return std::exchange(arrived_bytes_, 0); }
@@ -128,7 +129,7 @@ class RumorQueue {
   template <class Archive>
   void fields(Archive& archive) {
     std::size_t recent = recent_.size();
-    archive(ids_, news_, announceable_, is_busy_, recent);
+    archive(ids_, news_, turn_, announceable_, is_busy_, recent);
     for (auto& tiers : queues_) {
       for (const Tier& tier : tiers) {
         for (const Waiting& waiting : tier.row()) {
@@ -186,6 +187,14 @@ class RumorQueue {
   using Tiers = std::vector<Tier>;
 
   Slot find(RumorClass rumor_class, Handle subject) const;
+  // How a packet is divided among the queues that wait.
+  struct Shares {
+    std::size_t usual = 0;
+    std::size_t favoured_queue = SIZE_MAX;
+    std::size_t favoured = 0;
+  };
+  Shares next_shares(std::span<const std::size_t> waiting, Audience peer, std::size_t room, std::size_t overhead);
+  bool announces_to(Audience peer, std::size_t queue) const;
   struct Taking;
   void take(Tiers& tiers, std::size_t budget, Taking& taking);
   void take_ids(Tiers& tiers, std::size_t budget, Taking& taking);
@@ -216,6 +225,7 @@ class RumorQueue {
   std::array<boost::unordered_flat_map<Handle, Slot>, kRumorClasses> by_subject_;
   std::array<std::size_t, kRumorClasses * 2> queue_bytes_{};
   std::uint64_t news_ = 0;
+  std::uint64_t turn_ = 0;  // decides which queue may exceed its share
   std::size_t arrived_bytes_ = 0;
   Announceable announceable_ = Announceable::none;
   bool is_busy_ = false;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 
 #include "base/rng.h"
@@ -140,6 +141,14 @@ TEST_F(RumorQueueTest, every_class_has_its_fair_share_of_a_packet) {
   EXPECT_EQ(std::ranges::count(packet, 'm'), 5 * 8) << packet;
 }
 
+TEST_F(RumorQueueTest, a_rumor_that_is_larger_than_its_share_gets_a_turn_but_not_at_the_cost_of_the_membership) {
+  for (int i = 0; i < 100; ++i) push({}, std::string(8, 's'), RumorClass::state);
+  push({}, std::string(78, 'e'), RumorClass::user_event);
+  EXPECT_EQ(std::ranges::count(fill(100) + fill(100), 'e'), 78);
+  for (int i = 0; i < 100; ++i) push({}, std::string(8, 'm'));
+  for (int packet = 0; packet < 3; ++packet) EXPECT_GE(std::ranges::count(fill(100), 'm'), 3 * 8);
+}
+
 TEST_F(RumorQueueTest, what_one_class_does_not_use_the_other_takes) {
   push("i", std::string(8, 'i'), kIntent);
   for (int i = 0; i < 100; ++i) push("m" + std::to_string(i), std::string(8, 'm'));
@@ -224,6 +233,7 @@ TEST_F(RumorQueueTest, news_that_are_over_leave_nothing_in_the_interner) {
 // A simple model: one vector with linear searches.
 class Reference {
  public:
+  using Queue = std::pair<RumorClass, Audience>;
   struct Rumor {
     RumorClass rumor_class;
     Audience audience;
@@ -242,16 +252,19 @@ class Reference {
 
   std::vector<std::string> fill(Audience peer, unsigned limit, std::size_t room, std::size_t overhead,
                                 std::size_t parts_max) {
-    std::set<std::pair<RumorClass, Audience>> queues;
-    for (const Rumor& rumor : rumors) queues.insert({rumor.rumor_class, rumor.audience});
+    std::set<Queue> queues;
+    for (const Rumor& rumor : rumors) {
+      if (rumor.audience == Audience::all || peer == Audience::hearsay)
+        queues.insert({rumor.rumor_class, rumor.audience});
+    }
+    auto shares = shares_of(queues, room, overhead);
     std::vector<std::string> out;
     std::set<std::uint64_t> taken;
     std::size_t left = room;
     for (const bool fair : {true, false}) {
       if (fair && queues.size() < 2) continue;
       for (const auto& [rumor_class, audience] : queues) {
-        if (audience == Audience::hearsay && peer != Audience::hearsay) continue;
-        std::size_t budget = fair ? std::min(left, room / queues.size()) : left;
+        std::size_t budget = fair ? std::min(left, shares[{rumor_class, audience}]) : left;
         while (out.size() < parts_max) {
           Rumor* best = nullptr;
           for (Rumor& rumor : rumors) {
@@ -281,7 +294,22 @@ class Reference {
     if (a.text.size() != b.text.size()) return a.text.size() > b.text.size();
     return a.id > b.id;
   }
+  std::map<Queue, std::size_t> shares_of(const std::set<Queue>& queues, std::size_t room, std::size_t overhead) {
+    if (queues.size() < 2) return {};
+    const Queue in_turn = *std::next(queues.begin(), static_cast<int>(turn_++ % queues.size()));
+    std::vector<Rumor> its = rumors;
+    std::erase_if(its, [&](const Rumor& rumor) { return Queue(rumor.rumor_class, rumor.audience) != in_turn; });
+    const std::size_t needed = std::ranges::min(its, before).text.size() + overhead;
+    const bool gets_more = needed > room / queues.size() && needed <= room &&
+                           (in_turn.first == kMembership || queues.begin()->first != kMembership);
+    std::map<Queue, std::size_t> shares;
+    for (const Queue& queue : queues)
+      shares[queue] = gets_more ? (room - needed) / (queues.size() - 1) : room / queues.size();
+    if (gets_more) shares[in_turn] = needed;
+    return shares;
+  }
   std::uint64_t ids_ = 0;
+  std::uint64_t turn_ = 0;
 };
 
 TEST(RumorQueueModel, random_use_agrees_with_a_naive_reference) {
