@@ -14,6 +14,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     wire::encode(writer, wire::HearsayType::event_offer, *name);
     REQUIRE(wire::decode_event_name(ByteView(message).subspan(kHeadBytes)) == *name);
   }
+  if (const auto pull = wire::decode_event_pull(bytes)) {
+    Bytes message;
+    base::ByteWriter writer(message);
+    wire::encode(writer, *pull);
+    const auto again = wire::decode_event_pull(ByteView(message).subspan(kHeadBytes));
+    REQUIRE(again && again->first == pull->first && again->seen == pull->seen);
+  }
   const auto view = wire::decode_event_view(bytes);
   if (!view) return 0;
   Bytes message;

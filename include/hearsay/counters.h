@@ -101,6 +101,7 @@ namespace hearsay {
   X(zone_rumors, "rumors sent to other zones")                                                \
   X(zone_relays, "messages passed on between members of different zones")                     \
   X(dropped_zone_relays, "messages for other zones not sent because no way is known")         \
+  X(events_missed, "user events that this member has probably missed for good")               \
   X(dropped_repeated_frames, "with identities: frames that were received before, or may be recordings")
 
 enum class Count : std::uint8_t {

@@ -42,4 +42,21 @@ Decoded<EventView> decode_event_view(ByteView body) {
   return in.result(message);
 }
 
+void encode(ByteWriter& out, const EventPull& message) {
+  encode(out, HearsayType::event_wanted, EventName{message.first});
+  out.u16(static_cast<std::uint16_t>(message.seen.size()));
+  for (const std::uint64_t id : message.seen) out.u64(id);
+}
+
+Decoded<EventPull> decode_event_pull(ByteView body) {
+  CheckedReader in(body);
+  EventPull message;
+  message.first.value = in.u64();
+  in.u64();  // the hash and the size are 0
+  in.u32();
+  message.seen.resize(in.u16());
+  for (std::uint64_t& id : message.seen) id = in.u64();
+  return in.result(message);
+}
+
 }  // namespace hearsay::wire

@@ -9,9 +9,9 @@
 
 namespace hearsay::component {
 
-// Returns the messages that did not fit. REQUIRES: there is at least one.
+// How many of the first messages fit. REQUIRES: there is at least one.
 template <class Message>
-std::span<const Message> send_one_packet(Context& context, const Peer& peer, std::span<const Message> messages) {
+std::size_t count_for_one_packet(const Context& context, std::span<const Message> messages) {
   constexpr std::size_t kLengthBytes = 2;  // of each message in a packet
   const std::size_t most = std::min(messages.size(), wire::kCompoundPartsMax - 1);
   std::size_t count = 1;
@@ -19,6 +19,13 @@ std::span<const Message> send_one_packet(Context& context, const Peer& peer, std
     bytes += kLengthBytes + messages[count].size();
     if (bytes > context.rumors.message_bytes_max()) break;
   }
+  return count;
+}
+
+// Returns the messages that did not fit. REQUIRES: there is at least one.
+template <class Message>
+std::span<const Message> send_one_packet(Context& context, const Peer& peer, std::span<const Message> messages) {
+  const std::size_t count = count_for_one_packet(context, messages);
   context.out.send_encoded(peer, messages.first(count));
   return messages.subspan(count);
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "hearsay/ids.h"
@@ -26,9 +27,12 @@ class Seen {
   }
   // Whether it has come, and is still in the ring.
   bool has(LamportTime time, std::uint64_t identity) const {
-    if (slots_.empty()) return false;
-    const Slot& slot = slots_[time.value % kSeenSlots];
-    return slot.time == time && std::ranges::find(slot.identities, identity) != slot.identities.end();
+    const auto identities = identities_at(time);
+    return std::ranges::find(identities, identity) != identities.end();
+  }
+  std::span<const std::uint64_t> identities_at(LamportTime time) const {
+    if (slots_.empty() || slots_[time.value % kSeenSlots].time != time) return {};
+    return slots_[time.value % kSeenSlots].identities;
   }
   // Adds it. True if it has not come before.
   bool is_new(LamportTime time, std::uint64_t identity, LamportTime clock) {

@@ -171,13 +171,7 @@ void GossipRound::send_at_once(Context& context) {
 
 void GossipRound::send_round(Context& context) {
   const auto& swim = context.config.swim;
-  // In a small cluster, a rumor is sent so few times that each member misses one in some hundreds, and Serf agents
-  // do not fetch it in time. So a stream of events goes to all, and only the usual number of packets counts.
-  constexpr std::size_t kSmallCluster = 10;
-  const std::size_t counted = round_pace(context).peers;
-  const bool tells_all =
-      counted > 0 && context.members.near_up() < kSmallCluster && context.rumors.whole_events().rumors > 1;
-  const std::size_t peers = tells_all ? kSmallCluster : counted;
+  const std::size_t peers = round_pace(context).peers;
   const auto may_listen = [&](MemberId, const table::Row& row) {
     if (table::is_up(row.verdict)) return !row.refuses;
     return row.verdict == Verdict::dead && context.now.steady - row.verdict_since <= swim.gossip_to_the_dead;
@@ -189,8 +183,7 @@ void GossipRound::send_round(Context& context) {
   broadcast::pick_peers(context.members, rng_, peers, is_untold, picked_);
   if (picked_.empty() && !told_lately_.empty())
     broadcast::pick_peers(context.members, rng_, peers, may_listen, picked_);
-  for (std::size_t place = 0; place < picked_.size(); ++place)
-    context.out.send_rumors(component::peer_of(context.members, picked_[place]), place + counted < picked_.size());
+  for (const MemberId peer : picked_) context.out.send_rumors(component::peer_of(context.members, peer));
 }
 
 }  // namespace hearsay::swim

@@ -14,34 +14,6 @@ using wire::HearsayType;
 
 namespace {
 
-// A peer that is asked for its clock answers at once. Without an answer after this time, another one is asked.
-constexpr Duration kAskAgain = std::chrono::milliseconds(200);
-constexpr unsigned kAskDoublingsMax = 3;
-// Members of the first release do not answer, but may be upgraded.
-constexpr Duration kAskOldMembersAgain = std::chrono::seconds(30);
-
-bool may_one_answer(const Context& context) {
-  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
-    const table::Row& row = context.members.row(id);
-    return !context.members.is_self(id) && table::is_up(row.verdict) && !row.is_plain;
-  });
-}
-
-// Invalid: no member has been heard.
-MemberId last_heard_peer(const Context& context) {
-  MemberId last;
-  Time heard{};
-  for (const MemberId id : context.members.nearby()) {
-    const table::Row& row = context.members.row(id);
-    if (row.last_contact <= heard || context.members.is_self(id) || !table::is_up(row.verdict) ||
-        !component::speaks_hearsay(context, id))
-      continue;
-    last = id;
-    heard = row.last_contact;
-  }
-  return last;
-}
-
 // The query "do you have this event?", with its time and hash, u64 each.
 constexpr std::string_view kHeardQuery = "_hearsay_event";
 
@@ -49,24 +21,35 @@ std::uint64_t hash_of(const wire::UserEvent& event) { return services::hash_of(e
 
 // The message for a packet; empty: it is too large.
 Bytes packet_of(const Context& context, const wire::UserEvent& event) {
-  Bytes message;
+  Bytes message{static_cast<std::uint8_t>(wire::Type::user)};
   base::ByteWriter writer(message);
   wire::encode(writer, event);
-  // The wrapper of a user message takes one byte.
-  if (message.size() + 1 > context.rumors.message_bytes_max()) message.clear();
+  if (message.size() > context.rumors.message_bytes_max()) message.clear();
   return message;
 }
 
-void offer(Context& context, const wire::UserEvent& event) {
-  Bytes message;
-  base::ByteWriter writer(message);
-  const auto bytes = static_cast<std::uint32_t>(event.name.size() + event.payload.size());
-  wire::encode(writer, HearsayType::event_offer, wire::EventName{event.time, hash_of(event), bytes});
-  context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, {}, message);
+std::size_t bytes_of_event(const wire::UserEvent& event) { return event.name.size() + event.payload.size(); }
+
+bool is_serf_agent_up(const Context& context) {
+  return std::ranges::any_of(context.members.order(), [&](MemberId id) {
+    return table::is_up(context.members.row(id).verdict) && context.members.row(id).is_plain;
+  });
 }
 
-Duration compare_pause(const Context& context) {
-  return std::min(kComparePause, 10 * context.config.swim.gossip_interval);
+bool is_from_other_zone(const Context& context, const Address& from) {
+  bool is_far = false;
+  context.members.for_each_at(from, [&](MemberId id) { is_far |= context.members.is_far(id); });
+  return is_far;
+}
+
+// Returns the rumor.
+Bytes offer(Context& context, const wire::UserEvent& event) {
+  Bytes message;
+  base::ByteWriter writer(message);
+  const auto bytes = static_cast<std::uint32_t>(bytes_of_event(event));
+  wire::encode(writer, HearsayType::event_offer, wire::EventName{event.time, hash_of(event), bytes});
+  context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::hearsay, {}, message);
+  return message;
 }
 
 Bytes signed_part(const wire::UserEvent& event) {
@@ -88,7 +71,7 @@ void Events::on_command(Context& context, CommandId id, const FireEvent& event) 
   if (auto fault = fault_of_event_name(event.name)) {
     refuse(context, id, *std::move(fault));
   } else if (knows_clock_ || context.members.up() < 2) {
-    fire(context, {id, event});
+    throttle(context, {id, event});
   } else if (fires_.size() >= kFiresMax) {
     refuse(context, id,
            {Errc::wrong_state, "this node has just joined, and does not know the time of events yet",
@@ -100,35 +83,58 @@ void Events::on_command(Context& context, CommandId id, const FireEvent& event) 
   }
 }
 
-void Events::fire(Context& context, const Fire& fire) {
-  const FireEvent& wanted = fire.event;
-  const std::size_t bytes = wanted.name.size() + wanted.payload.size();
+void Events::throttle(Context& context, Fire wanted) {
+  const std::size_t bytes = wanted.event.name.size() + wanted.event.payload.size();
   const std::size_t most = context.config.events.bytes_max;
   if (bytes > most) {
     return refuse(
-        context, fire.id,
+        context, wanted.id,
         {Errc::too_large,
          "name and payload take " + std::to_string(bytes) + " bytes, and " + std::to_string(most) + " fit",
          "send less, for example where the rest can be read, or raise events.bytes_max on all members"});
   }
-  if (auto fault = too_much_news(context)) return refuse(context, fire.id, *std::move(fault));
-  const std::size_t waiting = context.members.near_up() > 1 ? context.rumors.whole_events().rumors : 0;
-  if (waiting >= kEventTimesMax / 2) crowded_until_ = context.after(kCrowdedFor);
-  if (waiting >= kEventTimesMax) {
-    return refuse(context, fire.id,
-                  {Errc::wrong_state,
-                   std::to_string(kEventTimesMax) +
-                       " events wait to be sent, and members would drop those if later ones came first",
-                   "wait a moment, or send smaller events"});
-  }
-  if (!own_pace_.allows(context.now.steady, fired_, fired_ + 1, kEventsASecond)) {
-    return refuse(context, fire.id,
-                  {Errc::wrong_state,
-                   "this node has fired " + std::to_string(kEventsASecond) +
-                       " events within a second, and others would take more of them for old news",
-                   "wait a moment, or put several into one"});
+  if (auto fault = fault_of_load(context)) return refuse(context, wanted.id, *std::move(fault));
+  const auto due = context.members.up() > 1 ? throttle_.reserve(context, bytes) : context.now.steady;
+  if (!due) {
+    return refuse(context, wanted.id,
+                  {Errc::wrong_state, "the cluster has more or larger events than its members can fetch in time",
+                   "wait a few seconds, or send smaller events"});
   }
   ++fired_;
+  wanted.due = *due;
+  throttled_.push_back(std::move(wanted));
+  fire_throttled(context);
+}
+
+void Events::fire_throttled(Context& context) {
+  while (!throttled_.empty() && throttled_.front().due <= context.now.steady) {
+    fire(context, throttled_.front());
+    throttled_.erase(throttled_.begin());
+  }
+}
+
+std::optional<Error> Events::fault_of_load(const Context& context) {
+  if (auto fault = too_much_news(context)) return fault;
+  const std::uint64_t in_gossip = context.members.near_up() > 1 ? context.rumors.whole_events().rumors : 0;
+  const std::uint64_t unsent = direct_.lag(clock_.reading()) + throttled_.size();
+  const std::uint64_t waiting = std::max(in_gossip, unsent);
+  if (waiting >= kEventTimesMax / 2) crowded_until_ = context.after(kCrowdedFor);
+  // The margin is for the events that other members fire meanwhile.
+  if (in_gossip >= kEventTimesMax || unsent >= kEventTimesMax * 3 / 4) {
+    return Error{
+        Errc::wrong_state,
+        std::to_string(waiting) + " events wait to be sent, and members would drop those if later ones came first",
+        "wait a moment, or send smaller events"};
+  }
+  if (own_pace_.allows(context.now.steady, fired_, fired_ + 1, kEventsASecond)) return std::nullopt;
+  return Error{Errc::wrong_state,
+               "this node has fired " + std::to_string(kEventsASecond) +
+                   " events within a second, and others would take more of them for old news",
+               "wait a moment, or put several into one"};
+}
+
+void Events::fire(Context& context, const Fire& fire) {
+  const FireEvent& wanted = fire.event;
   wire::UserEvent event{clock_.tick(), wanted.name, as_bytes(wanted.payload), wanted.coalesce};
   const Bytes proof =
       context.keys != nullptr ? context.keys->prove(trust::Purpose::event, signed_part(event)) : Bytes();
@@ -137,9 +143,13 @@ void Events::fire(Context& context, const Fire& fire) {
   hand_over_.on_event(context, event.name);
   if (const Bytes packet = packet_of(context, event); !packet.empty()) {
     hand_over_.gossip(context, event.time, packet);
+    direct_.add(context, event.time, packet);
   } else {
-    offer(context, event);
+    direct_.add_offer(context, event.time, offer(context, event));
     hand_over_.on_offered(context);
+    // Serf agents cannot fetch it, and a stream replaces the list before their next push/pull.
+    if (pulls_.is_streaming(context.now.steady) && is_serf_agent_up(context))
+      crowded_until_ = context.after(kCrowdedFor);
   }
   if (own_.size() >= kWatchableMax) own_.erase(own_.begin());
   own_[event.time] = hash_of(event);
@@ -153,6 +163,9 @@ void Events::on_command(Context& context, CommandId id, const HandOverEvents& co
     refuse(context, one.id,
            {Errc::wrong_state, "this node ends before it knows the time of events", "fire it at another member"});
   }
+  for (const Fire& one : std::exchange(throttled_, {}))
+    refuse(context, one.id,
+           {Errc::wrong_state, "this node ends before it is this event's turn", "fire it at another member"});
   if (!hand_over_.is_needed(context)) return done<HandOverEvents>(context, id, {});
   hand_over_.begin(context, id, command.timeout, list_of(recent_.all()));
   hand_over_.on_time(context, rng_);
@@ -240,7 +253,7 @@ bool Events::tells_on(Context& context) {
 
 void Events::fire_waiting(Context& context) {
   clock_due_ = kNever;
-  for (const Fire& one : std::exchange(fires_, {})) fire(context, one);
+  for (Fire& one : std::exchange(fires_, {})) throttle(context, std::move(one));
 }
 
 // ---- events of others ----
@@ -279,8 +292,11 @@ bool Events::take(Context& context, const wire::UserEvent& event) {
   if (!pace_.allows(context.now.steady, clock_.reading().value, clock_.reading().value, kEventsASecond))
     crowded_until_ = context.after(kCrowdedFor);
   wake(context);
-  compare_before_forgetting(context, event);
+  if (event.time >= since_) pulls_.on_event(context, bytes_of_event(event));
   fetches_.on_event(context, event.time, hash);
+  direct_.measure_load(context, bytes_of_event(event) + event.proof.size());
+  gaps_.on_event(event.time);
+  count_missed_before(context, oldest_time());
   const bool is_skipped = event.time < since_;
   if (is_skipped) skipped_.is_new(event.time, hash, clock_.reading());
   std::erase_if(asked_for_, [&](const AskedFor& asked) {
@@ -318,7 +334,9 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
   if (type == HearsayType::event_offer || type == HearsayType::event_wanted) {
     const auto event = wire::decode_event_name(body);
     if (readable(context, event) == nullptr) return false;
-    if (type == HearsayType::event_wanted) return on_wanted(context, origin, *event);
+    if (type == HearsayType::event_wanted)
+      return wire::EventPull::begins_with(*event) ? on_pull(context, origin, body)
+                                                  : on_wanted(context, origin, *event);
     on_offer(context, origin, *event);
     return false;
   }
@@ -331,10 +349,13 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
       context.counters.add(Count::dropped_malformed);
     } else if (take(context, *event)) {
       context.counters.add(Count::user_events);
+      throttle_.add(context, bytes_of_event(*event));
       hand_over_.on_event(context, event->name);
       // An event from a stream was meant only for this node.
       if (!origin.verbatim.empty() && tells_on(context))
         context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, {}, origin.verbatim);
+      if (!origin.verbatim.empty() && is_from_other_zone(context, origin.from))
+        direct_.add(context, event->time, origin.verbatim);
       tell(context, *event);
     }
     return false;
@@ -345,22 +366,6 @@ bool Events::on_message(Context& context, const Origin& origin, HearsayType type
     return false;
   }
   return on_list(context, origin, *list);
-}
-
-bool Events::on_list(Context& context, const Origin& origin, const wire::SerfPushPull& list) {
-  const bool ours = origin.answers_us();
-  if (ours && hand_over_.on_answer(context, origin.stream)) return true;
-  if (ours && origin.stream != exchange_ && !fetches_.opened(origin.stream)) return false;
-  const Bytes answer = ours ? Bytes() : list_of(recent_.all());  // before theirs are added
-  const std::uint64_t before = recent_.version();
-  merge(context, origin, list.event_time, list.events);
-  if (ours) {
-    if (recent_.version() == before) exchange_pause_ = std::min(2 * exchange_pause_, kExchangePauseMax);
-    on_stream_end(context, origin.stream, {});
-  } else {
-    context.out.answer(origin.stream, wire::OnStream{answer});
-  }
-  return true;
 }
 
 void Events::on_offer(Context& context, const Origin& origin, const wire::EventName& event) {
@@ -397,12 +402,16 @@ void Events::merge(Context& context, const Origin& origin, LamportTime time,
 
 void Events::hear(Context& context, const wire::UserEvent& event, bool from_afar) {
   context.counters.add(Count::user_events);
-  if (event.time >= since_) hand_over_.on_event(context, event.name);
+  if (event.time >= since_) {
+    throttle_.add(context, bytes_of_event(event));
+    hand_over_.on_event(context, event.name);
+  }
   const Bytes packet = packet_of(context, event);
   if (packet.empty()) {
     if (tells_on(context)) offer(context, event);
   } else if (from_afar && event.time >= since_ && tells_on(context)) {
-    component::gossip(context, broadcast::RumorClass::user_event, packet);  // our whole zone has missed it
+    // Our whole zone has missed it.
+    context.rumors.push(broadcast::RumorClass::user_event, broadcast::Audience::all, {}, packet);
   }
   tell(context, event);
 }
@@ -411,56 +420,13 @@ void Events::learn(Context& context, const Origin& origin, LamportTime time) {
   if (time.value == 0) return;
   if (!clock_.learn(context.now.steady, time, origin.answers_us()))
     return context.counters.add(Count::dropped_malformed);
-  // No member takes older events any more, so lists that have them would never become equal.
-  recent_.drop_before({clock_.reading().value - std::min(clock_.reading().value, kEventTimesMax)});
+  recent_.drop_before(oldest_time());  // otherwise the lists would never become equal
+  if (is_new_) gaps_.skip_to(time);
   if (std::exchange(is_new_, false) && !context.config.events.replay) since_ = std::max(since_, time);
   if (!std::exchange(knows_clock_, true)) fire_waiting(context);
 }
 
-// ---- events that rumors missed ----
-
-void Events::wake(const Context& context) {
-  if (!knows_clock_ && tick_ != kNever) return;  // the clock is requested first, and the comparison follows
-  quiet_ = 0;
-  exchange_pause_ = kExchangePause;
-  exchange_after_ = std::min(exchange_after_, context.after(kExchangePause));
-  if (latest_ == kNever) latest_ = context.after(kCompareAtLatest);
-  tick_ = std::min(latest_, context.after(compare_pause(context) + rng_.within(compare_pause(context))));
-}
-
-void Events::compare_before_forgetting(const Context& context, const wire::UserEvent& event) {
-  // A small event takes one of the list's times. One beyond a packet is fetched, and should not travel in lists,
-  // too.
-  const std::size_t bytes = event.name.size() + event.payload.size() + kEventExtraBytes;
-  uncompared_bytes_ +=
-      std::max<std::size_t>(std::min(bytes, context.rumors.message_bytes_max()), kEventsBytesMax / kEventTimesMax);
-  if (knows_clock_ && uncompared_bytes_ >= kEventsBytesMax / 2) tick_ = context.now.steady;
-}
-
-void Events::look_again(const Context& context) {
-  if (!knows_clock_) return;  // the clock is requested first, and the comparison follows
-  quiet_ = std::min(quiet_, kQuietMax - 1);
-  tick_ = std::min(tick_, context.after(compare_pause(context)));
-}
-
-void Events::on_outcome(Context& context, const component::Outcome& outcome) {
-  if (outcome.claim->kind == table::Claim::Kind::known) {
-    knows_clock_ = true;  // this cluster has existed for long
-    // Members that a peer has named come with a join, and that peer's clock follows.
-    if (outcome.claim->evidence.heard_from == Address{}) is_new_ = false;
-  }
-  // The member may have missed events while it was cut off.
-  if (knows_clock_ && recent_.size() > 0 && outcome.accepted() &&
-      (outcome.what == MemberChange::What::joined || outcome.what == MemberChange::What::refuted ||
-       outcome.what == MemberChange::What::restarted))
-    wake(context);
-  // The new member knows the clock, or also needs it.
-  if (!knows_clock_ && outcome.accepted() && outcome.what == MemberChange::What::joined &&
-      !context.members.is_self(outcome.member)) {
-    quiet_ = 0;
-    tick_ = std::min(tick_, context.now.steady);
-  }
-}
+// ---- time ----
 
 void Events::on_time(Context& context) {
   // Without any answer, there is no member that would take our events for old ones.
@@ -468,66 +434,11 @@ void Events::on_time(Context& context) {
   if (context.now.steady >= fetch_due_) fetch_asked_for(context);
   delivery_.on_time(context);
   hand_over_.on_time(context, rng_);
-  if (context.now.steady < tick_) return;
-  latest_ = kNever;
-  uncompared_bytes_ = 0;
-  if (knows_clock_) {
-    tick_ = ++quiet_ < kQuietMax ? context.after(compare_pause(context) * (1 << quiet_)) : kNever;
-  } else {
-    // It never gives up, because it would take the cluster's next event for one from before its join.
-    quiet_ = std::min(quiet_ + 1, kAskDoublingsMax);
-    const Duration pause = may_one_answer(context) ? kAskAgain * (1 << quiet_) : kAskOldMembersAgain;
-    tick_ = context.members.up() > 1 ? context.after(pause) : kNever;
-  }
-  compare(context);
-}
-
-wire::EventView Events::view(const Context& context, bool asks) const {
-  return {context.config.name, clock_.reading(), recent_.hash(), asks};
-}
-
-void Events::compare(Context& context) {
-  pick_hearsay_peers(context, rng_, 1, picked_);
-  if (picked_.empty()) return;
-  compare_with(context, picked_[0]);
-  // Where members come and go, most of those in a new member's table may have ended. Events would be skipped until
-  // chance finds one that runs.
-  const MemberId heard = knows_clock_ ? MemberId{} : last_heard_peer(context);
-  if (heard.valid() && heard != picked_[0]) compare_with(context, heard);
-}
-
-void Events::compare_with(Context& context, MemberId peer) {
-  context.out.send_bare(component::peer_of(context.members, peer), view(context, !knows_clock_));
-}
-
-void Events::on_view(Context& context, MemberId sender, const wire::EventView& theirs) {
-  // The peer sees from the answer whether there is something to exchange.
-  if (theirs.asks) return context.out.send_bare(component::peer_of(context.members, sender), view(context, false));
-  if (theirs.hash != recent_.hash()) exchange(context, sender);
-}
-
-void Events::exchange(Context& context, MemberId peer) {
-  if (exchange_.value != 0 || context.now.steady < exchange_after_) return;
-  exchange_after_ = context.after(exchange_pause_);
-  exchange_ = context.out.request(context.members.address(peer), context.after(context.config.swim.stream_timeout),
-                                  wire::OnStream{list_of(recent_.all())});
-}
-
-void Events::on_stream_end(Context& context, StreamId stream, const std::string& why) {
-  hand_over_.on_stream_end(stream);
-  if (fetches_.opened(stream)) {
-    if (!fetches_.on_stream_end(context, stream)) look_again(context);
-  } else if (stream == exchange_) {
-    exchange_ = {};
-    if (!why.empty()) look_again(context);
-  }
-}
-
-Bytes Events::list_of(std::vector<wire::SerfEvents> events) const {
-  wire::SerfPushPull list;
-  list.event_time = clock_.reading();
-  list.events = std::move(events);
-  return wire::inside(HearsayType::event_list, list);
+  direct_.on_time(context);
+  gaps_.on_time(context);
+  fire_throttled(context);
+  pulls_.on_time(context, rng_, seen_, std::max(since_, oldest_time()));
+  if (context.now.steady >= tick_) on_tick(context);
 }
 
 // ---- reading ----
@@ -557,7 +468,7 @@ void Events::fill(NodeInfo& info) const {
 void Events::hash(component::HashArchive& archive) {
   archive(rng_, clock_, seen_, recent_, fetches_, delivery_, knows_clock_, since_, clock_due_, fetch_due_, tick_,
           latest_, quiet_, fired_, own_pace_, pace_, crowded_until_, exchange_, exchange_after_, exchange_pause_,
-          hand_over_, is_new_, skipped_, uncompared_bytes_);
+          hand_over_, is_new_, skipped_, pulls_, throttle_, direct_, gaps_);
 }
 
 }  // namespace hearsay::services

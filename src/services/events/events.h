@@ -9,6 +9,9 @@
 // If an event does not fit into a packet, it is offered, and nodes that lack it fetch it (fetches.h). To wait until
 // other members have an event, a node asks them by a query of this service (WatchEvent).
 //
+// A stream of events needs more, because lists forget it quickly: nodes pull what they lack (pulls.h), senders are
+// slowed down (throttle.h) and do not rely on plain gossip (direct_sender.h), and losses are reported (gaps.h).
+//
 // A new member first learns the clock. It ignores events that are older than its join. Other members would take its
 // own first events for old ones, so these wait until it knows the clock. A member that restarts keeps the time
 // of its join (ResumeEvents), and saving/handled removes the events that its application got before.
@@ -25,9 +28,13 @@
 #include "membership/component/queries.h"
 #include "membership/component/seen.h"
 #include "services/events/delivery.h"
+#include "services/events/direct_sender.h"
 #include "services/events/fetches.h"
+#include "services/events/gaps.h"
 #include "services/events/hand_over.h"
+#include "services/events/pulls.h"
 #include "services/events/recent.h"
+#include "services/events/throttle.h"
 #include "services/service.h"
 #include "wire/events.h"
 #include "wire/serf.h"
@@ -41,15 +48,16 @@ namespace hearsay::services {
 inline constexpr Duration kComparePause = std::chrono::seconds(2);
 inline constexpr Duration kCompareAtLatest = std::chrono::seconds(10);
 inline constexpr unsigned kQuietMax = 8;
+// After this many comparisons without a new event, one that is still lacking counts as missed.
+inline constexpr unsigned kQuietUntilMissed = 4;
 // The pause between two exchanges of lists that this node begins. It doubles while they bring nothing new, so that
 // a peer cannot cause many of them.
 inline constexpr Duration kExchangePause = std::chrono::seconds(1);
 inline constexpr Duration kExchangePauseMax = std::chrono::minutes(1);
-// Limit for events within a second. Above it, our own events are refused. If the whole cluster exceeds it, some
-// members may miss events: a node that gets the newest one first takes everything before the last 512 for old.
-inline constexpr std::uint64_t kEventsASecond = 250;
 // For this long after it had to drop events of others, a node warns that some members may miss its own events.
 inline constexpr Duration kCrowdedFor = std::chrono::seconds(10);
+// A peer that is asked for its clock answers at once. Without an answer after this time, another one is asked.
+inline constexpr Duration kAskAgain = std::chrono::milliseconds(200);
 // How many of our events wait for the clock, and for how long.
 inline constexpr std::size_t kFiresMax = 64;
 inline constexpr Duration kClockPatience = std::chrono::seconds(2);
@@ -63,7 +71,8 @@ inline constexpr Duration kAskerPause = std::chrono::milliseconds(5);
 
 class Events final : public Service {
  public:
-  Events(const Config& config, base::Rng rng) : rng_(rng), clock_(config.first_event_time) {
+  Events(const Config& config, base::Rng rng)
+      : rng_(rng), clock_(config.first_event_time), gaps_(config.first_event_time) {
     if (config.first_event_time > LamportTime{1}) since_ = config.first_event_time;
     is_new_ = since_ == LamportTime{};
   }
@@ -86,7 +95,9 @@ class Events final : public Service {
   void on_identities_changed(Context& context) override;
   void on_time(Context& context) override;
   Time next_deadline() const override {
-    return first_of(tick_, clock_due_, fetch_due_, delivery_.next_deadline(), hand_over_.next_deadline());
+    return first_of(tick_, clock_due_, fetch_due_, delivery_.next_deadline(), hand_over_.next_deadline(),
+                    direct_.next_deadline(), gaps_.next_deadline(), pulls_.next_deadline(),
+                    throttled_.empty() ? kNever : throttled_.front().due);
   }
   void fill(NodeInfo& info) const override;
   void hash(component::HashArchive& archive) override;
@@ -104,7 +115,13 @@ class Events final : public Service {
   struct Fire {
     CommandId id;
     FireEvent event;
+    Time due{};
   };
+  // Fires it now, later or never, depending on the load.
+  void throttle(Context& context, Fire wanted);
+  void fire_throttled(Context& context);
+  // Why no event can be fired now.
+  std::optional<Error> fault_of_load(const Context& context);
   void fire(Context& context, const Fire& fire);
   // Sends the events that waited for the clock.
   void fire_waiting(Context& context);
@@ -118,20 +135,23 @@ class Events final : public Service {
   // A peer offers an event, or requests one.
   void on_offer(Context& context, const Origin& origin, const wire::EventName& event);
   bool on_wanted(Context& context, const Origin& origin, const wire::EventName& event);
+  bool on_pull(Context& context, const Origin& origin, ByteView body);
   bool on_list(Context& context, const Origin& origin, const wire::SerfPushPull& list);
   void on_view(Context& context, MemberId sender, const wire::EventView& theirs);
   // A peer has sent its clock. For a new member, the first such time decides which events are old.
   void learn(Context& context, const Origin& origin, LamportTime time);
+  // No member takes events from before this time any more.
+  LamportTime oldest_time() const;
+  void count_missed_before(Context& context, LamportTime time);
   // There may be something to compare.
   void wake(const Context& context);
-  // Compares whenever half of the list is new, while peers still have what this node has missed.
-  void compare_before_forgetting(const Context& context, const wire::UserEvent& event);
   // Compares again, because an event is known to be missing.
   void look_again(const Context& context);
   // Requests missing events from the nodes that asked for them.
   void fetch_asked_for(Context& context);
   // Whether to pass on an event of another node.
   bool tells_on(Context& context);
+  void on_tick(Context& context);
   void compare(Context& context);
   wire::EventView view(const Context& context, bool asks) const;
   void exchange(Context& context, MemberId peer);
@@ -140,12 +160,17 @@ class Events final : public Service {
 
   base::Rng rng_;
   component::LamportClock clock_;
+  EventGaps gaps_;
   component::Seen seen_;
   component::Seen skipped_;  // those of seen_ that came before since_
   RecentEvents recent_;
   // Events of the last run that wait for a signed copy, which can be passed on.
   std::set<std::pair<LamportTime, std::uint64_t>> unsigned_;
   Fetches fetches_;
+  DirectSender direct_;
+  EventPulls pulls_;
+  EventThrottle throttle_;
+  std::vector<Fire> throttled_;  // in the order of the commands
   Delivery delivery_;
   HandOver hand_over_;
   ServiceRegistry* registry_ = nullptr;
@@ -170,7 +195,6 @@ class Events final : public Service {
   Time latest_ = kNever;     // until then at the latest, even if events keep coming
   unsigned quiet_ = 0;       // comparisons since the last new event, or requests for the clock
   std::uint64_t fired_ = 0;  // number of our events
-  std::size_t uncompared_bytes_ = 0;
   base::Pace own_pace_;
   base::Pace pace_;  // of all events
   Time crowded_until_{};

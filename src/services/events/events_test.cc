@@ -53,12 +53,12 @@ TEST_F(EventsTest, an_event_is_told_to_all_and_to_our_own_application) {
   EXPECT_EQ(events.reading(), LamportTime{3});
 }
 
-TEST_F(EventsTest, a_stream_is_compared_before_peers_forget_it_and_is_refused_if_gossip_falls_behind) {
+TEST_F(EventsTest, a_stream_is_pulled_before_peers_forget_it_and_is_refused_if_gossip_falls_behind) {
   meet_n2();
   hear(wire::EventView{"n2", LamportTime{1}, 0, false});
   pass(seconds(1));
   for (std::uint64_t time = 1; time <= kEventTimesMax; ++time) {
-    EXPECT_EQ(events.next_deadline() <= steady, time > kEventTimesMax / 2) << time;
+    EXPECT_EQ(events.next_deadline() <= steady, time > kEventTimesMax / 4) << time;
     hear(wire::UserEvent{LamportTime{time}, "tick", {}, false});
   }
   sent();
@@ -66,7 +66,28 @@ TEST_F(EventsTest, a_stream_is_compared_before_peers_forget_it_and_is_refused_if
   EXPECT_TRUE(sent().back().starts_with("notify command 7 failed wrong_state: 512 events wait"));
   rumors->clear();
   fire("deploy");
-  EXPECT_EQ(sent().back(), "notify command 7 done value=0");
+  EXPECT_EQ(sent(), Lines{}) << "it waits, because the cluster has had more than 250 within a second";
+  pass(seconds(2));
+  EXPECT_EQ(std::ranges::count(sent(), "notify command 7 done value=0"), 1);
+}
+
+TEST_F(EventsTest, large_events_wait_in_order_and_are_refused_if_that_takes_too_long_or_the_node_ends) {
+  meet_n2();
+  hear(wire::EventView{"n2", LamportTime{1}, 0, false});
+  const auto answers = [this] {
+    std::string all;
+    for (const std::string& line : sent()) {
+      if (line.starts_with("notify command 7 ")) all += line.starts_with("notify command 7 done") ? '+' : '-';
+    }
+    return all;
+  };
+  for (int event = 0; event < 15; ++event) fire("dump", std::string(65'000, 'x'));
+  EXPECT_EQ(answers(), "+++++--");
+  pass(seconds(1));
+  EXPECT_EQ(answers(), "++");
+  auto now_context = context();
+  events.on_command(now_context, CommandId{8}, HandOverEvents{});
+  EXPECT_EQ(answers(), "------");
 }
 
 TEST_F(EventsTest, what_is_too_large_or_has_no_name_is_refused_and_nobody_is_told) {

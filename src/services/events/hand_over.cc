@@ -8,7 +8,6 @@
 #include "membership/broadcast/peer_picker.h"
 #include "services/events/recent.h"
 #include "services/service.h"
-#include "wire/memberlist.h"
 #include "wire/state.h"
 
 namespace hearsay::services {
@@ -46,12 +45,9 @@ void HandOver::on_event(const Context& context, std::string_view name) {
   names_.emplace_front(name);
 }
 
-void HandOver::gossip(Context& context, LamportTime time, ByteView packet) {
+void HandOver::gossip(Context& context, LamportTime time, ByteView message) {
   if (gossiped_.size() >= kEventTimesMax) gossiped_.erase(gossiped_.begin());  // others would take it for old
   gossiped_.push_back(time);
-  Bytes message;
-  base::ByteWriter writer(message);
-  wire::encode(writer, wire::User{packet});
   context.rumors.push_own(broadcast::RumorClass::user_event, broadcast::Audience::all, subject_of_event(time),
                           message);
 }

@@ -23,7 +23,7 @@ inline constexpr Duration kEventFreshFor = std::chrono::seconds(30);
 class HandOver {
  public:
   // Gossips an event of this node, and notes that.
-  void gossip(component::Context& context, LamportTime time, ByteView packet);
+  void gossip(component::Context& context, LamportTime time, ByteView message);
   // This node has fired or heard an event. The node that has sent it may have ended since, and rely on this one.
   void on_event(const component::Context& context, std::string_view name);
   // This node has fired an event that does not fit into a packet.

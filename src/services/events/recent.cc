@@ -14,18 +14,24 @@ std::uint64_t hash_of(std::string_view name, ByteView payload) {
   return identity.value();
 }
 
+std::size_t list_bytes_max(std::size_t bytes_max) {
+  return std::max(kEventsBytesMax, kLargestKept * (bytes_max + kEventExtraBytes));
+}
+
 void RecentEvents::add(const wire::UserEvent& event, std::size_t bytes_max) {
   if (event.name.size() + event.payload.size() > bytes_max) return;
   ++version_;
-  Event kept{std::string(event.name), to_bytes(event.payload), to_bytes(event.proof)};
+  Event kept{std::string(event.name), to_bytes(event.payload), to_bytes(event.proof),
+             hash_of(event.name, event.payload)};
   bytes_ += kept.bytes();
   hash_ += share_of(event.time, kept);
   ++size_;
   auto& same_time = events_[event.time];
   same_time.insert(std::ranges::upper_bound(same_time, kept), std::move(kept));
-  const std::size_t all_max = std::max(kEventsBytesMax, kLargestKept * (bytes_max + kEventExtraBytes));
-  while (bytes_ > all_max || events_.rbegin()->first.value - events_.begin()->first.value >= kEventTimesMax)
-    drop_first();
+  const std::uint64_t next_time = events_.rbegin()->first.value + 1;
+  drop_before({next_time - std::min(next_time, kEventTimesMax)});
+  while (bytes_ > list_bytes_max(bytes_max)) move_first_to_overflow();
+  while (overflow_bytes_ > kEventOverflowBytesMax) drop_first_of_overflow();
 }
 
 std::uint64_t RecentEvents::share_of(LamportTime time, const Event& event) {
@@ -47,19 +53,39 @@ void RecentEvents::retain(const std::function<bool(std::string_view, ByteView)>&
     });
   }
   std::erase_if(events_, [](const auto& slot) { return slot.second.empty(); });
+  for (auto& slot : overflow_) {
+    std::erase_if(slot.second, [&](const Event& event) {
+      if (stays(event.name, event.proof)) return false;
+      overflow_bytes_ -= event.bytes();
+      return true;
+    });
+  }
 }
 
 void RecentEvents::drop_before(LamportTime time) {
-  while (!events_.empty() && events_.begin()->first < time) drop_first();
+  while (!events_.empty() && events_.begin()->first < time) move_first_to_overflow();
+  while (!overflow_.empty() && overflow_.begin()->first < time) drop_first_of_overflow();
 }
 
-// Drops an event with the oldest time. A single event always stays within the limits.
-void RecentEvents::drop_first() {
+void RecentEvents::drop_overflow() {
+  overflow_.clear();
+  overflow_bytes_ = 0;
+}
+
+void RecentEvents::drop_first_of_overflow() {
+  for (const Event& event : overflow_.begin()->second) overflow_bytes_ -= event.bytes();
+  overflow_.erase(overflow_.begin());
+}
+
+// Moves an event with the oldest time. A single event always stays within the limits.
+void RecentEvents::move_first_to_overflow() {
   const auto oldest = events_.begin();
-  const Event& first = oldest->second.front();
+  Event& first = oldest->second.front();
   bytes_ -= first.bytes();
   hash_ -= share_of(oldest->first, first);
   --size_;
+  overflow_bytes_ += first.bytes();
+  overflow_[oldest->first].push_back(std::move(first));
   oldest->second.erase(oldest->second.begin());
   if (oldest->second.empty()) events_.erase(oldest);
 }
@@ -79,12 +105,32 @@ std::vector<wire::SerfEvents> RecentEvents::all(std::size_t bytes_max) const {
 }
 
 std::vector<wire::SerfEvents> RecentEvents::find(LamportTime time, std::uint64_t hash) const {
-  const auto slot = events_.find(time);
-  if (slot == events_.end()) return {};
-  for (const Event& event : slot->second) {
-    if (hash_of(event.name, event.payload) == hash) return {{time, {{event.name, event.payload, event.proof}}}};
+  for (const auto* events : {&events_, &overflow_}) {
+    const auto slot = events->find(time);
+    if (slot == events->end()) continue;
+    const auto event = std::ranges::find(slot->second, hash, &Event::hash);
+    if (event != slot->second.end()) return {{time, {{event->name, event->payload, event->proof}}}};
   }
   return {};
+}
+
+std::vector<wire::SerfEvents> RecentEvents::answer(wire::EventPull pull) const {
+  std::ranges::sort(pull.seen);
+  std::vector<wire::SerfEvents> lacking;
+  std::size_t bytes = 0;
+  for (const auto* events : {&overflow_, &events_}) {
+    for (const auto& [time, same_time] : *events) {
+      for (const Event& event : same_time) {
+        if (time < pull.first || std::ranges::binary_search(pull.seen, wire::EventPull::id_of(time, event.hash)))
+          continue;
+        bytes += event.bytes();
+        if (!lacking.empty() && bytes > kEventsBytesMax) return lacking;
+        if (lacking.empty() || lacking.back().time != time) lacking.push_back({time, {}});
+        lacking.back().events.push_back({event.name, event.payload, event.proof});
+      }
+    }
+  }
+  return lacking;
 }
 
 }  // namespace hearsay::services

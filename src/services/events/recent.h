@@ -1,6 +1,7 @@
 // Recent user events (Serf's event buffer), for nodes that missed them. Limited in number and in bytes.
 //
-// Sorted independently of their arrival, so that two nodes with the same events have equal tables.
+// Sorted independently of their arrival, so that two nodes with the same events have equal tables. Events that
+// no longer fit into this list stay in an overflow for a while, where peers can still fetch them.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 
 #include "hearsay/bytes.h"
 #include "hearsay/ids.h"
+#include "wire/events.h"
 #include "wire/serf.h"
 
 namespace hearsay::services {
@@ -20,6 +22,12 @@ inline constexpr std::size_t kSerfEventBytesMax = 9 * 1024;  // the largest even
 inline constexpr std::size_t kEventsBytesMax = 256 * 1024;   // for all events, each with kEventExtraBytes; or
 inline constexpr std::size_t kLargestKept = 4;               // this many of the largest size, if that is more
 inline constexpr std::size_t kEventExtraBytes = 64;
+// For events up to this size, the list runs out of times before it runs out of bytes.
+inline constexpr std::size_t kSmallEventBytes = kEventsBytesMax / kEventTimesMax;
+inline constexpr std::size_t kEventOverflowBytesMax = 8 << 20;
+
+// `bytes_max`: of one event.
+std::size_t list_bytes_max(std::size_t bytes_max);
 
 // A hash of name and payload, which distinguishes events of the same time.
 std::uint64_t hash_of(std::string_view name, ByteView payload);
@@ -32,6 +40,9 @@ class RecentEvents {
   std::vector<wire::SerfEvents> all(std::size_t bytes_max = SIZE_MAX) const;
   // Only this event, in the same form; empty if it is not here.
   std::vector<wire::SerfEvents> find(LamportTime time, std::uint64_t hash) const;
+  // What the peer lacks, the oldest first, until it fills a list.
+  std::vector<wire::SerfEvents> answer(wire::EventPull pull) const;
+  void drop_overflow();
   // Drops the events for which this is false.
   void retain(const std::function<bool(std::string_view name, ByteView proof)>& stays);
   void drop_before(LamportTime time);
@@ -43,7 +54,7 @@ class RecentEvents {
 
   template <class Archive>
   void fields(Archive& archive) {
-    archive(version_, events_);
+    archive(version_, events_, overflow_bytes_);
   }
 
  private:
@@ -51,6 +62,7 @@ class RecentEvents {
     std::string name;
     Bytes payload;
     Bytes proof;
+    std::uint64_t hash = 0;
     auto operator<=>(const Event&) const = default;
     std::size_t bytes() const { return name.size() + payload.size() + kEventExtraBytes; }
     template <class Archive>
@@ -60,10 +72,13 @@ class RecentEvents {
   };
   // What an event adds to hash().
   static std::uint64_t share_of(LamportTime time, const Event& event);
-  void drop_first();
+  void move_first_to_overflow();
+  void drop_first_of_overflow();
 
   std::map<LamportTime, std::vector<Event>> events_;
+  std::map<LamportTime, std::vector<Event>> overflow_;
   std::size_t bytes_ = 0;
+  std::size_t overflow_bytes_ = 0;
   std::uint64_t version_ = 0;
   std::uint64_t hash_ = 0;
   std::size_t size_ = 0;
