@@ -100,3 +100,13 @@ def test_a_stream_of_events_that_must_be_sent_whole_reaches_both_kinds(cluster):
         time.sleep(0.01)
     wait_until("hearsay has all", lambda: receiver.info()["counters"]["user_events"] == 1000)
     wait_until("Serf has all", lambda: serf.log_text().count("Received event: user-event: stream-") == 1000)
+
+
+@pytest.mark.long
+def test_serf_gets_more_large_events_than_the_list_of_recent_ones_holds(cluster):
+    serf, sender = cluster.serf("s1").start(), cluster.hearsay("h1").start()
+    sender.join(serf)
+    cluster.agree({"s1": "alive", "h1": "alive"})
+    for number in range(50):
+        sender.api("POST", "/v1/events", {"name": f"large-{number}", "payload": "x" * 8000})
+    wait_until("Serf has all", lambda: serf.log_text().count("Received event: user-event: large-") == 50)

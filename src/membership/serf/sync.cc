@@ -46,7 +46,7 @@ void Sync::write(Context& context, Bytes& out) {
   if (missed_ != nullptr) {
     for (const FormerMember& one : *missed_) state.status_times.push_back({one.name, {}});
   }
-  state.events = services_->events().recent();
+  state.events = services_->events().for_push_pull(context);
   base::ByteWriter writer(out);
   wire::encode(writer, state);
   const std::vector<wire::Prune> prunes = prunes_to_tell(context);

@@ -16,10 +16,14 @@ constexpr Duration kGossipForPacket = std::chrono::seconds(1);
 constexpr Duration kGossipForEventMin = kGossipForPacket / 8;
 constexpr Duration kStreamBacklog = 2 * kGossipForPacket;
 
-// 4,000 packets a second for all members, and 400 for one, so that no socket's buffer overflows.
+// 4,000 packets a second for all members, and 400 different ones for each, so that no socket's buffer overflows.
 constexpr Duration kDirectStep = std::chrono::milliseconds(20);
 constexpr std::size_t kDirectPacketsPerStep = 80;
 constexpr std::size_t kDirectPacketsPerStepAndMember = 8;
+
+// Serf agents and earlier releases do not pull a lost packet in time. Gossip makes up for it the less, the smaller
+// the zone is.
+std::size_t direct_copies(std::size_t members) { return members < 10 ? 3 : members < 100 ? 2 : 1; }
 
 // A member whose port refuses gets the events by a comparison after its restart.
 bool takes_direct_events(const table::MemberTable& members, MemberId id) {
@@ -82,8 +86,10 @@ void DirectSender::on_time(Context& context) {
 
 void DirectSender::begin_packet(const Context& context) {
   in_packet_ = component::count_for_one_packet(context, std::span<const Bytes>(messages_));
-  for (const MemberId id : context.members.nearby()) {
-    if (takes_direct_events(context.members, id)) recipients_.push_back(id);
+  for (std::size_t copy = 0; copy < direct_copies(context.members.near_up()); ++copy) {
+    for (const MemberId id : context.members.nearby()) {
+      if (takes_direct_events(context.members, id)) recipients_.push_back(id);
+    }
   }
 }
 

@@ -127,10 +127,10 @@ std::optional<Error> Events::fault_of_load(const Context& context) {
         "wait a moment, or send smaller events"};
   }
   if (own_pace_.allows(context.now.steady, fired_, fired_ + 1, kEventsASecond)) return std::nullopt;
-  return Error{Errc::wrong_state,
-               "this node has fired " + std::to_string(kEventsASecond) +
-                   " events within a second, and others would take more of them for old news",
-               "wait a moment, or put several into one"};
+  return Error{
+      Errc::wrong_state,
+      "this node has fired " + std::to_string(kEventsASecond) + " events within a second, which is the limit",
+      "wait a moment, or put several into one"};
 }
 
 void Events::fire(Context& context, const Fire& fire) {
@@ -147,7 +147,7 @@ void Events::fire(Context& context, const Fire& fire) {
   } else {
     direct_.add_offer(context, event.time, offer(context, event));
     hand_over_.on_offered(context);
-    // Serf agents cannot fetch it, and a stream replaces the list before their next push/pull.
+    // Serf agents cannot fetch it, and 512 later ones may come before their next push/pull.
     if (pulls_.is_streaming(context.now.steady) && is_serf_agent_up(context))
       crowded_until_ = context.after(kCrowdedFor);
   }
@@ -165,7 +165,7 @@ void Events::on_command(Context& context, CommandId id, const HandOverEvents& co
   }
   for (const Fire& one : std::exchange(throttled_, {}))
     refuse(context, one.id,
-           {Errc::wrong_state, "this node ends before it is this event's turn", "fire it at another member"});
+           {Errc::wrong_state, "this node is stopping, so the event was not sent", "fire it at another member"});
   if (!hand_over_.is_needed(context)) return done<HandOverEvents>(context, id, {});
   hand_over_.begin(context, id, command.timeout, list_of(recent_.all()));
   hand_over_.on_time(context, rng_);
@@ -442,6 +442,11 @@ void Events::on_time(Context& context) {
 }
 
 // ---- reading ----
+
+std::vector<wire::SerfEvents> Events::for_push_pull(const Context& context) const {
+  if (!pulls_.is_streaming(context.now.steady) || !is_serf_agent_up(context)) return recent();
+  return recent_.answer({}, kSerfEventBytesMax, context.config.limits.stream_bytes_max / 4);
+}
 
 std::vector<UserEvent> Events::read(const ReadEvents& /*all*/, Time /*now*/) const {
   std::vector<UserEvent> all;

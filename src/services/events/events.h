@@ -108,6 +108,8 @@ class Events final : public Service {
   LamportTime reading() const { return clock_.reading(); }
   // Sorted by time. The views are valid until the next event.
   std::vector<wire::SerfEvents> recent() const { return recent_.all(kSerfEventBytesMax); }
+  // The same. Beside Serf agents also those of a stream that no longer fit into the list, because they cannot pull.
+  std::vector<wire::SerfEvents> for_push_pull(const Context& context) const;
   // Applies the clock and events of a peer. Call it by Services::merge_events.
   void merge(Context& context, const Origin& origin, LamportTime time, const std::vector<wire::SerfEvents>& events);
 

@@ -156,7 +156,7 @@ bool Events::on_list(Context& context, const Origin& origin, const wire::SerfPus
 bool Events::on_pull(Context& context, const Origin& origin, ByteView body) {
   const auto pull = wire::decode_event_pull(body);
   if (readable(context, pull) == nullptr || !origin.is_stream() || origin.answers_us()) return false;
-  context.out.answer(origin.stream, wire::OnStream{list_of(recent_.answer(*pull))});
+  context.out.answer(origin.stream, wire::OnStream{list_of(recent_.answer(*pull, SIZE_MAX, kEventsBytesMax))});
   return true;
 }
 

@@ -19,7 +19,8 @@ constexpr Duration kStreamWithin = std::chrono::seconds(10);
 // For the end of a stream, pulls continue with pauses that double.
 constexpr Duration kFirstPullPause = std::chrono::seconds(1);
 constexpr Duration kLastPullPause = std::chrono::seconds(8);
-constexpr Duration kStreamKeptFor = std::chrono::seconds(30);
+// Long enough for several push/pulls of a Serf agent.
+constexpr Duration kStreamKeptFor = std::chrono::minutes(2);
 // More than one, so that a peer that hangs does not hold up the next pull.
 constexpr std::size_t kPullsMax = 4;
 

@@ -114,7 +114,8 @@ std::vector<wire::SerfEvents> RecentEvents::find(LamportTime time, std::uint64_t
   return {};
 }
 
-std::vector<wire::SerfEvents> RecentEvents::answer(wire::EventPull pull) const {
+std::vector<wire::SerfEvents> RecentEvents::answer(wire::EventPull pull, std::size_t bytes_max,
+                                                   std::size_t total_max) const {
   std::ranges::sort(pull.seen);
   std::vector<wire::SerfEvents> lacking;
   std::size_t bytes = 0;
@@ -123,8 +124,9 @@ std::vector<wire::SerfEvents> RecentEvents::answer(wire::EventPull pull) const {
       for (const Event& event : same_time) {
         if (time < pull.first || std::ranges::binary_search(pull.seen, wire::EventPull::id_of(time, event.hash)))
           continue;
+        if (event.name.size() + event.payload.size() > bytes_max) continue;
         bytes += event.bytes();
-        if (!lacking.empty() && bytes > kEventsBytesMax) return lacking;
+        if (!lacking.empty() && bytes > total_max) return lacking;
         if (lacking.empty() || lacking.back().time != time) lacking.push_back({time, {}});
         lacking.back().events.push_back({event.name, event.payload, event.proof});
       }

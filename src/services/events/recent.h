@@ -40,8 +40,8 @@ class RecentEvents {
   std::vector<wire::SerfEvents> all(std::size_t bytes_max = SIZE_MAX) const;
   // Only this event, in the same form; empty if it is not here.
   std::vector<wire::SerfEvents> find(LamportTime time, std::uint64_t hash) const;
-  // What the peer lacks, the oldest first, until it fills a list.
-  std::vector<wire::SerfEvents> answer(wire::EventPull pull) const;
+  // What the peer lacks, the oldest first, without events above `bytes_max`, and up to `total_max` bytes.
+  std::vector<wire::SerfEvents> answer(wire::EventPull pull, std::size_t bytes_max, std::size_t total_max) const;
   void drop_overflow();
   // Drops the events for which this is false.
   void retain(const std::function<bool(std::string_view name, ByteView proof)>& stays);
