@@ -70,6 +70,8 @@ function(hearsay_profile name)
       OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.2\\.")
     return()
   endif()
+  # With profiles, g++ 12 takes temporaries behind && and || for dangling.
+  target_compile_options(hearsay_${name} PRIVATE -Wno-dangling-pointer)
   if(HEARSAY_PROFILE STREQUAL "RECORD")
     target_compile_options(hearsay_${name} PRIVATE -fprofile-generate -fprofile-update=atomic)
     target_link_options(hearsay_${name} INTERFACE -fprofile-generate)
