@@ -4,6 +4,7 @@ import pytest
 
 from support.answers import checked_answers
 from support.cluster import Cluster
+from support.fleet import Fleet
 from support.disks import small_disk_for
 from support.namespaces import NetworkCluster
 from support.redis_group import Group
@@ -67,3 +68,12 @@ def make_group(network_cluster, request):
         group.close()
         if getattr(request.node, "call_failed", True):
             group.dump_logs()
+
+
+@pytest.fixture
+def fleet(request):
+    made = Fleet(request.getfixturevalue(getattr(request, "param", "cluster")))
+    yield made
+    for process in made.processes:
+        process.terminate()
+        process.wait()

@@ -2,7 +2,6 @@
 import hashlib
 import http.client
 import os
-import shlex
 import signal
 import socket
 import subprocess
@@ -15,79 +14,11 @@ import pytest
 
 from support import foreign
 from support.cluster import HEARSAY, wait_until
+from support.fleet import FAILS_IF_BAD, has, names_up, rollout, run, seen
 
 NGINX_CONF = """pid nginx.pid; master_process on; events {}
 http { access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
        server { include ../listen.conf; location / { %s; } } }"""
-FAILS_IF_BAD = 'cat $HEARSAY_DIR/conf >> $HEARSAY_DIR/../seen; ! grep -q bad $HEARSAY_DIR/conf'
-
-
-def run(one, line, status=0):
-    done = subprocess.run([*one.prefix, HEARSAY, *shlex.split(line)], env=one.environment(), capture_output=True, text=True, timeout=120)
-    assert done.returncode == status, done.stdout + done.stderr
-    return done.stdout + done.stderr
-
-
-def rollout(one):
-    return one.json("rollout", "status", "web")["rollouts"][0]
-
-
-def names_up(one):
-    return {member["name"] for member in rollout(one)["members"] if member["state"] != "down"}
-
-
-def has(one):
-    return (one.home / "web/conf").read_text()
-
-
-def seen(one):
-    return (one.home / "seen").read_text()
-
-
-class Fleet:
-    def __init__(self, cluster):
-        self.cluster, self.processes = cluster, []
-
-    def add(self, *flags):
-        name = f"n{len(self.cluster.agents) + 1}"
-        home = self.cluster.directory / f"home-{name}"
-        home.mkdir()
-        seeds = [word for other in self.cluster.agents[:3] for word in ("--join", other.address)]
-        one = self.cluster.hearsay(name, "--data-dir", home / "data", *seeds, *flags, profile="lan").start()
-        one.home = home
-        return one
-
-    def sync(self, one, *flags, kind="kv", then=FAILS_IF_BAD, soak="1s", stages="1,50%"):
-        one.sync = subprocess.Popen(
-            [*one.prefix, HEARSAY, kind, "sync", one.home / "web", "--prefix", "web/", "--stages", stages, "--soak", soak, "--then", then,
-             *flags], env=one.environment())
-        self.processes.append(one.sync)
-
-    def settle(self):
-        def is_done(now):
-            return now["state"] == "done" and [row["state"] for row in now["members"]] == ["passed"] * len(self.cluster.agents)
-        wait_until("all have the first version", lambda: all(is_done(rollout(one)) for one in self.cluster.agents), 60)
-
-    def in_order(self, count, *flags, **options):
-        """Agents that have rolled out "2", in the order of their stages."""
-        agents = {one.name: one for one in [self.add(*flags) for _ in range(count)]}
-        run(agents["n1"], f"kv put web/conf 1 --wait {count}")
-        for one in agents.values():
-            self.sync(one, **options)
-        self.settle()
-        run(agents["n1"], "kv put web/conf 2")
-        plan = wait_until("there is a plan", lambda: [row["name"] for row in rollout(agents["n1"])["members"] if row["stage"]])
-        assert f"done: {count} member" in run(agents["n1"], "rollout resume web --all --wait")
-        return [agents[name] for name in plan]
-
-
-@pytest.fixture
-def fleet(request):
-    made = Fleet(request.getfixturevalue(getattr(request, "param", "cluster")))
-    yield made
-    for process in made.processes:
-        process.terminate()
-        process.wait()
 
 
 @pytest.mark.long
