@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "cli/template/names.h"
 #include "runtime/disk/file.h"
 #include "runtime/net/socket.h"
 
@@ -48,6 +49,13 @@ int put_directory_rights(const std::string& path, const struct stat& before) {
   return directory.valid() ? put_rights(directory.get(), before, S_IRWXU) : errno;
 }
 
+// The output of a template has the template's mode.
+std::optional<mode_t> listed_mode(ListedModes& modes, const std::string& path) {
+  if (path == kTemplatesFile) return 0600;  // some of them may be private
+  const auto mode = modes.of(path);
+  return mode ? mode : modes.of(path + std::string(kTemplateEnding));
+}
+
 }  // namespace
 
 bool FileContents::is_in(const std::string& path, const std::string& value) {
@@ -72,13 +80,28 @@ std::optional<std::chrono::nanoseconds> modified_at(const std::string& path) {
   return status ? std::optional(modified_of(*status)) : std::nullopt;
 }
 
+VersionWriter::VersionWriter(const DirVersion& source, DirVersion& target, const WantedFiles& wanted,
+                             FileContents& contents, bool shares, std::string shown)
+    : source_(source),
+      target_(target),
+      wanted_(wanted),
+      contents_(contents),
+      shares_(shares),
+      shown_(std::move(shown)),
+      old_modes_([&source](const std::string& path) {
+        auto text = disk::read_file(source.path + "/" + path);
+        return text ? *std::move(text) : "";
+      }),
+      new_modes_(wanted.files()) {}
+
 Result<void> VersionWriter::make(bool is_equal) {
   if (const int why = make_directory(""); why != 0) return write_fault("to " + shown_, why);
   for (const std::string& path : wanted_.directories()) {
     if (const int why = make_directory(path); why != 0) return write_fault(path + " to " + shown_, why);
   }
   for (const auto& [path, value] : wanted_.files()) {
-    const bool links = is_equal || (shares_ && contents_.is_in(source_.path + "/" + path, value));
+    const bool links = is_equal || (shares_ && listed_mode(old_modes_, path) == listed_mode(new_modes_, path) &&
+                                    contents_.is_in(source_.path + "/" + path, value));
     if (auto written = write(path, value, links); !written) return written;
   }
   return {};
@@ -163,7 +186,9 @@ Result<void> VersionWriter::write(const std::string& path, const std::string& va
   const std::string what = path + " to " + shown_;
   auto before = status_at(old);
   if (before && S_ISDIR(before->st_mode)) before.reset();
-  const auto mode = contents_.mode_of(value);
+  auto mode = contents_.mode_of(value);
+  if (!mode) mode = listed_mode(new_modes_, path);
+  if (!mode && listed_mode(old_modes_, path)) before.reset();  // it has become an ordinary file
   net::Fd file(::open(place.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, before || mode ? 0600 : 0666));
   if (!file.valid()) return write_fault(what, errno);
   if (auto written = contents_.write(file.get(), value, what); !written) return written;

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "cli/sync/modes.h"
 #include "cli/sync/wanted_files.h"
 #include "hearsay/result.h"
 
@@ -37,18 +38,13 @@ struct DirVersion {
 // The time at which a file was last modified; none: there is no such file.
 std::optional<std::chrono::nanoseconds> modified_at(const std::string& path);
 
-// Files and directories get the mode that they have in `source`, and its group if this user may set it.
+// Files and directories get the mode that they have in `source`, and its group if this user may set it. A list of
+// modes (modes.h) comes first.
 class VersionWriter {
  public:
   // `shares`: files that are equal in `source` become hard links to it. `shown` names the directory in errors.
   VersionWriter(const DirVersion& source, DirVersion& target, const WantedFiles& wanted, FileContents& contents,
-                bool shares, std::string shown)
-      : source_(source),
-        target_(target),
-        wanted_(wanted),
-        contents_(contents),
-        shares_(shares),
-        shown_(std::move(shown)) {}
+                bool shares, std::string shown);
 
   // Makes the target, which does not exist yet. Errors: io.
   Result<void> write_all() { return make(false); }
@@ -77,6 +73,8 @@ class VersionWriter {
   FileContents& contents_;
   const bool shares_;
   const std::string shown_;
+  ListedModes old_modes_;
+  ListedModes new_modes_;
   FilePaths copies_;
   FilePaths unsynced_;
   FilePaths unwanted_;  // directories that are not empty yet
