@@ -1,5 +1,6 @@
 # Everything that is not in the installed libraries: the simulator, the agent and the command line.
 find_package(CLI11 REQUIRED)
+find_path(MUSTACHE_INCLUDE_DIR kainjow/mustache.hpp REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(fmt REQUIRED)
 # Static, so that the program does not depend on one release of Boost (docs/decisions/0061).
@@ -29,7 +30,8 @@ set_source_files_properties(src/experiments/ranks.cc PROPERTIES COMPILE_DEFINITI
 hearsay_library(cli FOLDERS cli EXCEPT cli/console
   APART cli/top/screen.cc
   PUBLIC hearsay_experiments
-  PRIVATE Boost::headers CLI11::CLI11 ${NCURSES_LINK_LIBRARIES})
+  PRIVATE Boost::headers CLI11::CLI11 tomlplusplus::tomlplusplus ${NCURSES_LINK_LIBRARIES})
+target_include_directories(hearsay_cli SYSTEM PRIVATE ${MUSTACHE_INCLUDE_DIR})
 set_source_files_properties(src/cli/top/screen.cc PROPERTIES COMPILE_OPTIONS "${NCURSES_CFLAGS}")
 add_executable(hearsay src/cli/main.cc)
 target_link_libraries(hearsay PRIVATE hearsay_cli hearsay_flags)

@@ -13,6 +13,17 @@ std::atomic<bool> has_warned_of_incomplete;
 
 }  // namespace
 
+Result<void> check_agent_complete(const ApiClient& client) {
+  const auto response = client.client().call(api::call_of(api::kGetReadiness, {}));
+  if (!response)
+    return fail(Errc::unreachable, response.error().cause, ApiClient::with_cure(response.error()).cure);
+  const auto readiness = api::parse<api::Readiness>(response->body);
+  const std::string& why = readiness.ready ? readiness.incomplete : readiness.why;
+  if (readiness.ready && why.empty()) return {};
+  if (why.empty()) return Failure(http::error_of(*response));
+  return fail(Errc::unreachable, "the agent is not ready: " + why, "`hearsay info` shows its state");
+}
+
 void warn_if_incomplete(const http::Response& response) {
   for (const auto& [name, why] : response.fields) {
     if (base::lower_case(name) == base::lower_case(api::kIncompleteField) &&

@@ -8,6 +8,8 @@
 
 namespace hearsay::cli {
 
+// Errors: unreachable, if the agent is down, is not ready, or may lack some data.
+Result<void> check_agent_complete(const ApiClient& client);
 // Warns only once, because many commands read page by page.
 void warn_if_incomplete(const http::Response& response);
 // Whether there was such a warning.

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/client/api_client.h"
+#include "cli/client/waiting.h"
 #include "http/client.h"
 
 namespace hearsay::cli {
@@ -20,6 +21,13 @@ void print_value(Terminal& terminal, std::string_view value);
 std::string short_value(const api::KvValue& entry);
 // A time, down to the second: "2026-12-20 05:40:00".
 std::string second_of(const std::string& exact);
+// "web/" for "web", so that it does not select "web-dev/".
+inline std::string folder_prefix(const std::string& prefix) {
+  return prefix.empty() || prefix.ends_with('/') ? prefix : prefix + '/';
+}
+inline WaitingText kv_waiting_text() {
+  return {"held by ", "not known to have it: ", " more cannot have it: they run no hearsay, or 0.1"};
+}
 // Reads all entries under a prefix, page by page.
 Result<void> each_entry(const ApiClient& client, const std::string& prefix, bool values,
                         const std::function<void(const api::KvEntry&)>& take);
