@@ -24,6 +24,7 @@ namespace hearsay::cli {
   X(spread)                 \
   X(kv_get)                 \
   X(kv_put)                 \
+  X(kv_deploy)              \
   X(kv_delete)              \
   X(kv_list)                \
   X(kv_watch)               \
@@ -43,6 +44,7 @@ namespace hearsay::cli {
   X(file_rollback)          \
   X(file_delete)            \
   X(file_sync)              \
+  X(render)                 \
   X(rollout_status)         \
   X(rollout_resume)         \
   X(rollout_abort)          \

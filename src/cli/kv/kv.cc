@@ -14,6 +14,7 @@
 #include "cli/client/waiting.h"
 #include "cli/command.h"
 #include "cli/kv/copy.h"
+#include "cli/kv/warnings.h"
 #include "cli/options.h"
 #include "cli/rollout/follow.h"
 #include "hearsay/kv.h"
@@ -129,8 +130,7 @@ int print_written(const std::string& command, const KvOptions& options, const An
     print_json(terminal, answer.json);
   } else {
     terminal.out(done + "version " + printable(answer.stamp.version) + "\n");
-    print_waiting(terminal, answer.wait,
-                  {"held by ", "not known to have it: ", " more cannot have it: they run no hearsay, or 0.1"});
+    print_waiting(terminal, answer.wait, kv_waiting_text());
   }
   return report_waiting(terminal, command, answer.wait, options.waiting, options);
 }
@@ -213,6 +213,8 @@ int put_dir(const ApiClient& client, const KvOptions& options, Terminal& termina
   const auto with_slash = [](const std::string& path) { return path.ends_with('/') ? path : path + "/"; };
   auto changes = changes_of_dir(with_slash(options.dir), with_slash(options.key));
   if (!changes) return report(terminal, "kv put", changes.error());
+  warn_of_put_dir(client, with_slash(options.dir), with_slash(options.key), *changes, terminal);
+  if (options.ttl) terminal.err("warning: --ttl has no effect with --dir\n");
   const std::string done = counted(changes->size(), "key is written", "keys are written");
   return write(client, "kv put", options, *std::move(changes), done + ", ", terminal);
 }
@@ -280,6 +282,7 @@ int delete_below(const ApiClient& client, const KvOptions& options, Terminal& te
   const auto listed =
       each_entry(client, *options.below, false, [&](const api::KvEntry& entry) { keys.push_back(entry.key); });
   if (!listed) return report(terminal, "kv delete", listed.error());
+  warn_of_neighbours(*options.below, keys, terminal);
   if (options.dry_run || keys.empty()) {
     if (options.json) return print_json(terminal, json::object{{"keys", api::to_json(keys)}});
     for (const auto& key : keys) terminal.out(printable(key) + "\n");
