@@ -44,6 +44,7 @@ namespace hearsay::cli {
   X(file_rollback)          \
   X(file_delete)            \
   X(file_sync)              \
+  X(sync)                   \
   X(render)                 \
   X(rollout_status)         \
   X(rollout_resume)         \

@@ -1,5 +1,7 @@
 #include "cli/file/client.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 
@@ -112,6 +114,11 @@ Result<void> fetch_contents(const ApiClient& client, const api::FileInfo& file,
   if (services::files::to_hex(sha256.finish()) == file.sha256) return {};
   return fail(Errc::io, "the bytes of " + file.name + " do not have the SHA-256 that was announced",
               "put it again");
+}
+
+api::FileInfo announced_file(const std::string& name, const services::files::Record& record) {
+  return {name, record.contents.size, fmt::format("{:03o}", record.mode), services::files::to_hex(record.sha256),
+          services::files::to_hex(record.contents.id)};
 }
 
 mode_t mode_of_file(const api::FileInfo& file) {

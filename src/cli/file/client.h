@@ -10,6 +10,7 @@
 #include "cli/client/api_client.h"
 #include "cli/console/interrupts.h"
 #include "cli/console/progress.h"
+#include "services/files/record.h"
 
 namespace hearsay::cli {
 
@@ -55,6 +56,7 @@ std::string lacking_table(const api::FileStatus& status, const Terminal& termina
 Result<void> fetch_contents(const ApiClient& client, const api::FileInfo& file,
                             const console::Interrupts& interrupts,
                             const std::function<Result<void>(std::string_view)>& write);
+api::FileInfo announced_file(const std::string& name, const services::files::Record& record);
 mode_t mode_of_file(const api::FileInfo& file);
 
 // Signs a value of this key with the private key in this file, and writes it. No value: a deletion.

@@ -2,7 +2,6 @@
 // them.
 #include <sys/stat.h>
 
-#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 #include <map>
 #include <tuple>
@@ -23,11 +22,7 @@ namespace {
 
 constexpr int kFileSyncPauseMs = 500;
 
-struct FileSyncOptions : SyncOptions {
-  std::optional<std::string> spread;
-};
-
-void declare_file_sync(CLI::App& app, FileSyncOptions& options) {
+void declare_file_sync(CLI::App& app, SyncOptions& options) {
   add_sync_options(app, options, "only files below this, which becomes no part of the names: web/");
   app.add_option("--spread", options.spread,
                  "wait a random time up to this before a change, so that not all machines restart at once")
@@ -120,11 +115,6 @@ Wanted read_wanted(const ApiClient& client, const std::string& prefix) {
   return wanted;
 }
 
-api::FileInfo announced_file(const std::string& name, const services::files::Record& record) {
-  return {name, record.contents.size, fmt::format("{:03o}", record.mode), services::files::to_hex(record.sha256),
-          services::files::to_hex(record.contents.id)};
-}
-
 // The files for this member among these announcements, once the agent has them all.
 Result<Files> held_files(const ApiClient& client, const std::string& prefix, const Files& announcements) {
   const auto own = client.call(api::kGetTags);
@@ -180,7 +170,9 @@ StagedSource staged_files(const ApiClient& client, const std::string& prefix, co
           [&](const Files& values) { return held_files(client, prefix, values); }, lacks_part};
 }
 
-int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Terminal& terminal) {
+}  // namespace
+
+int run_file_sync(const ApiClient& client, const SyncOptions& options, Terminal& terminal) {
   using std::chrono::steady_clock;
   const auto spread = agent::parse_duration(options.spread.value_or("0"));
   if (!spread)
@@ -235,8 +227,6 @@ int run_file_sync(const ApiClient& client, const FileSyncOptions& options, Termi
   } while (!interrupts.wait(kFileSyncPauseMs));
   return options.once ? kFailed : kDone;
 }
-
-}  // namespace
 
 Command file_sync_command() {
   return {"file sync", "Keep a directory equal to the cluster's files", &declare_file_sync, &run_file_sync};

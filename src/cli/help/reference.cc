@@ -10,6 +10,7 @@
 #include "agent/config/settings.h"
 #include "base/words.h"
 #include "cli/help/manual.h"
+#include "cli/sync/config.h"
 
 namespace hearsay::cli {
 namespace {
@@ -43,6 +44,16 @@ Library "yes": [C and Python](../c-and-python.md#settings) take it, too.
 constexpr const char* kSettingsColumns =
     "\n| key | also as | default | values | meaning | reload | library |\n|---|---|---|---|---|---|---|\n";
 
+std::string table_of_keys(const settings::Descriptions& rows) {
+  std::string out = "| key | default | values | meaning |\n|---|---|---|---|\n";
+  for (const settings::Description& row : rows) {
+    out += "| " + code(row.key);
+    for (const std::string& alias : base::split_at(row.aliases, " ")) out += ", " + code(alias);
+    out += " | " + code(agent::fixed_default(row)) + " | " + range_text(row.type) + " | " + cell(row.help) + " |\n";
+  }
+  return out;
+}
+
 // A section for each table that these rows have, and for the tables within.
 std::string inner_tables(const settings::Descriptions& rows, const std::string& prefix) {
   std::string out;
@@ -51,13 +62,7 @@ std::string inner_tables(const settings::Descriptions& rows, const std::string& 
     const std::string path =
         prefix + std::string(table.key) + (table.type.kind == settings::Kind::map ? ".NAME" : "");
     out += "\n## " + code(table.type.kind == settings::Kind::tables ? "[[" + path + "]]" : "[" + path + "]") +
-           "\n\n| key | default | values | meaning |\n|---|---|---|---|\n";
-    for (const settings::Description& row : table.type.keys()) {
-      out += "| " + code(row.key);
-      for (const std::string& alias : base::split_at(row.aliases, " ")) out += ", " + code(alias);
-      out +=
-          " | " + code(agent::fixed_default(row)) + " | " + range_text(row.type) + " | " + cell(row.help) + " |\n";
-    }
+           "\n\n" + table_of_keys(table.type.keys());
     out += inner_tables(table.type.keys(), path + ".");
   }
   return out;
@@ -80,7 +85,10 @@ std::string settings_page(const CLI::App& program) {
            " | " + (setting.reloads ? "yes" : "no") + " | " +
            (find_key(of_library, setting.key) != nullptr ? "yes" : "no") + " |\n";
   }
-  return out + inner_tables(agent::all_settings(), "");
+  return out + inner_tables(agent::all_settings(), "") +
+         "\n## A sync\n\nThese are not the agent's keys, but those of [a file for `hearsay "
+         "sync`](../deploying.md).\n\n" +
+         table_of_keys(settings::describe(SyncConfig().rows()));
 }
 
 // A row of a command's table.

@@ -30,6 +30,12 @@ constexpr std::chrono::seconds kCompleteMax{30};  // under constant writes, memb
 
 void declare_kv_sync(CLI::App& app, SyncOptions& options) {
   add_sync_options(app, options, "only keys below this, which becomes no part of the names: app/");
+  auto* templates = app.add_flag("--templates", options.templates,
+                                 "render each key NAME.mustache as the file NAME, with services, members and keys");
+  app.add_option("--render-pause", options.render_pause,
+                 "after the commands have run, a new output of the templates waits this long (default 1s)")
+      ->type_name("TIME")
+      ->needs(templates);
 }
 
 // Follows the agent in its own thread.
@@ -146,13 +152,22 @@ bool wait_until_complete(const SyncOptions& options, const console::Interrupts& 
   return true;
 }
 
+std::optional<steady_clock::time_point> next_work_of(const DirSync& sync, const SyncOptions& options) {
+  if (!options.templates || options.once) return sync.again();
+  const auto poll = steady_clock::now() + DirSync::kRefreshPoll;
+  return std::min(sync.again().value_or(poll), poll);
+}
+
+}  // namespace
+
 int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
   const console::Interrupts interrupts;
   FileContents values;
-  auto sync = DirSync::open(options,
-                            {"kv sync", "key", options.prefix.empty() ? "all keys" : options.prefix, values,
-                             options.once || options.stages ? SIZE_MAX : LinkedDir::kSmallFilesMax},
-                            interrupts, terminal);
+  auto sync =
+      DirSync::open(options,
+                    {"kv sync", "key", options.prefix.empty() ? "all keys" : options.prefix, values,
+                     options.once || options.stages || options.templates ? SIZE_MAX : LinkedDir::kSmallFilesMax},
+                    interrupts, terminal);
   if (!sync) return sync.error();
   if (options.stages) return run_staged(options, {"kv sync", options.prefix}, *sync, interrupts, terminal);
   if (options.last_good) {
@@ -162,8 +177,9 @@ int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
   News news(options, interrupts, terminal);
   std::uint64_t stream = 0;
   for (;;) {
-    const News::Woken woken = news.wait(sync->again());
+    const News::Woken woken = news.wait(next_work_of(*sync, options));
     if (woken == News::Woken::interrupted) break;
+    if (!options.once && sync->is_refresh_due()) sync->refresh();
     if (woken == News::Woken::time) {
       sync->try_again();
       continue;
@@ -180,8 +196,6 @@ int run_kv_sync(const SyncOptions& options, Terminal& terminal) {
   }
   return options.once ? kFailed : kDone;
 }
-
-}  // namespace
 
 Command kv_sync_command() {
   return {"kv sync", "Keep a directory of files equal to the configuration", &declare_kv_sync, &run_kv_sync};

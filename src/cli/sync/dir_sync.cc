@@ -8,7 +8,9 @@
 #include "agent/handlers/program.h"
 #include "agent/text.h"
 #include "cli/client/api_client.h"
+#include "cli/kv/copy.h"
 #include "cli/options.h"
+#include "cli/template/names.h"
 #include "hearsay/state.h"
 
 namespace hearsay::cli {
@@ -18,9 +20,7 @@ namespace asio = boost::asio;
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help) {
   add_client_options(app, options);
   app.add_option("DIR", options.dir, "the directory; other files in it are left alone")->required()->type_name("");
-  const auto take_prefix = [&options](const std::string& prefix) {
-    options.prefix = prefix.empty() || prefix.ends_with('/') ? prefix : prefix + '/';
-  };
+  const auto take_prefix = [&options](const std::string& prefix) { options.prefix = folder_prefix(prefix); };
   app.add_option_function<std::string>("--prefix", take_prefix, prefix_help)->type_name("PREFIX");
   app.add_option(
          "--check", options.check,
@@ -56,13 +56,43 @@ Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const 
     return Failure(wrong_usage(terminal, kind.command, "\"" + options.timeout + "\" is not a valid command timeout",
                                "write for example --command-timeout 30s"));
   }
+  std::unique_ptr<SyncTemplates> templates;
+  if (options.templates) {
+    const auto pause = agent::parse_duration(options.render_pause);
+    if (!pause || *pause > std::chrono::hours(24)) {
+      return Failure(wrong_usage(terminal, kind.command, "\"" + options.render_pause + "\" is not a valid pause",
+                                 "write for example --render-pause 5s"));
+    }
+    const auto client = ApiClient::create(options);
+    if (!client) return Failure(report(terminal, kind.command, client.error()));
+    using Use = LiveTemplateData::Use;
+    templates = std::make_unique<SyncTemplates>(*client, options.once ? Use::once : Use::watching, *pause);
+  }
   auto dir = LinkedDir::open(options.dir, kind.spares_above);
   if (!dir) return Failure(report(terminal, kind.command, dir.error()));
   if (dir->is_open_to_all()) {
     terminal.err("hearsay " + kind.command + ": note: everybody who shares the mount " + printable(dir->path()) +
                  " may write to it, and change what programs read there\n");
   }
-  return DirSync(options, std::move(kind), *timeout, *std::move(dir), interrupts, terminal);
+  DirSync sync(options, std::move(kind), *timeout, *std::move(dir), interrupts, terminal);
+  sync.templates_ = std::move(templates);
+  // Programs can start with the files of the last run, even without the cluster. With stages, those may have to be
+  // taken back first.
+  if (!options.stages) sync.tell_ready();
+  return sync;
+}
+
+void DirSync::tell_ready() {
+  if (!dir_.present().empty() && !supervisor_.tell_ready())
+    complain("cannot report to systemd at " + options_.notify_socket);
+}
+
+void DirSync::print_output(std::string_view output) {
+  while (!output.empty()) {
+    const std::size_t end = std::min(output.find('\n'), output.size());
+    terminal_.err("  " + printable(output.substr(0, end)) + "\n");
+    output.remove_prefix(std::min(end + 1, output.size()));
+  }
 }
 
 // Reports each fault once, until it changes.
@@ -112,19 +142,17 @@ bool DirSync::fail_for_now(Failed failure, const std::string& again, Duration pa
   const bool is_known = !is_last && failure == failed_;
   if (is_known) text += " once more";
   if (!is_last) look_again(pause_max);
-  const char* when = options_.stages ? " within " : " in ";  // a rollout may repeat it sooner
+  // A rollout, or new data for the templates, may repeat it sooner.
+  const char* when = options_.stages || templates_ ? " within " : " in ";
   complain(!will_retry_ ? text
                         : text + "; " + again + (is_last ? " next time" : when + agent::duration_text(pause_)));
-  for (std::string_view rest = is_known ? std::string_view() : failure.output; !rest.empty();) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
-    terminal_.err("  " + printable(rest.substr(0, end)) + "\n");
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
+  if (!is_known) print_output(failure.output);
   failed_ = std::move(failure);
   return false;
 }
 
 bool DirSync::run_then(Purpose purpose) {
+  tell_ready();  // first, because the command may wait for a unit that waits for this one
   if (auto failure = options_.then.empty() ? std::nullopt : run(options_.then, dir_.path(), purpose))
     return fail_for_now(*std::move(failure), "it runs again");
   if (!options_.then.empty()) dir_.set_told();
@@ -163,6 +191,16 @@ void DirSync::publish_refusal(const std::optional<std::string>& why) {
 }
 
 bool DirSync::apply(FileChanges changes) {
+  if (templates_) {
+    for (auto& [path, value] : changes) {
+      templates_->sources.erase(path);
+      if (value) templates_->sources.emplace(path, *std::move(value));
+    }
+    return update(false);
+  }
+  // Spare versions share their files with the present one, and so their modes.
+  if (std::ranges::any_of(changes, [](const auto& change) { return last_part(change.first) == kModesFile; }))
+    dir_.forget(wanted_);
   wanted_.change(std::move(changes));
   dir_.compare_some(wanted_, kind_.contents);
   const bool well = update(false);
@@ -174,6 +212,7 @@ bool DirSync::apply(FileChanges changes) {
 bool DirSync::replace(const Files& files) {
   dir_.forget(wanted_);
   wanted_ = {};
+  if (templates_) templates_->sources.clear();
   return apply({files.begin(), files.end()});
 }
 
@@ -191,7 +230,10 @@ void DirSync::go_back() {
   failed_.reset();
   if (const auto switched = dir_.switch_to_fallback(); !switched) {
     fail_for_now(switched.error());
-  } else if (dir_.is_told()) {
+    return;
+  }
+  refresh_fallback();
+  if (dir_.is_told()) {
     done_well();
   } else {
     run_then(Purpose::going_back);
@@ -233,17 +275,20 @@ bool DirSync::run_check(const std::string& version) {
 bool DirSync::write() {
   const auto version = dir_.write(wanted_, kind_.contents);
   if (!version) return fail_for_now(version.error());
-  if (!run_check(*version)) {
+  const bool is_same_for_programs = has_wanted_output();
+  const bool stays_told = is_same_for_programs && dir_.is_told();
+  if (!is_same_for_programs && !run_check(*version)) {
     dir_.refuse();
     return false;
   }
   if (!options_.stages) dir_.drop_fallback();  // a later sync with --stages begins from this version
   if (const auto done = dir_.switch_to(wanted_, kind_.contents); !done) return fail_for_now(done.error());
-  terminal_.out(printable(dir_.path()) + " is up to date: " + counted(wanted_.files().size(), "file", "files") +
-                "\n");
+  const std::size_t files = wanted_.files().size() - wanted_.files().count(std::string(kTemplatesFile));
+  terminal_.out(printable(dir_.path()) + " is up to date: " + counted(files, "file", "files") + "\n");
   publish_refusal(std::nullopt);
   again_.reset();  // a new version does not wait for the retry of the previous one
-  return run_then();
+  if (stays_told) dir_.set_told();
+  return stays_told || run_then();
 }
 
 Result<void> DirSync::reopen_if_lost() {
@@ -257,6 +302,7 @@ Result<void> DirSync::reopen_if_lost() {
 
 bool DirSync::update(bool is_due) {
   if (const auto opened = reopen_if_lost(); !opened) return fail_for_now(opened.error());
+  if (templates_ && !render_wanted()) return false;
   bool is_blocked = false;
   const bool is_whole = report_faults(wanted_.admit([&](const std::string& name) {
     std::string obstacle = dir_.obstacle(name);

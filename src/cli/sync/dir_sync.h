@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,8 @@
 #include "cli/console/interrupts.h"
 #include "cli/options.h"
 #include "cli/sync/linked_dir.h"
+#include "cli/sync/supervisor.h"
+#include "cli/sync/templates.h"
 
 namespace hearsay::cli {
 
@@ -27,9 +30,16 @@ struct SyncOptions : ClientOptions {
   std::optional<std::string> stages;
   std::vector<std::string> healthy;
   std::string soak = "30s";
+  bool templates = false;  // only for keys
+  std::string render_pause = "1s";
+  std::optional<std::string> spread;  // only for files
+  std::string notify_socket;          // of systemd
 };
 
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help);
+// Both return the exit status.
+int run_kv_sync(const SyncOptions& options, Terminal& terminal);
+int run_file_sync(const ApiClient& client, const SyncOptions& options, Terminal& terminal);
 
 class DirSync {
  public:
@@ -53,6 +63,22 @@ class DirSync {
   // work.
   std::optional<std::chrono::steady_clock::time_point> again() const;
   void try_again();
+
+  // With templates, ask this every kRefreshPoll. refresh() renders the present version with the cluster's new data.
+  static constexpr std::chrono::milliseconds kRefreshPoll{50};
+  bool is_refresh_due() const;
+  void refresh();
+  // Why the templates among these files cannot be rendered now.
+  std::optional<Error> fault_of_templates(const Files& sources) {
+    return templates_ ? render(sources).error : std::nullopt;
+  }
+
+  // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
+  // it does not any more.
+  void publish_refusal(const std::optional<std::string>& why);
+  // Tells systemd, once the directory has files.
+  void tell_ready();
+  SyncSupervisor& supervisor() { return supervisor_; }
 
   // As replace(), but it does not wait for the retry of an earlier failure.
   void replace_now(const Files& files, bool will_retry);
@@ -80,7 +106,8 @@ class DirSync {
         timeout_(timeout),
         dir_(std::move(dir)),
         interrupts_(interrupts),
-        terminal_(terminal) {}
+        terminal_(terminal),
+        supervisor_(options.notify_socket) {}
 
   // The first retry after a failure comes after this time. Each later one waits twice as long.
   static constexpr std::chrono::seconds kAgainFirst{10};
@@ -102,10 +129,8 @@ class DirSync {
   bool write();
   enum class Purpose : std::uint8_t { check, then, going_back };
   bool run_then(Purpose purpose = Purpose::then);
+  void print_output(std::string_view output);
   bool report_faults(FileFaults faults);
-  // Publishes why this machine refuses the new version, so that `hearsay kv status` shows it to its writer; none:
-  // it does not any more.
-  void publish_refusal(const std::optional<std::string>& why);
   std::optional<Failed> run(const std::string& command, const std::string& dir, Purpose purpose) const;
   // Reports a failure, with `again` and the time until the retry.
   bool fail_for_now(Failed failure, const std::string& again, Duration pause_max = kAgainMax);
@@ -123,12 +148,29 @@ class DirSync {
     failed_.reset();
   }
 
+  // ---- dir_sync_templates.cc ----
+  RenderedVersion render(const Files& sources);
+  // False: it has failed, and was reported.
+  bool render_wanted();
+  // Whether the wanted version differs from the present one at most in its templates.
+  bool has_wanted_output() const;
+  void refresh_present();
+  // A template that fails keeps its present output.
+  RenderedVersion render_present();
+  // The fallback may name instances that are gone by now. If it cannot be rendered, it serves as it is.
+  void refresh_fallback();
+  std::optional<Failed> switch_to_output(const Files& output);
+  void report_refresh(const std::optional<Failed>& failure);
+  void report_warnings(std::set<std::string> warnings);
+
   const SyncOptions& options_;
   const Kind kind_;
   const Duration timeout_;
   LinkedDir dir_;
   const console::Interrupts& interrupts_;
   Terminal& terminal_;
+  SyncSupervisor supervisor_;
+  std::unique_ptr<SyncTemplates> templates_;  // null: without --templates
   WantedFiles wanted_;
   // After a change, all files of a large directory are compared, some each second.
   std::size_t uncompared_ = 0;

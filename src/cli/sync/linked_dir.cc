@@ -338,8 +338,10 @@ bool LinkedDir::has_fallback() const {
   return fs::is_directory(fs::path(path_) / kFallback, error);
 }
 
+bool LinkedDir::is_at_fallback() const { return link_at(fs::path(path_) / kFallback) == present(); }
+
 void LinkedDir::keep_as_fallback() const {
-  if (present().empty() || link_at(fs::path(path_) / kFallback) == present()) return;
+  if (present().empty() || is_at_fallback()) return;
   // An outdated fallback is worse than none, and removing it makes room for the link.
   if (put_link(present(), kFallback)) return;
   drop_fallback();

@@ -60,6 +60,7 @@ class LinkedDir {
   // Names the present version; empty: there is none.
   std::string present() const;
   bool has_fallback() const;
+  bool is_at_fallback() const;
   void keep_as_fallback() const;
   void drop_fallback() const;
   // Makes readers see the fallback. It needs no room on the disk. Errors: io. REQUIRES: there are no spare

@@ -107,6 +107,11 @@ class SyncedMachine final : public services::rollout::Machine {
     if (!values) return Failure(values.error());
     const auto files = source_.prepare(*std::move(values));
     if (!files) return Failure(files.error());
+    if (const auto fault = sync_.fault_of_templates(*files); fault && !is_to_blame(version, *fault)) {
+      if (std::exchange(awaited_, fault->cause) != fault->cause) sync_.publish_refusal(fault->cause);
+      return Failure(*fault);
+    }
+    awaited_.clear();
     if (is_trial) log("it is this member's turn to try version " + version);
     const std::string before = sync_.dir().present();
     sync_.replace_now(*files, !is_trial);
@@ -128,12 +133,20 @@ class SyncedMachine final : public services::rollout::Machine {
   }
 
  private:
+  // Templates that have passed their stages only lack something, such as a service that is still to be registered.
+  bool is_to_blame(const std::string& version, const Error& fault) const {
+    if (fault.code == Errc::unreachable) return false;
+    const auto all = client_.call(api::kListRollouts, {source_.prefix});
+    return !all || all->rollouts.empty() || all->rollouts.front().good != version;
+  }
+
   const ApiClient& client_;
   const StagedSource& source_;
   DirSync& sync_;
   const console::Interrupts& interrupts_;
   std::string ready_;                      // a version whose files have all arrived
   std::pair<std::string, Tags> compared_;  // a version that is whole with these tags
+  std::string awaited_;                    // what the templates lack
   Readiness last_;
   std::chrono::steady_clock::time_point looked_at_{};
 };
@@ -169,7 +182,7 @@ Result<RolloutTask> send_step(const ApiClient& client, const StepRollout& step, 
 
 // `is_first_run`: a service that is missing is a typing error. Later it may be missing because of the version.
 Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, const SyncOptions& options,
-                                 bool is_first_run) {
+                                 SyncSupervisor& supervisor, bool is_first_run) {
   if (!options.healthy.empty()) {
     const auto local = client.call(api::kListInstances);
     if (!local) return Failure(local.error());
@@ -177,10 +190,26 @@ Result<RolloutTask> ask_for_task(const ApiClient& client, StepRollout step, cons
     if (is_first_run && !health.unchecked.empty())
       return fail(Errc::not_found, "this agent has no service \"" + health.unchecked + "\" with a check",
                   "`hearsay service list` shows its services; register it first");
+    if (supervisor.is_shutdown_to_blame(health.unhealthy))
+      return fail(Errc::unreachable, "the machine is shutting down");
     step.unhealthy = health.unhealthy;
     step.health_age = health.age;
   }
   return send_step(client, step, std::chrono::seconds(5));
+}
+
+// Templates follow the cluster meanwhile. False: interrupted.
+bool wait_for_next_step(const ApiClient& client, const StagedSource& source, const SyncOptions& options,
+                        DirSync& sync, const console::Interrupts& interrupts) {
+  if (!options.templates) return !interrupts.wait(kStepPauseMs);
+  const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(kStepPauseMs);
+  while (std::chrono::steady_clock::now() < end) {
+    if (interrupts.wait(int{DirSync::kRefreshPoll.count()})) return false;
+    if (!sync.is_refresh_due()) continue;
+    const SyncHeartbeat heartbeat(client, source, sync);
+    sync.refresh();
+  }
+  return true;
 }
 
 bool is_first_version_unproven(const ApiClient& client, const StagedSource& source) {
@@ -238,7 +267,8 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
   bool has_begun = false;
   for (std::string told;;) {
     if (agent::inherits_orphans()) agent::reap_orphans();
-    const auto task = ask_for_task(*client, follower.next_step(), options, !has_run_before && !has_begun);
+    const auto task =
+        ask_for_task(*client, follower.next_step(), options, sync.supervisor(), !has_run_before && !has_begun);
     if (!task) {
       follower.on_no_answer(clock.now().steady, task.error().code == Errc::refused ? Follower::Silence::refused
                                                                                    : Follower::Silence::agent_away);
@@ -250,7 +280,10 @@ int run_staged(const SyncOptions& options, const StagedSource& source, DirSync& 
     const std::string error = has_worked ? "" : describe(has_worked.error());
     if (!error.empty() && error != told) sync.complain("waiting: " + error);
     told = error;
-    if (interrupts.wait(has_worked && *has_worked ? 0 : kStepPauseMs)) break;
+    sync.tell_ready();
+    const bool has_more_to_do = has_worked && *has_worked;
+    if (has_more_to_do ? interrupts.wait(0) : !wait_for_next_step(*client, source, options, sync, interrupts))
+      break;
   }
   if (!has_begun) return kDone;
   static_cast<void>(send_step(*client, follower.last_step(), kLastStepMax));
