@@ -46,6 +46,9 @@ namespace hearsay::cli {
   X(file_sync)              \
   X(sync)                   \
   X(render)                 \
+  X(snapshot_save)          \
+  X(snapshot_inspect)       \
+  X(snapshot_restore)       \
   X(rollout_status)         \
   X(rollout_resume)         \
   X(rollout_abort)          \
@@ -127,6 +130,7 @@ std::vector<Group> all_groups() {
            "Copy large files to all members",
            {"ls", "rm", "cp", "add", "remove"},
            "`hearsay file list` shows files, `put` and `get` copy them, `delete` removes them"},
+          {"snapshot", "Back up the keys, files and rollouts of the cluster, and restore them"},
           {"rollout", "Follow and control changes that members apply in stages"},
           {"service", "Register services of this agent, and report their health"},
           {"identity", "Give each member a key of its own"},

@@ -29,8 +29,9 @@ constexpr std::string_view kSettingsHint =
 constexpr ForeignCommand kForeignCommands[] = {
     {"exec", "`hearsay event NAME` or `hearsay query NAME` runs what the agents have an [[on]] table for"},
     {"watch", "`hearsay monitor` tells of members, `hearsay kv watch` of keys, and an [[on]] table runs a program"},
-    {"snapshot",
-     "`hearsay kv export` and `hearsay kv import` keep and bring back the configuration of the cluster"},
+    {"backup", "`hearsay snapshot save` backs up the cluster"},
+    {"deploy", "`hearsay kv deploy` makes a prefix equal to a directory"},
+    {"template", "`hearsay render` prints a template, and `hearsay kv sync --templates` keeps it up to date"},
     {"catalog", kServices},
     {"keyring", "`hearsay keys` lists and changes the keys of the cluster"},
     {"reachability", "`hearsay reach` shows broken links, `hearsay why NAME` who could not reach a member"},

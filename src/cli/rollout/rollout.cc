@@ -5,6 +5,7 @@
 #include "cli/kv/copy.h"
 #include "cli/rollout/follow.h"
 #include "cli/rollout/summary.h"
+#include "cli/snapshot/plan.h"
 #include "hearsay/files.h"
 #include "services/rollout/records.h"
 
@@ -106,6 +107,8 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   auto wait = RolloutWait::of_keys(client, {prefix}, options.timeout);
   if (!wait) return report(terminal, command, wait.error());
   wait->prefixes = {prefix};
+  if (verb != "status" && rollout->now.reason == kRestoredInPart)
+    return report(terminal, command, {Errc::wrong_state, kRestoredInPart, "or deploy a whole version"});
   if (verb != "status") {
     const auto given =
         client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});
