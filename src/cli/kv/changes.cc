@@ -1,5 +1,7 @@
 #include "cli/kv/changes.h"
 
+#include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <iterator>
 #include <map>
@@ -10,6 +12,7 @@
 #include "agent/text.h"
 #include "api/bytes.h"
 #include "base/base64.h"
+#include "base/types/scope.h"
 #include "cli/client/api_client.h"
 #include "cli/kv/copy.h"
 #include "hearsay/kv.h"
@@ -41,6 +44,7 @@ Result<json::value> ours(json::value entry) {
   if (!value.is_null() && !(value.is_string() && base::from_base64(std::string_view(value.get_string()))))
     return wrong("its value is not base64, and entries with \"flags\" have that from Consul");
   out["base64"] = value.is_null() ? json::value("") : value;
+  out["consul_flags"] = at(entry, is_capital ? "Flags" : "flags");
   return json::value(std::move(out));
 }
 
@@ -94,6 +98,11 @@ class Reader {
     }
     if (is_new) object.replaces.reset();  // the first value replaces the present ones, later ones become siblings
     changes.all.push_back(std::move(object));
+    note_unknown_fields(entry->as_object());
+    versions_[key] = api::from_json<std::string>(at(*entry, "version"));
+    const json::value& flags = at(*entry, "consul_flags");
+    if (!flags.is_null())
+      set_flags(key, flags.is_string() ? std::string(flags.get_string()) : json::serialize(flags));
     return {};
   }
   Result<void> add_all(const json::array& entries) {
@@ -103,9 +112,39 @@ class Reader {
     return {};
   }
 
+  // A whole export also has the keys that hold the flags. Those count only if they have their key's version.
+  KvChanges finish() {
+    std::erase_if(changes.all, [this](const api::KvChange& change) {
+      if (!change.key.starts_with(base::kConsulFlagsPrefix)) return false;
+      const auto owner = versions_.find(change.key.substr(base::kConsulFlagsPrefix.size()));
+      if (owner == versions_.end()) return false;
+      if (owner->second == versions_.at(change.key)) set_flags(owner->first, value_of(change.content));
+      return true;
+    });
+    return std::move(changes);
+  }
+
   KvChanges changes;
 
  private:
+  void note_unknown_fields(const json::object& entry) {
+    constexpr std::string_view kKnown[] = {"key",      "value",   "base64",  "ends_ms", "consul_flags",
+                                           "siblings", "skipped", "version", "written", "writer"};
+    for (const auto& field : entry) {
+      if (std::ranges::count(kKnown, std::string_view(field.key())) == 0)
+        changes.unknown_fields.emplace(field.key());
+    }
+  }
+
+  void set_flags(const std::string& key, const std::string& number) {
+    if (number == "0") return;
+    const bool fits =
+        agent::to_number<std::uint64_t>(number) && key.size() + base::kConsulFlagsPrefix.size() <= kKvKeyBytesMax;
+    if (fits) changes.flags[key] = number;
+    if (!fits) changes.unusable_flags.push_back(key);
+  }
+
+  std::map<std::string, std::string> versions_;
   std::map<std::string, std::string> seen_;  // where each key was found
 };
 
@@ -131,6 +170,8 @@ Result<KvChanges> read_kv_changes(std::istream& text) {
       return fail(Errc::invalid_argument, "this is UTF-16, as PowerShell writes it, and not UTF-8",
                   "`iconv -f UTF-16 -t UTF-8 FILE | hearsay kv import`, or save it as UTF-8");
     }
+    if (number == 1 && line.starts_with("hearsay-snapshot "))
+      return fail(Errc::invalid_argument, "this is a snapshot", "`hearsay snapshot restore` reads it");
     const std::size_t begin = line.find_first_not_of(kBlank);
     if (begin == std::string::npos) continue;
     auto entry = http::parse_json(line);
@@ -146,7 +187,7 @@ Result<KvChanges> read_kv_changes(std::istream& text) {
         if (const std::string repeated = disk::describe_repeated_key(all); !repeated.empty())
           return wrong(repeated);
         if (auto added = reader.add_all(*entries); !added) return Failure(added.error());
-        return std::move(reader.changes);
+        return reader.finish();
       }
       if (line[begin] == '[') {
         return fail(Errc::invalid_argument, entries.error().cause, "nothing was written; is the file whole?");
@@ -163,7 +204,7 @@ Result<KvChanges> read_kv_changes(std::istream& text) {
       return Failure(added.error());
   }
   if (text.bad()) return fail(Errc::io, "it cannot be read to its end", "is it a file?");
-  return std::move(reader.changes);
+  return reader.finish();
 }
 
 }  // namespace hearsay::cli

@@ -3,6 +3,9 @@
 
 #include <cstddef>
 #include <istream>
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "api/types/kv.h"
@@ -12,6 +15,9 @@ namespace hearsay::cli {
 
 struct KvChanges {
   std::vector<api::KvChange> all;
+  std::map<std::string, std::string> flags;  // Consul's, by key; without those that are 0
+  std::vector<std::string> unusable_flags;   // of these keys
+  std::set<std::string> unknown_fields;
   std::size_t expired = 0;  // skipped entries that have expired
 };
 

@@ -8,6 +8,8 @@
 #include <set>
 
 #include "agent/text.h"
+#include "api/bytes.h"
+#include "base/listed.h"
 #include "cli/client/api_client.h"
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
@@ -15,7 +17,10 @@
 #include "cli/console/progress.h"
 #include "cli/kv/changes.h"
 #include "cli/kv/copy.h"
+#include "cli/kv/store_copy.h"
+#include "cli/kv/warnings.h"
 #include "cli/options.h"
+#include "cli/snapshot/rollouts.h"
 #include "hearsay/files.h"
 #include "hearsay/kv.h"
 #include "hearsay/kv_signed.h"
@@ -37,6 +42,23 @@ void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
   app.add_option("PREFIX", options.what, "only keys with this prefix: app/")->type_name("");
 }
 
+// A prefix or a filter would lose the keys that hold the flags, so each key's last line gets a field for them.
+Result<void> add_flags_to_lines(const KvLinesOptions& options, std::map<std::string, std::string>& lines) {
+  const auto client = ApiClient::create(options);
+  if (!client) return Failure(client.error());
+  return each_entry(
+      *client, flags_key_of(options.what).substr(0, kKvKeyBytesMax), true, [&](const api::KvEntry& flags) {
+        const auto key = lines.find(flags.key.substr(flags_key_of("").size()));
+        const auto number = agent::to_number<std::uint64_t>(value_of(flags.content)).value_or(0);
+        if (key == lines.end() || number == 0) return;
+        std::string& text = key->second;
+        const auto latest = api::parse<api::KvEntry>(text.substr(text.rfind('\n', text.size() - 2) + 1));
+        // As a string, because many readers of JSON round large numbers.
+        if (latest.stamp.version == flags.stamp.version)
+          text.insert(text.rfind('}'), R"(,"consul_flags":")" + std::to_string(number) + '"');
+      });
+}
+
 int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
   std::map<std::string, std::string> lines;  // by key
   bool is_current = false;
@@ -55,6 +77,10 @@ int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
   const int status = follow(options, {"kv export", target, take, ""}, terminal);
   if (status != kDone) return status;
   if (!is_current) return kFailed;  // interrupted
+  if (const auto added = add_flags_to_lines(options, lines); !added) {
+    if (added.error().code != Errc::refused) return report(terminal, "kv export", added.error());
+    terminal.err("note: flags from Consul's API are left out: " + printable(added.error().cause) + "\n");
+  }
   for (const auto& [key, values] : lines) terminal.out(values);
   return fail_if_incomplete(terminal, "kv export", kDone);
 }
@@ -64,7 +90,8 @@ void declare_kv_import(CLI::App& app, KvLinesOptions& options) {
   app.add_option("FILE", options.what,
                  "as `kv export` or `consul kv export` writes it; - or none: standard input is read")
       ->type_name("");
-  app.add_option("--replace", options.replace, "delete keys with this prefix and are not in it; \"\": all others")
+  app.add_option("--replace", options.replace,
+                 "delete the keys with this prefix that the file lacks; \"\": all others")
       ->type_name("PREFIX");
 }
 
@@ -81,22 +108,16 @@ Result<Imported> write_changes(const ApiClient& client, std::vector<api::KvChang
   console::Progress progress(terminal);
   std::size_t most = kKvChangesMax;
   for (std::size_t next = 0; next < changes.size();) {
-    api::KvWrite body;
-    std::size_t count = 0;
-    for (std::size_t bytes = 0; next + count < changes.size() && count < most; ++count) {
-      const api::KvChange& change = changes[next + count];
-      bytes += api::serialize(change).size() + 1;
-      // A write may have each key only once.
-      if (count > 0 && (change.replaces || bytes > kWriteBytes)) break;
-      body.changes.push_back(change);
-    }
+    const auto rest = std::span(changes).subspan(next);
+    const std::size_t count = count_for_one_write(rest, most, kWriteBytes);
+    const api::KvWrite body{{rest.begin(), rest.first(count).end()}};
     const auto answer = client.call(api::kWriteKv, body, kLong);
     api::KvChange& first = changes[next];
     const Errc fault = answer ? Errc() : answer.error().code;
     if (answer) {
       ++done.writes;
       most = std::min(2 * most, kKvChangesMax);
-    } else if (fault == Errc::outdated && count > 1) {
+    } else if (fault == Errc::outdated && count > count_for_one_write(rest, 1, 0)) {
       most = count / 2;  // perhaps only some of them are outdated, so try fewer at a time
       continue;
     } else if (fault == Errc::outdated) {
@@ -123,25 +144,63 @@ bool announces_file(const api::KvChange& entry) {
   return (is_signed && is_signed->deleted) || services::files::decode_record(is_signed ? is_signed->value : value);
 }
 
+// Each key's flags follow its last value.
+std::vector<api::KvChange> with_flags(KvChanges changes) {
+  std::vector<api::KvChange> all;
+  for (; !changes.all.empty(); changes.all.pop_back()) {
+    if (const auto flags = changes.flags.extract(changes.all.back().key))
+      all.push_back({flags_key_of(flags.key()), {flags.mapped()}});
+    all.push_back(std::move(changes.all.back()));
+  }
+  std::ranges::reverse(all);
+  return all;
+}
+
+// A cluster that knows no good version of a prefix gives the first one to all members at once. So a version that
+// had not passed its stages needs its records there. Elsewhere they would let it skip the stages.
+Result<std::vector<api::KvChange>> records_to_import(const ApiClient& client,
+                                                     const std::vector<api::KvChange>& changes,
+                                                     Terminal& terminal) {
+  std::vector<api::KvChange> records;
+  if (std::ranges::none_of(changes, &is_rollout_key, &api::KvChange::key)) return records;
+  StoreCopy store;
+  for (const api::KvChange& change : changes) store[change.key].values.push_back({value_of(change.content)});
+  for (const SavedRollout& rollout : rollouts_in(store)) {
+    const bool has_passed = rollout.present == rollout.good && rollout.halt.empty();
+    if (has_passed || rollout.present.empty()) continue;
+    const auto known = client.fetch(api::call_of(api::kGetKv, {rollout.key_of_last_good()}));
+    if (known || known.error().code == Errc::refused) continue;
+    if (known.error().code != Errc::not_found) return Failure(known.error());
+    for (const auto& [key, stored] : rollout.records)
+      records.push_back({key, api::kv_value_of(stored.values.back().bytes)});
+    terminal.err("hearsay kv import: note: " + printable(rollout.prefix) +
+                 " had not passed its stages, so its last good version and its halt are imported, too\n");
+  }
+  return records;
+}
+
 // Adds deletions of all keys under the prefix that are not among the changes. Returns their number.
-Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix,
-                                  std::vector<api::KvChange>& changes) {
+Result<std::size_t> add_deletions(const ApiClient& client, const std::string& prefix, KvChanges& file,
+                                  Terminal& terminal) {
+  std::vector<api::KvChange>& changes = file.all;
   if (changes.empty()) {  // usually the command before the pipe has failed
     return fail(Errc::invalid_argument, "there is nothing to import, and every existing key would be deleted",
                 "`hearsay kv delete` deletes keys by their names");
   }
   std::set<std::string> stay;
   for (const api::KvChange& change : changes) stay.emplace(change.key);
-  const std::size_t before = changes.size();
+  for (const auto& [key, flags] : file.flags) stay.emplace(flags_key_of(key));
+  std::vector<std::string> deleted;
   const auto listed = each_entry(client, prefix, false, [&](const api::KvEntry& entry) {
     const std::string& key = entry.key;
-    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix) && !is_rollout_key(key))
-      changes.push_back({.key = key, .delete_ = true});
+    if (!stay.contains(key) && !key.starts_with(kFileKeyPrefix) && !is_rollout_key(key)) deleted.push_back(key);
   });
   if (!listed) return Failure(listed.error());
   if (was_incomplete())
     return fail(Errc::wrong_state, "this agent cannot tell which keys to delete", "import on another member");
-  return changes.size() - before;
+  warn_of_neighbours(prefix, deleted, terminal);
+  for (const std::string& key : deleted) changes.push_back({.key = key, .delete_ = true});
+  return deleted.size();
 }
 
 int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Terminal& terminal) {
@@ -159,13 +218,22 @@ int run_kv_import(const ApiClient& client, const KvLinesOptions& options, Termin
                  counted(files, "key announces a file, and is", "keys announce files, and are") +
                  " left out; `hearsay file put` brings files back\n");
   }
-  // With these, the imported version would count as good, and skip its stages.
-  if (std::erase_if(changes->all, [](const api::KvChange& one) { return is_rollout_key(one.key); }) > 0)
+  if (const std::vector unknown(changes->unknown_fields.begin(), changes->unknown_fields.end()); !unknown.empty())
+    terminal.err("warning: these fields have no effect: " + printable(base::listed(unknown)) + "\n");
+  if (!changes->unusable_flags.empty()) {
+    terminal.err(
+        "warning: these keys get no flags, which need a whole number from 0 and a key of at most 498 bytes: " +
+        printable(base::listed(changes->unusable_flags)) + "\n");
+  }
+  auto all = records_to_import(client, changes->all, terminal);
+  if (!all) return report(terminal, "kv import", all.error());
+  if (std::erase_if(changes->all, [](const api::KvChange& one) { return is_rollout_key(one.key); }) > all->size())
     terminal.err("hearsay kv import: note: the records of earlier rollouts are left out\n");
   const auto deleted =
-      options.replace ? add_deletions(client, *options.replace, changes->all) : Result<std::size_t>(0);
+      options.replace ? add_deletions(client, *options.replace, *changes, terminal) : Result<std::size_t>(0);
   if (!deleted) return report(terminal, "kv import", deleted.error());
-  const auto done = write_changes(client, changes->all, terminal);
+  std::ranges::move(with_flags(*changes), std::back_inserter(*all));
+  const auto done = write_changes(client, *all, terminal);
   if (!done) return report(terminal, "kv import", done.error());
   const std::size_t values = changes->all.size() - done->outdated - *deleted;
   if (options.json)
