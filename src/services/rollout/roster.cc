@@ -23,8 +23,11 @@ bool is_barred(const Context& context, MemberId id, const std::string& prefix) {
 }
 
 // A barred member no longer counts. If it falls silent, the version may still be the cause.
-Presence presence_of_barred(const table::MemberTable& members, MemberId id, const Participant& member) {
-  if (seems_failed(members, id)) return Presence::removed;
+// `reported_in`: its incarnation when its report last counted.
+Presence presence_of_barred(const table::MemberTable& members, MemberId id, const Participant& member,
+                            std::uint32_t reported_in) {
+  // If it is back after a crash, its own report of that crash no longer counts.
+  if (seems_failed(members, id) || members.row(id).incarnation != reported_in) return Presence::removed;
   // It may have failed before this node started, and is no longer believed. Those that have its last report decide.
   if (!member.is_known()) return Presence::removed;
   return members.row(id).verdict == table::Verdict::suspect ? Presence::unsure : Presence::departed;
@@ -224,7 +227,7 @@ void Roster::observe(const Context& context, const std::string& prefix, const st
     if (seen.has_said_farewell || (member.report.has_ended && status != Status::alive && status != Status::suspect))
       return Presence::departed;
     if (id.valid() ? status == Status::left : member.presence == Presence::removed) return Presence::removed;
-    if (member.is_barred) return presence_of_barred(members, id, member);
+    if (member.is_barred) return presence_of_barred(members, id, member, seen.incarnation);
     if (member.report.is_stopped) return Presence::stopped;
     if (is_there) return Presence::up;
     if (id.valid() ? seems_failed(members, id) : member.is_known()) return Presence::down;
