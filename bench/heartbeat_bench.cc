@@ -91,7 +91,7 @@ class Table {
   std::vector<std::string> names_;
   wire::Heartbeat message_;
   Bytes bytes_;
-  std::uint64_t sequence_ = 1u << 20;
+  std::uint64_t sequence_ = std::uint64_t{1} << 50;  // above the second node's own, which come from its clock
   std::uint64_t beats_ = 1;
   std::size_t next_ = 0;
 };
@@ -100,6 +100,7 @@ class Table {
 void counters_merge(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
+  state.counters["known"] = static_cast<double>(table.known());
   for (auto _ : state) table.feed(table.counters(wire::HearsayType::beats));
   state.counters["per_entry"] =
       benchmark::Counter(static_cast<double>(kEntriesPerPacket),
@@ -109,6 +110,7 @@ void counters_merge(benchmark::State& state) {
 void digest_answer(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
+  state.counters["known"] = static_cast<double>(table.known());
   std::size_t bytes = 0;
   for (auto _ : state) {
     table.feed(table.counters(wire::HearsayType::syn));
@@ -120,6 +122,7 @@ void digest_answer(benchmark::State& state) {
 void table_tell(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
+  state.counters["known"] = static_cast<double>(table.known());
   std::size_t bytes = 0;
   for (auto _ : state) {
     table.feed(table.plain(wire::HearsayType::pull));
