@@ -78,7 +78,8 @@ TEST(CommandLine, commands_of_serf_and_consul_are_led_to_ours) {
   for (const auto& [word, here] :
        std::vector<std::pair<std::string, std::string>>{{"exec", "hearsay event"},
                                                         {"watch", "hearsay monitor"},
-                                                        {"snapshot", "hearsay kv export"},
+                                                        {"backup", "hearsay snapshot save"},
+                                                        {"deploy", "hearsay kv deploy"},
                                                         {"catalog", "hearsay services"},
                                                         {"keyring", "hearsay keys"},
                                                         {"reachability", "hearsay why"},
