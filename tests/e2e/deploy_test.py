@@ -1,5 +1,6 @@
 """`kv deploy`, templates and `hearsay sync` on real agents."""
 import json
+import os
 import shutil
 import socket
 import time
@@ -205,6 +206,9 @@ def test_mistakes_in_the_file_of_a_sync_are_named(fleet):
         assert said in check(lines)
     (one.home / "web.toml").chmod(0o666)
     assert "another user may change" in run(one, f"sync {one.home}/web.toml", 2)
+    os.mkfifo(one.home / "pipe.toml")
+    (one.home / "pipe.toml").chmod(0o666)
+    assert "another user may change" in run(one, f"sync {one.home}/pipe.toml", 2)
 
 
 def test_a_wiped_agent_that_finds_its_cluster_again_empties_no_list(fleet):

@@ -1,7 +1,5 @@
 // `hearsay sync`: runs `kv sync` or `file sync` with the settings of a file, usually under systemd.
-#include <sys/stat.h>
 #include <toml++/toml.h>
-#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <boost/json/value.hpp>
@@ -29,17 +27,6 @@ void declare_sync(CLI::App& app, ConfiguredSyncOptions& options) {
   app.add_flag("--check", options.only_checks, "check the file, print its settings, and exit");
 }
 
-// Its commands run as this user, and the agent's user may own the directory above it.
-Result<std::string> read_trusted_file(const std::string& path) {
-  struct stat status {};
-  const bool is_file = ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
-  if (is_file && ((status.st_uid != 0 && status.st_uid != ::geteuid()) || (status.st_mode & S_IWOTH) != 0)) {
-    return fail(Errc::refused, "another user may change " + path + ", and so run commands as this one",
-                "make it yours with `chown` and `chmod o-w`");
-  }
-  return disk::read_text_file(path);
-}
-
 int print_sync_settings(SyncConfig config, bool as_json, Terminal& terminal) {
   std::string text;
   for (const settings::Setting& row : config.rows()) {
@@ -56,7 +43,8 @@ int print_sync_settings(SyncConfig config, bool as_json, Terminal& terminal) {
 }
 
 int run_sync(const ConfiguredSyncOptions& given, Terminal& terminal) {
-  const auto text = given.only_checks ? disk::read_text_file(given.file) : read_trusted_file(given.file);
+  // Its commands run as this user, and the agent's user may own the directory above it.
+  const auto text = given.only_checks ? disk::read_text_file(given.file) : disk::read_trusted_file(given.file);
   const auto config =
       text.and_then([&](const std::string& toml) { return read_sync_config(given.file, toml, given); });
   if (!config) return wrong_usage(terminal, "sync", config.error());

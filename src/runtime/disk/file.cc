@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
 #include <system_error>
 
 #include "runtime/net/socket.h"
@@ -48,6 +47,34 @@ std::string resolved(const std::string& path) {
   return out;
 }
 
+Failure<Error> cannot_open(const std::string& path, int error) {
+  return fail(Errc::io, "cannot read " + path + ": " + std::generic_category().message(error),
+              "check the path and its permissions");
+}
+
+Failure<Error> not_a_file(const std::string& path) {
+  return fail(Errc::io, "cannot read " + path + ": it is not a file", "check the path");
+}
+
+Result<std::string> read_open_file(int fd, const std::string& path) {
+  std::string text(kReadBytesMax + 1, '\0');
+  std::size_t size = 0;
+  while (size < text.size()) {
+    const ssize_t count = ::read(fd, text.data() + size, text.size() - size);
+    if (count == 0) break;
+    if (count < 0 && errno != EINTR) return not_a_file(path);
+    if (count > 0) size += static_cast<std::size_t>(count);
+  }
+  if (size > kReadBytesMax) return fail(Errc::too_large, path + " is over 1 MiB", "is it the right file?");
+  text.resize(size);
+  return text;
+}
+
+Result<std::string> without_byte_order_mark(Result<std::string> text) {
+  if (text && text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
+  return text;
+}
+
 }  // namespace
 
 Failure<Error> io_fault(const std::string& what, int error, std::string_view elsewhere) {
@@ -77,25 +104,25 @@ bool write_all(int fd, std::string_view bytes) {
 }
 
 Result<std::string> read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return fail(Errc::io, "cannot read " + path + ": " + std::generic_category().message(errno),
-                "check the path and its permissions");
-  }
-  std::string text(kReadBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (file.bad() || (text.empty() && !file.eof())) {
-    return fail(Errc::io, "cannot read " + path + ": it is not a file", "check the path");
-  }
-  if (text.size() > kReadBytesMax) return fail(Errc::too_large, path + " is over 1 MiB", "is it the right file?");
-  return text;
+  const net::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) return cannot_open(path, errno);
+  return read_open_file(file.get(), path);
 }
 
-Result<std::string> read_text_file(const std::string& path) {
-  auto text = read_file(path);
-  if (text && text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
-  return text;
+Result<std::string> read_text_file(const std::string& path) { return without_byte_order_mark(read_file(path)); }
+
+Result<std::string> read_trusted_file(const std::string& path) {
+  // The open file is checked, because its name may get another file meanwhile. Opening a pipe must not wait.
+  const net::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  struct stat status {};
+  if (file.get() < 0 || ::fstat(file.get(), &status) != 0 || ::fcntl(file.get(), F_SETFL, 0) != 0)
+    return cannot_open(path, errno);
+  if (S_ISDIR(status.st_mode)) return not_a_file(path);
+  if ((status.st_uid != 0 && status.st_uid != ::geteuid()) || (status.st_mode & S_IWOTH) != 0) {
+    return fail(Errc::refused, "another user may change " + path + ", and so run commands as this one",
+                "make it yours with `chown` and `chmod o-w`");
+  }
+  return without_byte_order_mark(read_open_file(file.get(), path));
 }
 
 Result<void> replace_file_in(int directory, const std::string& path, std::string_view bytes,

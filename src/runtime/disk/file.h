@@ -18,6 +18,9 @@ inline constexpr std::size_t kReadBytesMax = std::size_t{1} << 20;
 Result<std::string> read_file(const std::string& path);
 // The same for text. Drops the byte order mark that some editors put before UTF-8.
 Result<std::string> read_text_file(const std::string& path);
+// The same for text with commands to run. Errors: also refused, if it belongs neither to this user nor to root, or
+// if everybody may write it.
+Result<std::string> read_trusted_file(const std::string& path);
 
 // True if all bytes were written; otherwise errno has the reason.
 bool write_all(int fd, std::string_view bytes);
