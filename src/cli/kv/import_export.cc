@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "agent/consul/kv_entries.h"
 #include "agent/text.h"
 #include "api/bytes.h"
 #include "base/listed.h"
@@ -46,17 +47,18 @@ void declare_kv_export(CLI::App& app, KvLinesOptions& options) {
 Result<void> add_flags_to_lines(const KvLinesOptions& options, std::map<std::string, std::string>& lines) {
   const auto client = ApiClient::create(options);
   if (!client) return Failure(client.error());
-  return each_entry(
-      *client, flags_key_of(options.what).substr(0, kKvKeyBytesMax), true, [&](const api::KvEntry& flags) {
-        const auto key = lines.find(flags.key.substr(flags_key_of("").size()));
-        const auto number = agent::to_number<std::uint64_t>(value_of(flags.content)).value_or(0);
-        if (key == lines.end() || number == 0) return;
-        std::string& text = key->second;
-        const auto latest = api::parse<api::KvEntry>(text.substr(text.rfind('\n', text.size() - 2) + 1));
-        // As a string, because many readers of JSON round large numbers.
-        if (latest.stamp.version == flags.stamp.version)
-          text.insert(text.rfind('}'), R"(,"consul_flags":")" + std::to_string(number) + '"');
-      });
+  return each_entry(*client, agent::consul::flags_key(options.what).substr(0, kKvKeyBytesMax), true,
+                    [&](const api::KvEntry& flags) {
+                      const auto key = lines.find(flags.key.substr(agent::consul::flags_key("").size()));
+                      const auto number = agent::to_number<std::uint64_t>(value_of(flags.content)).value_or(0);
+                      if (key == lines.end() || number == 0) return;
+                      std::string& text = key->second;
+                      const auto latest =
+                          api::parse<api::KvEntry>(text.substr(text.rfind('\n', text.size() - 2) + 1));
+                      // As a string, because many readers of JSON round large numbers.
+                      if (latest.stamp.version == flags.stamp.version)
+                        text.insert(text.rfind('}'), R"(,"consul_flags":")" + std::to_string(number) + '"');
+                    });
 }
 
 int run_kv_export(const KvLinesOptions& options, Terminal& terminal) {
@@ -149,7 +151,7 @@ std::vector<api::KvChange> with_flags(KvChanges changes) {
   std::vector<api::KvChange> all;
   for (; !changes.all.empty(); changes.all.pop_back()) {
     if (const auto flags = changes.flags.extract(changes.all.back().key))
-      all.push_back({flags_key_of(flags.key()), {flags.mapped()}});
+      all.push_back({agent::consul::flags_key(flags.key()), {flags.mapped()}});
     all.push_back(std::move(changes.all.back()));
   }
   std::ranges::reverse(all);
@@ -189,7 +191,7 @@ Result<std::size_t> add_deletions(const ApiClient& client, const std::string& pr
   }
   std::set<std::string> stay;
   for (const api::KvChange& change : changes) stay.emplace(change.key);
-  for (const auto& [key, flags] : file.flags) stay.emplace(flags_key_of(key));
+  for (const auto& [key, flags] : file.flags) stay.emplace(agent::consul::flags_key(key));
   std::vector<std::string> deleted;
   const auto listed = each_entry(client, prefix, false, [&](const api::KvEntry& entry) {
     const std::string& key = entry.key;

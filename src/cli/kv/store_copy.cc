@@ -1,5 +1,6 @@
 #include "cli/kv/store_copy.h"
 
+#include "agent/consul/kv_entries.h"
 #include "base/types/scope.h"
 #include "cli/client/incomplete.h"
 #include "cli/kv/copy.h"
@@ -9,7 +10,7 @@ namespace hearsay::cli {
 namespace {
 
 void attach_flags(StoreCopy& store) {
-  auto flags = store.lower_bound(flags_key_of(""));
+  auto flags = store.lower_bound(agent::consul::flags_key(""));
   for (; flags != store.end() && flags->first.starts_with(base::kConsulFlagsPrefix); flags = store.erase(flags)) {
     const auto key = store.find(flags->first.substr(base::kConsulFlagsPrefix.size()));
     const std::string& number = flags->second.values.back().bytes;
@@ -48,13 +49,12 @@ Result<StoreCopy> read_store(const ApiClient& client) {
   return store;
 }
 
-std::string flags_key_of(const std::string& key) { return std::string(base::kConsulFlagsPrefix) + key; }
-
 std::size_t count_for_one_write(std::span<const api::KvChange> changes, std::size_t count_max,
                                 std::size_t bytes_max) {
   std::size_t count = 0;
   for (std::size_t bytes = 0; count < changes.size();) {
-    const bool has_flags = count + 1 < changes.size() && changes[count + 1].key == flags_key_of(changes[count].key);
+    const bool has_flags =
+        count + 1 < changes.size() && changes[count + 1].key == agent::consul::flags_key(changes[count].key);
     const auto next = changes.subspan(count, has_flags ? 2 : 1);
     for (const api::KvChange& change : next) bytes += api::serialize(change).size() + 1;
     // A write may have each key only once, so a sibling begins another one.

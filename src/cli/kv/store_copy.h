@@ -31,9 +31,6 @@ using StoreCopy = std::map<std::string, StoredKey>;
 // The store as it is at one moment. Errors: those of the agent; unreachable (it may lack some keys).
 Result<StoreCopy> read_store(const ApiClient& client);
 
-// The key that has the flags of this one. They count only while both have the same version.
-std::string flags_key_of(const std::string& key);
-
 // How many of the first changes make one write of about this size. A key stays with the flags that follow it.
 // REQUIRES: there is a change.
 std::size_t count_for_one_write(std::span<const api::KvChange> changes, std::size_t count_max,

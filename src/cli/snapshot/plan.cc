@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "agent/consul/kv_entries.h"
 #include "api/bytes.h"
 #include "cli/kv/copy.h"
 #include "cli/snapshot/rollouts.h"
@@ -125,7 +126,7 @@ class RestorePlanner {
       if (value.ends_ms)
         change.ttl_ms = std::min<std::int64_t>(*value.ends_ms - now_ms_, kKvTtlMax / std::chrono::milliseconds(1));
     }
-    if (!stored.flags.empty()) changes.push_back({flags_key_of(key), {stored.flags}});
+    if (!stored.flags.empty()) changes.push_back({agent::consul::flags_key(key), {stored.flags}});
   }
 
   void plan_other_key(const std::string& key, const StoredKey& stored, OtherKeys others) {
@@ -133,7 +134,7 @@ class RestorePlanner {
     if (signed_at(stored) != 0) return plan_.signed_later.push_back(key);
     plan_.deleted.push_back(key);
     changes_near(key).push_back({.key = key, .delete_ = true});
-    if (!stored.flags.empty()) changes_near(key).push_back({.key = flags_key_of(key), .delete_ = true});
+    if (!stored.flags.empty()) changes_near(key).push_back({.key = agent::consul::flags_key(key), .delete_ = true});
   }
 
   void plan_writes(const std::string& prefix, std::span<const api::KvChange> changes) {
