@@ -352,7 +352,7 @@ void LinkedDir::drop_fallback() const { ::unlink((fs::path(path_) / kFallback).c
 
 Result<void> LinkedDir::switch_to_fallback() {
   const fs::path fallback = fs::path(path_) / kFallback;
-  if (link_at(fallback) != present()) {
+  if (!is_at_fallback()) {
     // The command after the other version may have run in part, so it must run again for this one.
     ::unlink((fs::path(path_) / kTold).c_str());
     // Even a link needs an inode. Without one, the link that exists takes the place.

@@ -1,6 +1,6 @@
 // Fills a template with what the cluster has.
 //
-// A value between two braces must be one word, so that whoever sets it cannot add a line or a directive. An item
+// A value between two braces must be one word, so that its writer cannot add a line or a directive. An item
 // of a list whose value is missing or is no word is left out, so that one member cannot freeze the file either.
 #pragma once
 

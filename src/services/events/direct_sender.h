@@ -14,7 +14,7 @@ namespace hearsay::services {
 
 class DirectSender {
  public:
-  // Call it for each new event, whoever has fired it.
+  // Call it for each new event of any member.
   void measure_load(const component::Context& context, std::size_t bytes);
   // This node is responsible for the event that was measured last. It is sent if it turns out to be in a stream.
   void add(const component::Context& context, LamportTime time, ByteView message);
