@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
+#include <CLI/CLI.hpp>
 #include <mutex>
 #include <thread>
 #include <utility>
