@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/byte_io.h"
+#include "base/check.h"
 #include "sim/simulated_cluster.h"
 #include "wire/heartbeat.h"
 
@@ -30,10 +31,11 @@ class Table {
     }
     cluster_.command(0, Join{CommandId{1}, {to_string(cluster_.config(1).advertise)}});
     cluster_.run_for(std::chrono::seconds(5));
+    now_ = cluster_.now(0);
     for (std::size_t i = 2; i < members; ++i) names_.push_back("node-" + std::to_string(10000 + i));
   }
   Node& node() { return cluster_.node(0); }
-  void feed(ByteView bytes) { node().on_datagram(cluster_.now(0), cluster_.config(1).advertise, bytes); }
+  void feed(ByteView bytes) { node().on_datagram(now_, cluster_.config(1).advertise, bytes); }
   // The address and tags of every member, as the second node would send them.
   void fill() {
     const std::uint8_t versions[] = {1, 5, 2, 2, 5, 5};
@@ -45,8 +47,10 @@ class Table {
         const auto& ip = addresses.emplace_back(Bytes{10, 1, high, static_cast<std::uint8_t>(k)});
         message.entries.push_back({names_[k], {1}, 1, 1, false, true, ip, 7946, versions, {}});
       }
+      now_.steady += std::chrono::seconds(1);  // without keys, a member may introduce only so many each second
       feed(encoded());
     }
+    CHECK(known() == members_);
   }
   // Counters of the next members in turn, each higher than the last time.
   const Bytes& counters(wire::HearsayType type) {
@@ -88,6 +92,7 @@ class Table {
 
   std::size_t members_;
   sim::SimulatedCluster cluster_;
+  Now now_;
   std::vector<std::string> names_;
   wire::Heartbeat message_;
   Bytes bytes_;
@@ -96,11 +101,13 @@ class Table {
   std::size_t next_ = 0;
 };
 
+// Large blocks are mapped, and counted apart.
+std::size_t allocated_bytes() { return mallinfo2().uordblks + mallinfo2().hblkhd; }
+
 // Encodes and merges a packet with 40 higher counters.
 void counters_merge(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
-  state.counters["known"] = static_cast<double>(table.known());
   for (auto _ : state) table.feed(table.counters(wire::HearsayType::beats));
   state.counters["per_entry"] =
       benchmark::Counter(static_cast<double>(kEntriesPerPacket),
@@ -110,7 +117,6 @@ void counters_merge(benchmark::State& state) {
 void digest_answer(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
-  state.counters["known"] = static_cast<double>(table.known());
   std::size_t bytes = 0;
   for (auto _ : state) {
     table.feed(table.counters(wire::HearsayType::syn));
@@ -122,7 +128,6 @@ void digest_answer(benchmark::State& state) {
 void table_tell(benchmark::State& state) {
   Table table(static_cast<std::size_t>(state.range(0)));
   table.fill();
-  state.counters["known"] = static_cast<double>(table.known());
   std::size_t bytes = 0;
   for (auto _ : state) {
     table.feed(table.plain(wire::HearsayType::pull));
@@ -138,9 +143,9 @@ void member_memory(benchmark::State& state) {
   double bytes = 0;
   for (auto _ : state) {
     Table table(static_cast<std::size_t>(state.range(0)));
-    const auto before = mallinfo2().uordblks;
+    const auto before = allocated_bytes();
     table.fill();
-    bytes = static_cast<double>(mallinfo2().uordblks - before) / static_cast<double>(table.known() - 2);
+    bytes = static_cast<double>(allocated_bytes() - before) / static_cast<double>(table.known() - 2);
   }
   state.counters["bytes_per_member"] = bytes;
 }
