@@ -158,6 +158,7 @@ class Experiment {
       return false;
     };
     while (busy() && cluster_.now() < end) cluster_.run_until(later(cluster_.now(), seconds(1)), {});
+    if (busy()) progress_("rumors are still queued, and count in the next figures; raise --patience");
     cluster_.run_until(later(cluster_.now(), kSettle), {});
   }
 
