@@ -193,8 +193,9 @@ TEST_F(LocalServicesTest, do_not_run_commands_of_a_changed_file) {
       << R"({"version": 1, "services": [{"name": "web", "check": {"run": ["/bin/true"]}}, {"name": "db"}],
                                "checks": [], "maintenance": {}, "reports": {}})";
   services_->configure({});
-  ASSERT_EQ(services_->instances().size(), 1u);
-  EXPECT_EQ(services_->instances()[0].definition.instance.service, "db");
+  ASSERT_EQ(services_->instances().size(), 2u);
+  EXPECT_EQ(services_->instance("web")->health, Health::critical);
+  EXPECT_TRUE(services_->instance("web")->checks.at(0).definition.run.empty());
 }
 
 }  // namespace

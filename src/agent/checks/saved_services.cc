@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
@@ -60,6 +61,75 @@ void read_additions(const boost::json::object& all, SavedServices& to) {
   }
 }
 
+bool runs_command(const CheckDefinition& check) { return check.kind == CheckDefinition::Kind::command; }
+
+// These two are as lenient as the configuration, but a user who may write to this file still cannot run commands.
+Result<ServiceDefinition> read_saved_service(const boost::json::object& entry) {
+  auto service = read_service(entry, Source::file);
+  if (service && std::ranges::any_of(service->checks, runs_command)) return read_service(entry, Source::api);
+  return service;
+}
+Result<std::pair<std::string, CheckDefinition>> read_saved_check(const boost::json::object& entry) {
+  auto check = read_check(entry, Source::file);
+  if (check && runs_command(check->second)) return read_check(entry, Source::api);
+  return check;
+}
+
+CheckDefinition make_placeholder(std::string id, const Error& error) {
+  CheckDefinition check;
+  check.id = std::move(id);
+  check.name = "Saved definition";
+  check.notes = "this version cannot use what was saved, so register it again: " + describe(error);
+  return check;
+}
+
+// Leaves out each key that is refused, and all checks, because one of them could deregister the service.
+Result<ServiceDefinition> readable_part_of(const boost::json::object& entry) {
+  boost::json::object part;
+  for (const char* key : {"name", "id"}) {
+    if (entry.contains(key)) part[key] = entry.at(key);
+  }
+  for (const auto& [key, value] : entry) {
+    if (part.emplace(key, value).second && !read_saved_service(part)) part.erase(key);
+  }
+  auto service = read_saved_service(part);
+  if (service) service->checks.clear();
+  return service;
+}
+
+Result<void> add_saved_service(const boost::json::object& entry, SavedServices& to) {
+  auto service = read_saved_service(entry);
+  if (!service) {
+    const Error error = service.error();
+    service = readable_part_of(entry);
+    if (!service) return Failure(error);
+    service->checks = {make_placeholder("_saved:" + service->instance.id, error)};
+    to.unread[service->checks.front().id] = entry;
+  }
+  to.services.push_back(*std::move(service));
+  return {};
+}
+
+Result<void> add_saved_check(const boost::json::object& entry, SavedServices& to) {
+  auto check = read_saved_check(entry);
+  if (check) {
+    to.checks.push_back(*std::move(check));
+    return {};
+  }
+  ObjectReader from(entry, Source::api);
+  const std::string id = from.text({"id"}, kCheckIdBytesMax);
+  if (id.empty()) return Failure(check.error());
+  to.checks.emplace_back(from.text({"service_id"}, kInstanceIdBytesMax), make_placeholder(id, check.error()));
+  to.unread[id] = entry;
+  return {};
+}
+
+// Null: it is an ordinary check.
+const boost::json::object* unread_entry_of(const CheckDefinition& check, const SavedServices& saved) {
+  const auto entry = saved.unread.find(check.id);
+  return is_placeholder(check) && entry != saved.unread.end() ? &entry->second : nullptr;
+}
+
 // The whole file: with many services it is longer than those that people write.
 Result<std::string> read_saved(const std::string& path) {
   auto text = disk::read_file(path);
@@ -87,12 +157,15 @@ std::string encode_services(const SavedServices& saved) {
   for (const ServiceDefinition& service : saved.services) {
     boost::json::object view = definition_view(service);
     if (view.erase("enable_tag_override") != 0) tag_overrides[service.instance.id] = true;
+    if (const auto* unread = service.checks.empty() ? nullptr : unread_entry_of(service.checks.front(), saved))
+      view = *unread;
     services.emplace_back(std::move(view));
   }
   boost::json::array checks;
   for (const auto& [service, check] : saved.checks) {
     boost::json::object view = definition_view(check);
     if (!service.empty()) view["service_id"] = service;
+    if (const auto* unread = unread_entry_of(check, saved)) view = *unread;
     checks.emplace_back(std::move(view));
   }
   boost::json::object maintenance;
@@ -133,18 +206,13 @@ Result<SavedServices> decode_services(std::string_view text, std::vector<std::st
     return damaged("a part of it is missing");
   }
   SavedServices saved;
-  // Source::api: a user who may write to this file still cannot run commands.
-  const auto take = [&](const boost::json::value& entry, auto* read, auto& to) {
+  const auto take = [&](const boost::json::value& entry, auto* add) {
     const boost::json::object none;
-    auto one = read(entry.is_object() ? entry.get_object() : none, Source::api);
-    if (one) {
-      to.push_back(*std::move(one));
-    } else {
-      faults.push_back(describe(one.error()));
-    }
+    if (const auto added = add(entry.is_object() ? entry.get_object() : none, saved); !added)
+      faults.push_back(describe(added.error()));
   };
-  for (const auto& entry : services->get_array()) take(entry, read_service, saved.services);
-  for (const auto& entry : checks->get_array()) take(entry, read_check, saved.checks);
+  for (const auto& entry : services->get_array()) take(entry, add_saved_service);
+  for (const auto& entry : checks->get_array()) take(entry, add_saved_check);
   for (const auto& [id, reason] : maintenance->get_object()) {
     if (reason.is_string()) saved.maintenance[id] = std::string_view(reason.get_string());
   }

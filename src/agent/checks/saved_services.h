@@ -3,6 +3,7 @@
 // but refuse registrations with unknown keys, so new facts go to the top level.
 #pragma once
 
+#include <boost/json/object.hpp>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -35,6 +36,11 @@ struct SavedListener {
   bool operator==(const SavedListener&) const = default;
 };
 
+// An entry of the file that this version cannot read gets a placeholder: a check that is always critical, with the
+// reason in its notes. While the placeholder exists, the entry is saved as it was found.
+inline bool is_placeholder(const CheckDefinition& check) { return check.kind == CheckDefinition::Kind::none; }
+using UnreadEntries = std::map<std::string, boost::json::object>;  // by the id of their placeholder
+
 struct SavedServices {
   std::vector<ServiceDefinition> services;
   std::vector<std::pair<std::string, CheckDefinition>>
@@ -43,11 +49,12 @@ struct SavedServices {
   std::map<std::string, SavedReport> reports;      // by check
   std::map<std::string, SavedListener> listeners;  // by instance
   std::string boot;                                // the run of the machine in which the results were found
+  UnreadEntries unread;
   bool operator==(const SavedServices&) const = default;
 };
 
 std::string encode_services(const SavedServices& services);
-// Leaves out entries that are not valid any more, and adds the reasons to `faults`. Errors: invalid_argument, if
+// Leaves out only entries without a valid name, and adds the reasons to `faults`. Errors: invalid_argument, if
 // the text as a whole is damaged.
 Result<SavedServices> decode_services(std::string_view text, std::vector<std::string>& faults);
 

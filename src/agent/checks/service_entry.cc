@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "agent/checks/saved_services.h"
+
 namespace hearsay::agent {
 namespace {
 
@@ -37,6 +39,7 @@ bool put_check(ServiceEntry& entry, const CheckDefinition& definition, bool was_
   RunningCheck state(definition, keeps ? old->health() : definition.initial.value_or(Health::critical), spread,
                      now);
   if (old != nullptr && old->is_known()) state.continue_with(old->health(), old->output(), now);
+  if (is_placeholder(definition)) state.continue_with(Health::critical, definition.notes, now);
   entry.checks.insert_or_assign(definition.id, ServiceEntry::Check{std::move(state), was_added});
   return true;
 }
@@ -51,7 +54,8 @@ bool put_service(ServiceEntry& entry, const Registration& given, double spread, 
   }
   for (auto check = entry.checks.begin(); check != entry.checks.end();) {
     const bool is_other = !ids.contains(check->first);
-    if (is_other && given.others == OtherChecks::keep) check->second.was_added = true;
+    if (is_other && given.others == OtherChecks::keep && !is_placeholder(check->second.state.definition()))
+      check->second.was_added = true;
     if (is_other && (given.others == OtherChecks::remove || !check->second.was_added)) {
       check = entry.checks.erase(check);
       changed = true;
@@ -67,6 +71,9 @@ bool put_service(ServiceEntry& entry, const Registration& given, double spread, 
     entry.listening.reset();
     entry.had_listener = entry.is_deserted = false;
   }
+  const auto error =
+      fault_of(ServiceInstance{.service = service.instance.service, .address = service.instance.address});
+  entry.address_fault = error ? describe(*error) : "";
   entry.configured = given.configured;
   entry.definition = service;
   return changed;
@@ -106,6 +113,10 @@ std::vector<CheckStatus> ServiceEntry::statuses() const {
                             is_member ? "Node Maintenance Mode" : "Service Maintenance Mode", kMaintenanceCheck,
                             *maintenance));
     all.back().definition.notes = *maintenance;
+  }
+  if (!address_fault.empty()) {
+    all.push_back(own_check("_address:" + id(), "Address", "address", address_fault));
+    all.back().definition.notes = address_fault;
   }
   if (is_deserted) {
     const std::uint16_t port = definition.instance.port;

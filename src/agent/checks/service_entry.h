@@ -26,6 +26,7 @@ struct Registration {
   ServiceDefinition service;
   OtherChecks others = OtherChecks::keep_added;
   bool configured = false;
+  bool restored = false;  // from the last run
 };
 struct AddedCheck {
   std::string service;  // empty: the whole member
@@ -52,7 +53,7 @@ struct ServiceEntry {
   // `spread`: as for RunningCheck. False: nothing has changed. REQUIRES: the change is complete.
   bool apply(const ServiceChange& change, double spread, Time now);
 
-  // Its maintenance and its missing listener come first.
+  // Its maintenance, its invalid address and its missing listener come first.
   std::vector<CheckStatus> statuses() const;
   LocalInstance local() const;
   // One of its checks must run before its health is known.
@@ -63,6 +64,7 @@ struct ServiceEntry {
   ServiceDefinition definition;
   bool configured = false;
   std::optional<std::string> maintenance;
+  std::string address_fault;            // why no client can reach its address; empty: it is valid
   std::map<std::string, Check> checks;  // by id
   std::optional<Listening> listening;   // none: not known yet
   bool had_listener = false;            // on its present port, also before a restart of the agent

@@ -15,6 +15,9 @@ using CheckKind = CheckDefinition::Kind;
 constexpr std::size_t kLoggedOutputBytesMax = 200;
 constexpr std::size_t kSuggestedIdsMax = 50;
 constexpr Duration kFirstResultsWithin = std::chrono::seconds(1);
+// Members reject an instance with an invalid address, and an empty one would send clients to this machine. This
+// name never resolves (RFC 6761).
+constexpr std::string_view kInvalidAddress = "address.invalid";
 constexpr std::string_view kReservedIds[] = {kMemberMaintenanceId, kInstanceMaintenanceId, kProcessCheckId,
                                              kMachineCheckId, "serfHealth"};
 
@@ -117,7 +120,10 @@ std::optional<Error> ServiceTable::refusal_of(const ServiceChange& change, const
     if (added == nullptr) return std::nullopt;
     return before->configured ? is_configured(id) : refusal_of(added->check, id);
   }
-  if (auto error = fault_of(registration->service.instance)) return error;
+  // Without a caller who would get the error, an invalid address makes the instance critical instead.
+  ServiceInstance checked = registration->service.instance;
+  if (registration->configured || registration->restored) checked.address.clear();
+  if (auto error = fault_of(checked)) return error;
   if (before != nullptr && before->configured && !registration->configured) return is_configured(id);
   if (before == nullptr && entries_.size() > kInstancesMax) {  // one entry is the member
     return Error{Errc::wrong_state, "this agent has " + std::to_string(kInstancesMax) + " services already",
@@ -156,6 +162,8 @@ Result<void> ServiceTable::apply(ServiceChange change, Now now) {
   set_wait(entry, kNever);
   changed_.insert(id);
   unsaved_ = unsaved_ || has_changed;
+  if (registration != nullptr && has_changed && !entry.address_fault.empty())
+    log(Health::critical, entry.title() + ": critical: " + entry.address_fault);
   if (const auto* begun = std::get_if<Maintenance>(&change); begun != nullptr && has_changed) {
     const std::string why = begun->reason.empty() ? "" : ": " + begun->reason;
     lines_.push_back({LogLevel::info, entry.title() + ": in maintenance" + why});
@@ -399,7 +407,7 @@ void ServiceTable::follow_aliases(Now now) {
   for (auto& [id, health] : worst) {
     ahead.push_back(id);
     const ServiceEntry* entry = find(id);
-    if (entry == nullptr || entry->maintenance || entry->is_deserted) {
+    if (entry == nullptr || entry->maintenance || entry->is_deserted || !entry->address_fault.empty()) {
       health = Health::critical;
       continue;
     }
@@ -469,6 +477,7 @@ std::vector<CheckStatus> ServiceTable::checks_of(const ServiceEntry& entry) cons
 
 ServiceInstance ServiceTable::published(const ServiceEntry& entry) const {
   ServiceInstance instance = entry.definition.instance;
+  if (!entry.address_fault.empty()) instance.address = kInvalidAddress;
   std::vector<CheckStatus> checks = checks_of(entry);
   instance.health = worst_of(checks);
   instance.listens = entry.listening && entry.listening->at_member;

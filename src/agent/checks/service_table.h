@@ -121,6 +121,7 @@ class ServiceTable {
   std::map<std::string, ServiceEntry> entries_;
   std::map<std::string, MachineCheck> machine_;
   std::vector<std::string> critical_machine_checks_;
+  UnreadEntries unread_;
 
   // Indexes, with the ids of checks.
   std::map<std::string, std::string> owners_;                // the entry of each check

@@ -31,6 +31,7 @@ Time ServiceTable::next_save() const {
 
 SavedServices ServiceTable::to_save(const std::string& boot, Now now) {
   SavedServices saved;
+  saved.unread = unread_;
   for (auto& [id, entry] : entries_) {
     const bool is_in_configuration = entry.configured && entry.maintenance == entry.definition.maintenance;
     const bool is_drain = id.empty() && entry.maintenance == kDrains;  // it ends with the agent
@@ -63,12 +64,18 @@ void ServiceTable::restore(const SavedServices& saved, const std::string& boot, 
     if (const ServiceEntry* entry = find(service.instance.id)) {
       log_replaced(*entry);
     } else {
-      apply_again(Registration{service});
+      apply_again(Registration{.service = service, .restored = true});
     }
   }
   for (const auto& [service, check] : saved.checks) apply_again(AddedCheck{service, check});
   for (const auto& [id, reason] : saved.maintenance) {
     if (find(id) != nullptr) apply_again(Maintenance{id, reason});
+  }
+  unread_ = saved.unread;
+  for (const auto& [id, entry] : entries_) {
+    for (const auto& [check_id, check] : entry.checks) {
+      if (is_placeholder(check.state.definition())) note(entry, check);
+    }
   }
   const bool has_rebooted = saved.boot != boot;
   for (const auto& [id, report] : saved.reports) restore_report(id, report, has_rebooted, now);
@@ -89,6 +96,7 @@ void ServiceTable::restore_report(const std::string& id, const SavedReport& repo
   if (!owners_.contains(id)) return;
   update(id, [&](Check& check) {
     RunningCheck& state = check.state;
+    if (is_placeholder(state.definition())) return false;
     if (state.definition().kind == CheckDefinition::Kind::ttl) {
       state.restore(report.health, report.output, report.until - now.wall, now.steady);
     } else if (has_rebooted) {

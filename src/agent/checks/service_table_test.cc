@@ -244,7 +244,7 @@ TEST_F(ServiceTableTest, an_unspecified_address_is_that_of_the_member_and_a_wron
   services[1].instance.address = "10.0.0.256";
   table_.configure(services, now_);
   settle();
-  EXPECT_EQ(published(), "any=passing");
+  EXPECT_EQ(published(), "any=passing typo=critical");
   EXPECT_EQ(table_.instances().at(0).definition.instance.address, "");
   EXPECT_THAT(log(), ElementsAre(testing::HasSubstr("10.0.0.256")));
 }
@@ -496,6 +496,44 @@ TEST_F(ServiceTableTest, a_few_instances_are_saved_at_once_and_many_once_a_secon
   for (int i = 0; i < 1500; ++i) add(service_with("b" + std::to_string(i)));
   EXPECT_EQ(table_.next_save(), next);
   EXPECT_EQ(table_.to_save("boot", now_).services.size(), 1500u);
+}
+
+TEST_F(ServiceTableTest, a_saved_instance_with_an_invalid_address_is_critical_until_it_is_corrected) {
+  ServiceDefinition web = service_with("web");
+  web.instance.address = "*";
+  EXPECT_FALSE(table_.apply(Registration{web}, now_));
+  SavedServices saved;
+  saved.services = {service_with("front", {check_with(CheckKind::alias, "", "web")}), web};
+  for (ServiceDefinition& service : saved.services) service.instance.id = service.instance.service;
+  table_.restore(saved, "boot", now_);
+  restart();
+  EXPECT_EQ(published(), "front=critical web=critical");
+  EXPECT_EQ(table_.instances().at(1).definition.instance.address, "*");
+  EXPECT_FALSE(fault_of(*table_.to_publish("web")));
+  EXPECT_THAT(table_.to_publish("web")->checks.at(0).notes, testing::HasSubstr("\"*\" is not an address"));
+  add(service_with("web"));
+  EXPECT_EQ(published(), "front=passing web=passing");
+}
+
+TEST_F(ServiceTableTest, saved_entries_that_cannot_be_read_are_critical_and_stay_until_they_are_replaced) {
+  const char* file = R"({"version": 1, "maintenance": {},
+    "services": [{"name": "db"}, {"name": "web", "colour": "blue", "port": 80}],
+    "checks": [{"id": "ping", "service_id": "db", "sctp": "db:53"}],
+    "reports": {"ping": {"health": "passing", "output": "", "until": 0}}})";
+  std::vector<std::string> errors;
+  table_.restore(decode_services(file, errors).value(), "", now_);
+  settle();
+  EXPECT_EQ(published(), "db=critical web=critical");
+  EXPECT_THAT(log(), ElementsAre(testing::HasSubstr("sctp"), testing::HasSubstr("colour")));
+  restart();
+  EXPECT_EQ(published(), "db=critical web=critical");
+  EXPECT_EQ(table_.to_publish("web")->port, 80);
+  EXPECT_THAT(encode_services(table_.to_save("boot", now_)),
+              testing::AllOf(testing::HasSubstr("blue"), testing::HasSubstr("db:53")));
+  ASSERT_TRUE(table_.apply(Registration{service_with("web"), OtherChecks::keep}, now_));
+  ASSERT_TRUE(table_.remove_check("ping"));
+  restart();
+  EXPECT_EQ(published(), "db=passing web=passing");
 }
 
 TEST_F(ServiceTableTest, a_drain_does_not_outlast_a_crash_of_the_agent) {
