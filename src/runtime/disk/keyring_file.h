@@ -2,7 +2,7 @@
 // agents can use the same file in turn.
 //
 // The file is replaced, never changed, so that a crash leaves either the old or the new keyring. Only its owner can
-// read it.
+// read it. Several members of one cluster may share it: they take turns to write, and the last one counts.
 #pragma once
 
 #include <boost/json/fwd.hpp>

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <thread>
 
 #include "support/openssl_aead.h"
 
@@ -50,6 +51,19 @@ TEST_F(KeyringFile, only_its_owner_can_read_it_and_nothing_else_is_left) {
   ASSERT_TRUE(save_keyring(path_, keys_));
   EXPECT_EQ(fs::status(path_).permissions(), fs::perms::owner_read | fs::perms::owner_write);
   EXPECT_EQ(std::distance(fs::directory_iterator(directory_), {}), 1);
+}
+
+TEST_F(KeyringFile, several_writers_can_share_it) {
+  const auto write = [this] {
+    for (int i = 0; i < 50; ++i) {
+      const auto saved = save_keyring(path_, keys_);
+      ASSERT_TRUE(saved) << describe(saved.error());
+      ASSERT_EQ(decode_keyring(read(path_)).keys, keys_);
+    }
+  };
+  std::thread other(write);
+  write();
+  other.join();
 }
 
 TEST_F(KeyringFile, a_link_stays_a_link) {
