@@ -173,8 +173,9 @@ def test_no_reader_sees_a_password(cluster, page):
     seen["reload"] = a.ask("reload").stdout
     assert "service" in seen["reload"], "a new password is a change"
     config.write_text(text + f'[[leader]]\nname = "x"\netcd = "http://ann:PLANTED-etcd@{page}"')
-    seen["fault"] = a.ask("reload", check=False).stderr
-    assert "username and password_file" in seen["fault"]
+    reloaded = a.ask("reload")
+    seen["warning"] = reloaded.stdout + reloaded.stderr
+    a.says("username and password_file")
     seen["info"] = a.ask("info", "--settings").stdout
 
     sources = "".join(file.read_text() for file in (ROOT / "src/agent/consul").glob("*.cc") if not file.name.endswith("_test.cc"))

@@ -22,7 +22,7 @@ constexpr std::size_t kPlacesMax = 16;
 constexpr std::string_view kKeysWithVoters[] = {"name",   "address",       "lease", "first_epoch",
                                                 "voters", "voters_number", "stand"};
 
-Read split_etcd(Election& election) {
+Read split_etcd(Election& election, const settings::Input& in) {
   std::vector<std::string> texts;
   for (const std::string& text : election.etcd) {
     for (const std::string& one : text.starts_with("unix:") || text.find('@') != std::string::npos
@@ -33,15 +33,18 @@ Read split_etcd(Election& election) {
   static const std::string kCure = "write for example etcd = [\"http://10.0.0.1:2379\"]";
   if (texts.empty() || texts.size() > kPlacesMax)
     return Complaint{"\"etcd\" names " + std::to_string(texts.size()) + " places", kCure};
+  election.etcd.clear();
   for (const std::string& text : texts) {
     if (!text.starts_with("unix:") && text.find_first_of("@?") != std::string::npos) {
-      return Complaint{"an address in \"etcd\" has a user or a query",
-                       "remove it; for a login, give username and password_file"};
+      in.warn(
+          "an address in \"etcd\" is ignored, because it has a user or a query; for a login, give username and "
+          "password_file");
+      continue;
     }
     if (const auto place = parse_etcd_place(text, {}); !place)
       return Complaint{"\"" + text + "\" is not an address: " + place.error().cause, kCure};
+    election.etcd.push_back(text);
   }
-  election.etcd = texts;
   return std::nullopt;
 }
 
@@ -53,7 +56,7 @@ Read fault_of_access(const Election& election) {
   if (election.username.empty() != election.password_file.empty())
     return Complaint{"it has only one of username and password_file", "give both"};
   const bool has_files = !tls.ca_file.empty() || !tls.cert_file.empty();
-  if (has_files && std::ranges::none_of(election.etcd, http::is_https))
+  if (has_files && !election.etcd.empty() && std::ranges::none_of(election.etcd, http::is_https))
     return Complaint{"it has certificates, and speaks plaintext with etcd",
                      "write https:// before the places in \"etcd\""};
   return std::nullopt;
@@ -123,7 +126,7 @@ struct ElectionForm {
     return to_complaint(fault_of_voters(election.voters));
   }
 
-  Read finish_with_etcd(const settings::Table& table) {
+  Read finish_with_etcd(const settings::Table& table, const settings::Input& in) {
     if (find_key(table, "etcd") == nullptr)
       return Complaint{"it does not say who elects",
                        "add etcd = [\"http://127.0.0.1:2379\"], or voters = [\"n1\", \"n2\", \"n3\"]"};
@@ -131,7 +134,7 @@ struct ElectionForm {
       if (find_key(table, key) != nullptr)
         return Complaint{"\"" + key + "\" does not go with \"etcd\"", "remove it: it is for \"voters\""};
     }
-    if (auto wrong = split_etcd(election)) return wrong;
+    if (auto wrong = split_etcd(election, in)) return wrong;
     election.key = election.name;
     settings::Texts kinds;
     for (const auto& [kind, key] : keys) {
@@ -150,7 +153,7 @@ struct ElectionForm {
     return fault_of_access(election);
   }
 
-  Read add_to(std::vector<Election>& elections, const settings::Table& table, const settings::Input& /*in*/) {
+  Read add_to(std::vector<Election>& elections, const settings::Table& table, const settings::Input& in) {
     if (election.name.empty()) return Complaint{"it has no name", "say what is led: name = \"scheduler\""};
     if (std::ranges::count(elections, election.name, &Election::name) != 0)
       return Complaint{"there are two of the name \"" + election.name + "\"", "one name has one election"};
@@ -159,9 +162,14 @@ struct ElectionForm {
     Read wrong = to_complaint(fault_of_leader_name(election.name));
     if (!wrong && find_key(table, "address") != nullptr)
       wrong = to_complaint(fault_of_leader_address(election.address));
-    if (!wrong) wrong = has_voters ? finish_with_voters(table) : finish_with_etcd(table);
-    if (!wrong) elections.push_back(election);
-    return wrong;
+    if (!wrong) wrong = has_voters ? finish_with_voters(table) : finish_with_etcd(table, in);
+    if (wrong) return wrong;
+    if (has_voters || !election.etcd.empty()) {
+      elections.push_back(election);
+    } else {
+      in.warn("the election " + election.name + " is ignored, because it has no usable address of etcd");
+    }
+    return std::nullopt;
   }
 };
 

@@ -10,6 +10,19 @@ using testing::IsEmpty;
 
 Loaded load_leaders(const std::string& toml) { return load_config_text("[[leader]]\n" + toml, "a.toml", {}); }
 
+TEST(ReadElections, an_address_with_a_password_is_ignored_and_not_repeated) {
+  const auto loaded = load_leaders(R"(name = "a"
+etcd = ["http://ann:7654321@e1:2379", "e2"]
+[[leader]]
+name = "b"
+etcd = "e1?password=7654321")");
+  EXPECT_THAT(loaded.faults, IsEmpty());
+  ASSERT_EQ(loaded.config.elections.size(), 1u);
+  EXPECT_THAT(loaded.config.elections[0].etcd, testing::ElementsAre("e2"));
+  EXPECT_THAT(loaded.warnings, testing::Contains(HasSubstr("the election b is ignored")));
+  EXPECT_THAT(loaded.warnings, testing::Each(testing::Not(HasSubstr("7654321"))));
+}
+
 TEST(ReadElections, they_are_printed_as_they_were_given) {
   const auto loaded = load_leaders(R"(name = "scheduler"
 etcd = "http://10.0.0.1:2379"

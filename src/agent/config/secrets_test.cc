@@ -28,7 +28,6 @@ TEST(Secrets, output_loses_the_arguments_and_keeps_ordinary_words) {
 
 TEST(Secrets, faults_of_the_configuration_do_not_repeat_them) {
   for (const char* text : {"serf_rpc_auth = 7654321", "join = ['http://ann:7654321@a/']",
-                           "[[leader]]\nname = 'a'\netcd = 'http://ann:7654321@a:2379'",
                            "[[on]]\nevent = 'a'\nrun = '/bin/true --password 7654321'",
                            "[[on]]\nevent = 'a'\nrun = 'true --password 7654321'"}) {
     const Loaded loaded = load_config_text(text, "a.toml", {});

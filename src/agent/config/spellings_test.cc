@@ -200,8 +200,9 @@ TEST(Spellings, prefixes_within_a_written_list_are_split_as_in_version_0_3) {
 
 TEST(Spellings, a_peer_may_be_written_as_for_loki) {
   expect_from_every_source("join", "dns+seeds:7946", R"(["seeds:7946"])");
-  EXPECT_THAT(load_config_text("join = 'dnssrv+seeds'", "a.toml", {}).faults.at(0).cause,
-              testing::HasSubstr("SRV"));
+  const Loaded loaded = load_config_text("join = ['dnssrv+seeds', 'n1']", "a.toml", {});
+  EXPECT_THAT(loaded.faults, testing::IsEmpty());
+  EXPECT_THAT(loaded.warnings, testing::ElementsAre(testing::HasSubstr("SRV")));
 }
 
 TEST(Spellings, an_election_takes_numbers_and_a_list_in_one_string) {

@@ -30,8 +30,9 @@ settings::Read read_peers(const settings::Input& in, settings::Texts& to) {
     if (const std::size_t scheme = peer.find("://"); scheme != std::string::npos)
       return Complaint{"a peer is a URL", "write HOST or HOST:PORT, without " + peer.substr(0, scheme) + "://"};
     if (peer.starts_with("dnssrv+") || peer.starts_with("dnssrvnoa+")) {
-      return Complaint{"\"" + peer + "\" asks for SRV records, which are not looked up",
-                       "write HOST:PORT, which stands for all addresses of that name"};
+      in.warn("the peer \"" + peer +
+              "\" will not be found, because SRV records are not looked up; write HOST:PORT, which stands for all "
+              "addresses of that name");
     }
     const auto parts = split_host_port(peer, kGossipPort);
     if (!parts) return Complaint{parts.error().cause, "write for example \"10.0.0.1:7946\" or \"node1\""};
