@@ -31,6 +31,10 @@ constexpr std::chrono::seconds kCompleteMax{30};  // under constant writes, memb
 
 void declare_kv_sync(CLI::App& app, SyncOptions& options) {
   add_sync_options(app, options, "only keys below this, which becomes no part of the names: app/");
+  app.add_flag(
+         "--read-only-check", options.read_only_check,
+         "--check writes nothing into $HEARSAY_DIR; with more than 1,000 keys, only changed files are then written")
+      ->needs("--check");
   auto* templates = app.add_flag("--templates", options.templates,
                                  "render each key NAME.mustache as the file NAME, with services, members and keys");
   app.add_option("--render-pause", options.render_pause,

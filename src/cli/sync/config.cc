@@ -65,6 +65,7 @@ std::vector<std::string> contradictions_in(const SyncConfig& config, const toml:
   const auto require = [&](const std::string& key, bool holds, const char* condition) {
     if (given.contains(key) && !holds) found.push_back(key + " has an effect only " + condition);
   };
+  require("read_only_check", !options.check.empty(), "with check");
   require("healthy", options.stages.has_value(), "with stages");
   require("soak", options.stages.has_value(), "with stages");
   require("render_pause", options.templates, "with templates = true");
@@ -90,6 +91,9 @@ settings::Settings SyncConfig::rows() {
        "Whether it takes keys, like `kv sync`, or large files, like `file sync`."},
       {"check", shell_command(plain.check),
        "A shell command that must accept each new version, which it finds in `$HEARSAY_DIR`."},
+      {"read_only_check", settings::boolean(plain.read_only_check),
+       "Promises that `check` writes nothing into `$HEARSAY_DIR`. With more than 1,000 keys, only changed files "
+       "are then written."},
       {"then", shell_command(plain.then), "A shell command that runs after each change."},
       {"command_timeout", duration(command_timeout, 1ms, 24h), "How long either command may take."},
       {"stages", settings::names(stages, "a list of stages, such as \"1,10%,50%\""),

@@ -68,7 +68,7 @@ Result<DirSync, int> DirSync::open(const SyncOptions& options, Kind kind, const 
     using Use = LiveTemplateData::Use;
     templates = std::make_unique<SyncTemplates>(*client, options.once ? Use::once : Use::watching, *pause);
   }
-  auto dir = LinkedDir::open(options.dir, kind.spares_above);
+  auto dir = LinkedDir::open(options.dir, kind.spares_above, options.check_may_write());
   if (!dir) return Failure(report(terminal, kind.command, dir.error()));
   if (dir->is_open_to_all()) {
     terminal.err("hearsay " + kind.command + ": note: everybody who shares the mount " + printable(dir->path()) +
@@ -293,7 +293,7 @@ bool DirSync::write() {
 
 Result<void> DirSync::reopen_if_lost() {
   if (!dir_.is_lost()) return {};
-  auto made = LinkedDir::open(options_.dir, kind_.spares_above);
+  auto made = LinkedDir::open(options_.dir, kind_.spares_above, options_.check_may_write());
   if (!made) return Failure(made.error());
   dir_.forget(wanted_);
   dir_ = *std::move(made);

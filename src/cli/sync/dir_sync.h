@@ -23,6 +23,7 @@ struct SyncOptions : ClientOptions {
   std::string dir;
   std::string prefix;
   std::string check;
+  bool read_only_check = false;  // only for keys
   std::string then;
   std::string timeout = "1m";
   bool once = false;
@@ -34,6 +35,8 @@ struct SyncOptions : ClientOptions {
   std::string render_pause = "1s";
   std::optional<std::string> spread;  // only for files
   std::string notify_socket;          // of systemd
+
+  bool check_may_write() const { return !check.empty() && !read_only_check; }
 };
 
 void add_sync_options(CLI::App& app, SyncOptions& options, const char* prefix_help);

@@ -48,7 +48,7 @@ void remove_version(const std::string& version) {
 
 }  // namespace
 
-Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_above) {
+Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_above, bool check_may_write) {
   std::error_code error;
   fs::create_directories(path, error);
   if (error) return io_fault("make the directory " + path, error);
@@ -74,7 +74,9 @@ Result<LinkedDir> LinkedDir::open(const std::string& path, std::size_t spares_ab
     return fail(Errc::wrong_state, path + " belongs to something else: it has a \"..data\" that is not of hearsay",
                 "choose another directory");
   }
-  LinkedDir dir(whole, std::move(lock), writers->who == disk::Writers::Who::our_mount, spares_above);
+  LinkedDir dir(whole, std::move(lock), writers->who == disk::Writers::Who::our_mount,
+                check_may_write ? SIZE_MAX : spares_above);
+  dir.check_may_write_ = check_may_write;
   dir.present_.path = whole + "/" + std::string(kData);
   return dir;
 }
@@ -155,7 +157,7 @@ Result<std::string> LinkedDir::write(WantedFiles& wanted, FileContents& contents
   if (update_spare(wanted, contents)) return next_.path;
   forget(wanted);
   next_ = {new_path(kVersion)};
-  const bool is_large = wanted.files().size() > std::min(spares_above_, kSmallFilesMax);
+  const bool is_large = !check_may_write_ && wanted.files().size() > std::min(spares_above_, kSmallFilesMax);
   VersionWriter writer(present_, next_, wanted, contents, is_large || contents.is_shared(), path_);
   if (const auto written = writer.write_all(); !written) {
     remove_version(next_.path);

@@ -38,8 +38,10 @@ class LinkedDir {
 
   // Creates the directory if it is missing. Errors: io; refused (strangers may write there: disk/writers.h);
   // wrong_state, if another process or another tool manages it.
-  // With more than `spares_above` files it keeps spare versions.
-  static Result<LinkedDir> open(const std::string& path, std::size_t spares_above = SIZE_MAX);
+  // With more than `spares_above` files it keeps spare versions. `check_may_write`: somebody may write into a new
+  // version before the switch, so a large directory is treated like a small one.
+  static Result<LinkedDir> open(const std::string& path, std::size_t spares_above = SIZE_MAX,
+                                bool check_may_write = false);
 
   // Why this name in the directory cannot be ours; empty: it can.
   std::string obstacle(const std::string& name) const;
@@ -104,6 +106,7 @@ class LinkedDir {
   net::Fd lock_;
   bool is_open_to_all_ = false;
   std::size_t spares_above_;
+  bool check_may_write_ = false;
   DirVersion present_;  // by the path of "..data"
   DirVersion next_;     // written, but not yet switched to
   bool next_is_spare_ = false;
