@@ -11,6 +11,7 @@
 
 #include <any>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -48,6 +49,30 @@ using LogSink = std::function<void(LogLevel, std::string_view line)>;
 // Passes a function to the embedder's event loop, which must run it soon, once. Called on the host's thread. Must
 // not block, nor call the function itself.
 using Deliver = std::function<void(std::function<void()> work)>;
+
+// Saves a keyring for the next start, with the encrypting key first. Call `done` once, from any thread, but not
+// after the host is gone: with an empty text when the keys are safe, and otherwise with the error.
+using SaveKeysWith = std::function<void(std::vector<Bytes> keys, std::function<void(std::string fault)> done)>;
+
+// A pointer to an io_context of any version of Boost.Asio, for HostOptions::loop.
+struct AsioLoop {
+  AsioLoop(std::nullptr_t = nullptr) {}
+  template <class IoContext>
+  AsioLoop(IoContext* loop) {
+    if (loop == nullptr) return;
+    deliver = [loop](std::function<void()> work) {
+      loop->get_executor().post(std::move(work), std::allocator<void>());
+    };
+    keep_running = [loop] {
+      loop->get_executor().on_work_started();
+      return std::shared_ptr<void>(loop, [](IoContext* busy) { busy->get_executor().on_work_finished(); });
+    };
+  }
+  explicit operator bool() const { return deliver != nullptr; }
+
+  Deliver deliver;
+  std::function<std::shared_ptr<void>()> keep_running;  // run() does not return while the result exists
+};
 
 struct HostOptions {
   // config.advertise may be invalid. Then the bound address is advertised. If the host is bound to an unspecified
@@ -90,10 +115,16 @@ struct HostOptions {
   // The gossip itself never waits for that loop. If 10,000 notices are waiting, one Warning replaces all further
   // ones.
   Deliver deliver{};
+  // For programs of hearsay 0.1; new ones use `deliver`. Callbacks, `log` and `save_keys` run on this io_context,
+  // which must outlive the host. The gossip and Host::post still run on the host's own thread.
+  AsioLoop loop{};
   LogSink log{};
   // Called with every notice, except the ends of commands. The first may come before start() has returned.
   // Callbacks that need the host itself are added with on_notice.
   std::function<void(const Notice&)> notices{};
+  // Saves changed keys in place of keyring_file and data_dir, for example in a vault. Called on the host's thread
+  // before a change takes effect; must not block.
+  SaveKeysWith save_keys{};
   // Seed for the node's random numbers; 0: chosen by the system.
   std::uint64_t seed = 0;
   // The file that config.invitation was read from. It is read again every 2 s, until the node has an identity.

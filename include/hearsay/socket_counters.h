@@ -20,6 +20,8 @@ struct SocketCounters {
 #define HEARSAY_SOCKET_COUNTER(name, help) std::uint64_t name = 0;
   HEARSAY_SOCKET_COUNTERS(HEARSAY_SOCKET_COUNTER)
 #undef HEARSAY_SOCKET_COUNTER
+  // For programs of hearsay 0.1. Always 0, because the node now decides this: see Count::dropped_stream_limit.
+  std::uint64_t streams_refused = 0;
 };
 
 }  // namespace hearsay

@@ -10,8 +10,6 @@ from support.cluster import ANSWER_SECONDS, HEARSAY, ROOT
 RELEASED = ROOT / "build/released/hearsay"
 RELEASES = re.findall(r"^Commit ([0-9a-f]{7,40})", (ROOT / "CHANGELOG.md").read_text(), re.M)
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
-# Removed on purpose: our headers no longer use Boost. A program now passes its event loop with `deliver`.
-GONE = {("7f2e6b0", "own_loop.cc")}
 
 
 def git(*words):
@@ -36,8 +34,7 @@ def test_the_releases_are_known():
     assert len(RELEASES) >= 2 and programs_of(RELEASES[-1])
 
 
-@pytest.mark.parametrize("release, name", [(release, name) for release in RELEASES for name in programs_of(release)
-                                           if (release, name) not in GONE])
+@pytest.mark.parametrize("release, name", [(release, name) for release in RELEASES for name in programs_of(release)])
 def test_a_program_of_a_release_compiles_against_the_present_headers(release, name):
     done = subprocess.run(["g++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-x", "c++", "-"],
                           input=programs_of(release)[name], capture_output=True, text=True)
@@ -53,6 +50,16 @@ def test_a_driver_of_its_own_still_names_the_memory_that_nodes_share():
     done = subprocess.run(["g++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-x", "c++", "-"],
                           input=source, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
+
+
+def test_the_functions_and_counters_of_the_first_release_still_exist():
+    source = """#include <hearsay/host.h>
+    auto use(hearsay::Host& host) {
+      host.write_state({{"dc", "eu"}});
+      host.watch_state({}, [](auto, const auto&) {});
+      return host.state("n1") ? host.socket_counters().streams_refused : host.info().states_known;
+    }"""
+    subprocess.run(["g++", "-std=c++20", "-fsyntax-only", f"-I{ROOT}/include", "-x", "c++", "-"], input=source, text=True, check=True)
 
 
 def test_the_drivers_of_every_release_are_asked_to_save_each_write_once(tmp_path):

@@ -126,7 +126,14 @@ std::optional<Error> Core::open(HostOptions& options, std::shared_ptr<Persistenc
     if (auto error = needs_identity ? net::check_openssl_identity() : std::nullopt) return error;
   }
   node_options.seed = options.seed != 0 ? options.seed : net::random_seed();
-  if (keep_keys_) {
+  if (options.save_keys) {
+    program_saves_keys_ = true;
+    node_options.save_keys = [this, save = std::move(options.save_keys)](const std::vector<Bytes>& keys,
+                                                                         const auto& done) {
+      const std::string thrown = callbacks_->guarded("HostOptions::save_keys", [&] { save(keys, done); });
+      if (!thrown.empty()) done(thrown);
+    };
+  } else if (keep_keys_) {
     node_options.save_keys = [this](std::vector<Bytes> keys, auto done) {
       asio::post(disk_thread(), [keep = keep_keys_, keys = std::move(keys), done = std::move(done)] {
         const auto kept = keep(keys);
@@ -481,7 +488,7 @@ void Core::on_notice(const Notice& notice) {
     defunct_ = true;
     callbacks_->log(LogLevel::error, describe(notice));
   }
-  if (std::holds_alternative<KeysChanged>(notice.body) && !keep_keys_) {
+  if (std::holds_alternative<KeysChanged>(notice.body) && !keep_keys_ && !program_saves_keys_) {
     callbacks_->log(
         LogLevel::warning,
         "the changed keys are not kept: a restart begins with the old ones; a data_dir or a keyring_file "

@@ -169,6 +169,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::vector<std::string> seeds_;
   std::shared_ptr<Persistence> persistence_;  // null: nothing is saved
   std::function<Result<void>(const std::vector<Bytes>& keys)> keep_keys_;
+  bool program_saves_keys_ = false;        // with HostOptions::save_keys
   std::optional<asio::thread_pool> disk_;  // made at first use
   std::vector<Listening> listeners_;
   std::weak_ptr<Companion> companion_;

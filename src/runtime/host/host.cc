@@ -61,6 +61,32 @@ Services::AnyPart in_turn(const Core& core, Services::AnyPart hear) {
   };
 }
 
+// Wraps a function, so that it is called on HostOptions::loop, unless the host is gone by then.
+template <class... Args>
+std::function<void(Args...)> on_asio_loop(Deliver deliver, std::weak_ptr<void> host,
+                                          std::function<void(Args...)> call) {
+  if (!call) return nullptr;
+  return [deliver = std::move(deliver), host = std::move(host),
+          shared = std::make_shared<decltype(call)>(std::move(call))](Args... args) {
+    deliver([host, shared, ... held = std::move(args)] {
+      if (!host.expired()) (*shared)(held...);
+    });
+  };
+}
+
+// Sends all callbacks to HostOptions::loop, and keeps that running while the result exists.
+std::shared_ptr<void> use_asio_loop(HostOptions& options) {
+  std::shared_ptr<void> running = options.loop.keep_running();
+  options.deliver = options.loop.deliver;
+  options.save_keys = on_asio_loop(options.deliver, running, std::move(options.save_keys));
+  if (options.log) {
+    const auto log =
+        on_asio_loop(options.deliver, running, std::function<void(LogLevel, std::string)>(options.log));
+    options.log = [log](LogLevel level, std::string_view line) { log(level, std::string(line)); };
+  }
+  return running;
+}
+
 }  // namespace
 
 const char* name_of(LogLevel level) {
@@ -90,6 +116,7 @@ std::string OwnAddress::line() const {
 
 // Work in the loop's queue holds the core, so the core must not own the loop.
 struct Host::Impl {
+  std::shared_ptr<void> keeps_asio_loop;       // see HostOptions::loop
   std::shared_ptr<asio::io_context> own_loop;  // null: the loop belongs to somebody else
   std::shared_ptr<Core> core;
   std::thread thread;
@@ -104,6 +131,7 @@ struct Host::Impl {
       persistence = std::move(*opened);
     }
     const auto impl = std::make_shared<Impl>();
+    if (options.loop) impl->keeps_asio_loop = use_asio_loop(options);
     try {
       if (loop == nullptr) {
         impl->own_loop = std::make_shared<asio::io_context>(1);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -244,6 +245,31 @@ TEST_F(PersistenceTest, changed_keys_count_until_the_program_brings_others) {
   ASSERT_FALSE(refused) << "it would speak with keys that nobody has any more";
   EXPECT_THAT(refused.error().cause, AllOf(HasSubstr("keys.json"), HasSubstr("damaged")));
   EXPECT_THAT(refused.error().cure, HasSubstr("remove it"));
+}
+
+TEST_F(PersistenceTest, a_program_of_version_0_1_saves_its_keys_itself_on_its_own_loop) {
+  boost::asio::io_context loop;
+  const auto expect_on_loop = [&] { EXPECT_TRUE(loop.get_executor().running_in_this_thread()); };
+  std::vector<Bytes> saved;
+  HostOptions old = options("a");
+  old.data_dir.clear();
+  old.config.crypto.keys = {Bytes(16, 1)};
+  old.loop = &loop;
+  old.log = [&](LogLevel, std::string_view) { expect_on_loop(); };
+  old.save_keys = [&](std::vector<Bytes> keys, const auto& done) {
+    expect_on_loop();
+    saved = std::move(keys);
+    done("");
+  };
+  auto a = Host::start(old).value();
+  a->manage_keys(KeyAction::install, Bytes(16, 2), false, [&](const auto& installed, const auto&) {
+    expect_on_loop();
+    EXPECT_TRUE(installed);
+    a.reset();
+  });
+  loop.run_for(std::chrono::seconds(30));
+  EXPECT_TRUE(loop.stopped()) << "it runs out of work when the host is gone";
+  EXPECT_EQ(saved, (std::vector<Bytes>{Bytes(16, 1), Bytes(16, 2)}));
 }
 
 TEST_F(PersistenceTest, a_keyring_file_is_read_and_changed) {
