@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <cmath>
 
 #include "base/duration_text.h"
 #include "base/utf8.h"
@@ -28,6 +29,12 @@ void write_fields(const Shape& shape, const void* place, json::object& out) {
       out.emplace(field.name, write_json(*field.shape, field.in(place)));
     }
   }
+}
+
+bool stands_for_integer(const json::value& value, const Shape& shape) {
+  const Shape::Kind kind = shape.without_optional().kind;
+  return (kind == Shape::count || kind == Shape::integer) && value.is_double() &&
+         is_exactly_whole(value.get_double());
 }
 
 // What the value should have been. Null: it has the right type.
@@ -94,6 +101,7 @@ std::optional<Error> check_fields(const json::object& object, const Shape& recor
 // Errors never repeat a value, because it may be a secret.
 std::optional<Error> check_value(const json::value& value, const Shape& given, const Field& field,
                                  const std::string& path) {
+  if (stands_for_integer(value, given)) return check_value(value.to_number<Int>(), given, field, path);
   if (const char* expected = expected_type(value, given))
     return wrong_field(base::in_quotes(path) + " is not " + expected +
                            (value.is_number() && given.kind == Shape::text ? ": put it in quotes" : ""),
@@ -130,6 +138,7 @@ std::optional<Error> check_fields(const json::object& object, const Shape& recor
     if (field == nullptr && fields.is_open) continue;
     if (field == nullptr)
       return unknown_name(base::in_quotes(path) + " in the body is unknown", one.key(), fields.names());
+    if (one.value().is_null() && field->is(kOmitEmpty)) continue;
     const Shape& shape = field->is(kOmitEmpty) ? field->shape->without_optional() : *field->shape;
     if (auto error = check_value(one.value(), shape, *field, path)) return error;
   }
@@ -141,6 +150,8 @@ std::optional<Error> check_fields(const json::object& object, const Shape& recor
 }
 
 }  // namespace
+
+bool is_exactly_whole(double number) { return std::abs(number) < 1e14 && std::trunc(number) == number; }
 
 bool is_empty(const Shape& shape, const void* place) {
   if (shape.kind == Shape::text) return static_cast<const Text*>(place)->empty();
@@ -193,6 +204,7 @@ json::value write_json(const Shape& shape, const void* place) {
 std::string write_text(const Shape& shape, const void* place) { return json::serialize(write_json(shape, place)); }
 
 void read_json(const json::value& value, const Shape& shape, void* place) {
+  if (stands_for_integer(value, shape)) return read_json(value.to_number<Int>(), shape, place);
   if (expected_type(value, shape) != nullptr) return;
   switch (shape.kind) {
     case Shape::text:

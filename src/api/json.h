@@ -13,7 +13,8 @@ std::string write_text(const Shape& shape, const void* place);
 void read_json(const boost::json::value& value, const Shape& shape, void* place);
 // What is not JSON leaves all fields as they are.
 void read_text(std::string_view text, const Shape& shape, void* place);
-// For requests: the first field that is unknown, missing, of another type or out of range.
+// For requests: the first field that is unknown, missing, of another type or out of range. An optional field that
+// is null is absent.
 std::optional<Error> check_json(const boost::json::value& value, const Shape& shape);
 
 template <class T>
@@ -37,6 +38,10 @@ T parse(std::string_view text) {
   read_text(text, kShape<T>, &value);
   return value;
 }
+
+// Whether a number such as 7.0 or 1.797801617662e+12 counts as a whole one. Clients that have only doubles write
+// them so. Lua prints 14 digits, so a longer number may have been rounded.
+bool is_exactly_whole(double number);
 
 // Whether kOmitEmpty leaves this value out.
 bool is_empty(const Shape& shape, const void* place);
