@@ -16,7 +16,7 @@ constexpr std::string_view kOpenApiHead = R"({
   "openapi": "3.1.0",
   "info": {
     "title": "hearsay",
-    "description": "The HTTP API of a hearsay agent. Later versions may add fields, kinds of notices and other values, so ignore those that you do not know. Times are in UTC, as in RFC 3339.",
+    "description": "The HTTP API of a hearsay agent. Later versions may add fields, kinds of notices and other values, so ignore those that you do not know. Times are in UTC, as in RFC 3339. In a request, null stands for an absent optional field. With the header `Prefer: handling=strict`, every route refuses parameters that it does not know.",
     "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"}
   },
   "servers": [{"url": "http://127.0.0.1:7980"}],

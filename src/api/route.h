@@ -14,6 +14,11 @@ namespace hearsay::api {
 // The header field of an answer that may lack some of the cluster's data. It has the reason.
 inline constexpr std::string_view kIncompleteField = "Hearsay-Incomplete";
 
+// The header field of an answer that names the parts of the request that had no effect.
+inline constexpr std::string_view kIgnoredField = "Hearsay-Ignored";
+// In the header field Prefer (RFC 7240): refuse such a request instead.
+inline constexpr std::string_view kStrictHandling = "handling=strict";
+
 // One kind of server-sent event.
 struct StreamEvent {
   const char* name;
@@ -25,8 +30,10 @@ enum class Shows : std::uint8_t { this_agent, members, keys, all_data };
 
 struct RouteOptions {
   const char* summary;
-  // It skips unknown parameters, as released versions did. New routes refuse them.
+  // It skips unknown parameters, as released versions did, unless the client is strict. New routes refuse them.
   bool lenient = false;
+  // For a write without Preconditions: it may create its subject, so `If-Match: *` does not hold by itself.
+  bool may_create = false;
   // After a start, a read waits until the agent has fetched the cluster's data (hearsay/readiness.h). A write
   // waits only if it does not find its subject.
   bool needs_copy = false;
@@ -69,10 +76,12 @@ std::vector<RequestField> request_fields(const Shape& shape, void* request);
 // "If-Match"
 std::string header_name(const Field& field);
 
-// `request` points to the route's request struct. Errors: invalid_argument.
-std::optional<Error> read_request(const AnyRoute& route, const http::Request& from, void* request);
-// The parameters and conditions that read_request skips, for a header field: "wait, If-Match".
-std::string unused_parts(const AnyRoute& route, const http::Request& from);
+bool asks_for_strictness(const http::Request& request);
+// `request` points to the route's request struct. Each parameter and precondition is read into it, refused, or
+// named in `ignored`: "colour, If-Match". Errors: invalid_argument.
+std::optional<Error> read_request(const AnyRoute& route, const http::Request& from, void* request,
+                                  std::string* ignored = nullptr);
+// The call asks for strictness.
 http::Call write_request(const AnyRoute& route, const void* request);
 
 template <class Request, class Answer>

@@ -151,7 +151,7 @@ ROUTE(GetFile, "GET", "/v1/files/{name}", read, file, FileName, FileStatus,
       "Show who has a file.", .lenient = true, .needs_copy = true)
 ROUTE(PutFile, "PUT", "/v1/files/{name}", write, file, FilePut, FileStored,
       "Store a small file.", .shows = Shows::members, .body_bytes_max = kFilePartBytes)
-ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileName, Deleted,
+ROUTE(DeleteFile, "DELETE", "/v1/files/{name}", write, file, FileDeletion, Deleted,
       "Delete a file on all members.", .lenient = true, .needs_copy = true)
 ROUTE(GetFileHistory, "GET", "/v1/file-history/{name}", read, file, FileName, FileHistory,
       "List the versions of a file.", .needs_copy = true)
@@ -163,7 +163,7 @@ ROUTE(BeginUpload, "POST", "/v1/file-uploads", write, file, UploadRequest, Uploa
       "Begin the upload of a large file.", .lenient = true)
 ROUTE(AppendUpload, "PUT", "/v1/file-uploads/{id}", write, file, UploadPart, UploadProgress,
       "Upload the next part.", .lenient = true, .body_bytes_max = kFilePartBytes)
-ROUTE(FinishUpload, "POST", "/v1/file-uploads/{id}", write, file, UploadId, FileStored,
+ROUTE(FinishUpload, "POST", "/v1/file-uploads/{id}", write, file, UploadEnd, FileStored,
       "Finish an upload, and announce the file.", .lenient = true)
 ROUTE(CancelUpload, "DELETE", "/v1/file-uploads/{id}", write, file, UploadId, Deleted,
       "Drop an upload.", .lenient = true)
@@ -193,7 +193,7 @@ ROUTE(GetInstance, "GET", "/v1/instances/{id}", write, service, InstanceId, Serv
       "Return a registration in a form that can be sent again.", .lenient = true)
 ROUTE(RegisterInstance, "PUT", "/v1/instances/{id}", write, service, Registration, LocalInstance,
       "Register an instance on this agent, or replace it.", .lenient = true)
-ROUTE(DeregisterInstance, "DELETE", "/v1/instances/{id}", write, service, InstanceId, Deregistered,
+ROUTE(DeregisterInstance, "DELETE", "/v1/instances/{id}", write, service, Deregistration, Deregistered,
       "Deregister an instance of this agent.", .lenient = true)
 ROUTE(SetInstanceMaintenance, "PATCH", "/v1/instances/{id}", write, service, InstanceMaintenance, LocalInstance,
       "Begin or end the maintenance of an instance.", .lenient = true)
@@ -210,7 +210,7 @@ ROUTE(ListLeaders, "GET", "/v1/leader", read, leader, Nothing, LeaderList,
 ROUTE(GetLeader, "GET", "/v1/leader/{name}", read, leader, LeaderName, Leader,
       "Show who leads.", .lenient = true, .needs_copy = true)
 ROUTE(AnnounceLeader, "PUT", "/v1/leader/{name}", write, leader, LeaderClaim, Leader,
-      "Announce a leader.", .lenient = true)
+      "Announce a leader.", .lenient = true, .may_create = true)
 ROUTE(ResignLeader, "DELETE", "/v1/leader/{name}", write, leader, Resignation, Resigned,
       "Announce that a leader has resigned.", .lenient = true)
 ROUTE(RedirectToLeader, "GET", "/v1/leader/{name}/go/{path}", read, leader, LeaderPath, Leader,

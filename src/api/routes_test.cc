@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <map>
 #include <set>
 
 #include "base/ascii.h"
@@ -122,6 +124,76 @@ TEST(Routes, a_wrong_body_is_refused_with_the_place_and_without_the_value) {
   EXPECT_EQ(refusal(R"({"changes":[{}]})"), R"(the body has no "changes[0].key"; key)");
   EXPECT_EQ(refusal(R"({"changes":[],"timeout_ms":0})"),
             R"("timeout_ms" is out of range: it is 1 to 600000; timeout_ms)");
+}
+
+// What becomes of a part that is added to a valid request.
+enum class Fate { taken, refused, named, lost };
+using Addition = std::function<void(http::Request&)>;
+
+Fate fate_of(const AnyRoute& route, void* plain, void* changed, const Addition& add) {
+  base::Rng rng(1);
+  for (const auto& [field, place] : request_fields(*route.request, plain)) {
+    if (!field.is(kOmitEmpty)) fill_at_random(*field.shape, place, field.rule, rng);
+  }
+  const http::Call before = write_request(route, plain);
+  http::Request request = as_received(before);
+  request.fields.clear();
+  add(request);
+  std::string ignored;
+  if (read_request(route, request, changed, &ignored)) return Fate::refused;
+  if (!ignored.empty()) return Fate::named;
+  const http::Call after = write_request(route, changed);
+  const bool is_same = after.target == before.target && after.body == before.body && after.fields == before.fields;
+  return is_same ? Fate::lost : Fate::taken;
+}
+
+template <class Request, class Answer>
+Fate fate_of(const Route<Request, Answer>& route, const Addition& add) {
+  Request requests[2];
+  return fate_of(route, requests, requests + 1, add);
+}
+
+// The names of all writes, by what becomes of these parameters and header fields.
+std::map<Fate, std::string> fates_in_writes(const http::Fields& query, const http::Fields& fields) {
+  const Addition add = [&](http::Request& request) {
+    request.query.insert(request.query.end(), query.begin(), query.end());
+    request.fields = fields;
+  };
+  std::map<Fate, std::string> out;
+  const auto try_route = [&](const auto& route) {
+    if (route.method != "GET") out[fate_of(route, add)] += std::string(route.name) + " ";
+  };
+#define ROUTE(name, ...) try_route(k##name);
+#include "api/routes.inc"
+#undef ROUTE
+  return out;
+}
+
+TEST(Routes, a_write_takes_a_precondition_or_is_refused) {
+  for (const auto& field : http::Fields{{"if-match", "\"7\""}, {"if-none-match", "*"}}) {
+    auto fates = fates_in_writes({}, {field});
+    EXPECT_EQ(fates[Fate::named] + fates[Fate::lost], "");
+    EXPECT_EQ(fates[Fate::taken],
+              "ChangeState PutKv DeleteKv WriteKv PutFile DeleteFile RollBackFile BeginUpload FinishUpload "
+              "RegisterInstance ");
+  }
+  EXPECT_EQ(fates_in_writes({}, {{"if-match", "*"}})[Fate::refused], "AnnounceLeader ");
+}
+
+TEST(Routes, only_released_writes_that_cannot_wait_or_expire_ignore_it) {
+  EXPECT_EQ(fates_in_writes({{"wait", "all"}}, {})[Fate::named],
+            "Join Leave ForceLeave SetTags ChangeTags Reload ChangeKeys SendQuery RepairKv AppendUpload "
+            "CancelUpload AnnounceLeader ResignLeader ");
+  EXPECT_EQ(fates_in_writes({{"ttl", "1h"}}, {})[Fate::taken],
+            "Invite ChangeState PutKv WriteKv PutFile RollBackFile BeginUpload FinishUpload AnnounceLeader ");
+}
+
+TEST(Routes, no_parameter_of_a_write_is_lost_and_none_is_ignored_for_a_strict_client) {
+  for (const auto& parameter : http::Fields{{"wait", "all"}, {"timeout", "5s"}, {"ttl", "1h"}, {"colour", "red"}}) {
+    EXPECT_EQ(fates_in_writes({parameter}, {})[Fate::lost], "");
+    auto strict = fates_in_writes({parameter}, {{"prefer", "respond-async, Handling = \"strict\"; a=b"}});
+    EXPECT_EQ(strict[Fate::named] + strict[Fate::lost], "");
+  }
 }
 
 }  // namespace

@@ -26,6 +26,7 @@ inline constexpr Rule kInline{2};
 inline constexpr Rule kInPath{4};
 inline constexpr Rule kInHeader{8};  // if_match is If-Match
 inline constexpr Rule kWholeBody{16};
+inline constexpr Rule kInQuery{256};  // the route then takes no JSON, whatever its method
 // A parameter that must not be repeated. Of others that are no lists, one value counts.
 inline constexpr Rule kOnce{32};
 // Its texts, or the keys of its map, are the names for which a request needs the route's permission.

@@ -73,10 +73,10 @@ def test_an_answer_names_what_was_skipped_and_an_etag_is_a_version(cluster):
     agent = cluster.started(1)[0]
     etag = '"' + agent.api("PUT", "/v1/kv/a", 1)["version"] + '"'
     connection = http.client.HTTPConnection(agent.http, timeout=ANSWER_SECONDS)
-    connection.request("POST", "/v1/kv?wait=all&a%0D%0Ab", json.dumps({"changes": [{"key": "a", "value": "", "if_version": etag}]}),
+    connection.request("POST", "/v1/kv?colour=red&a%0D%0Ab", json.dumps({"changes": [{"key": "a", "value": "", "if_version": etag}]}),
                        {"If-Match": etag})
     response = connection.getresponse()
-    assert (response.status, response.getheader("Hearsay-Ignored")) == (200, "wait, a%0D%0Ab, If-Match")
+    assert (response.status, response.getheader("Hearsay-Ignored")) == (200, "colour, a%0D%0Ab")
 
 
 def test_the_checker_finds_answers_that_differ():

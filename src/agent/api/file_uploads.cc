@@ -4,7 +4,9 @@
 #include <charconv>
 #include <map>
 
+#include "agent/api/file_announcer.h"
 #include "agent/api/files.h"
+#include "agent/api/preconditions.h"
 #include "agent/member/local_files.h"
 #include "agent/text.h"
 #include "runtime/transfer/upload.h"
@@ -23,19 +25,35 @@ struct UploadPlan {
   std::uint32_t mode = 0644;
   Tags where{};
   bool is_signed = false;  // the caller signs and writes the announcement
+  FileConditions conditions{};
 };
 
-Result<UploadPlan> upload_plan(const api::UploadRequest& request) {
-  UploadPlan plan{request.name, request.size, 0, request.where, request.signed_};
+Result<UploadPlan> upload_plan(const api::UploadRequest& request, Duration ttl, const Result<Wait>& wait) {
+  const auto conditions = read_file_conditions(request.only_if, ttl, wait, request.signed_);
+  if (!conditions) return Failure(conditions.error());
+  UploadPlan plan{request.name, request.size, 0, request.where, request.signed_, *conditions};
   const std::string mode = request.mode.value_or("644");
   const auto [end, error] = std::from_chars(mode.data(), mode.data() + mode.size(), plan.mode, 8);
   if (error == std::errc() && end == mode.data() + mode.size()) return plan;
   return fail(Errc::invalid_argument, in_quotes(mode) + " is not a mode such as 644", "write three octal digits");
 }
 
+// The last request of an upload may add conditions, and replace `ttl` and `wait`.
+Result<FileConditions> final_conditions(const UploadPlan& plan, const api::UploadEnd& request) {
+  const FileConditions& first = plan.conditions;
+  const api::Preconditions& only_if = has_any(request.only_if) ? request.only_if : first.only_if;
+  if (has_any(first.only_if) &&
+      (only_if.if_match != first.only_if.if_match || only_if.if_none_match != first.only_if.if_none_match))
+    return fail(Errc::invalid_argument, "the upload began with another precondition", "send the same one, or none");
+  auto wait = read_wait(request.waiting);
+  if (wait && !wait->wanted) wait = first.wait;
+  return read_file_conditions(only_if, request.ttl.value_or(first.ttl), wait, plan.is_signed);
+}
+
 class Uploads {
  public:
-  Uploads(Router& router, Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {
+  Uploads(Router& router, Cluster& cluster, LocalFiles& files)
+      : cluster_(cluster), files_(files), announcer_(cluster, router, files) {
     const auto needs = [](const Uploads& uploads, const auto& request) -> Needs {
       const auto found = uploads.running_.find(request.id);
       if (found == uploads.running_.end()) return {need_for_some(Mode::write, Resource::file)};
@@ -61,15 +79,16 @@ class Uploads {
     if (files_.engine() == nullptr) return reply.fail(files_.why_not());
     with_file_view(cluster_, [this, plan, reply, then = std::move(then)](const services::files::View& view) {
       auto fault = transfer::fault_of_put(view, plan.name, plan.mode, plan.where);
-      if (!fault && !plan.is_signed && files_.needs_signature(std::string(kFileKeyPrefix) + plan.name))
+      if (!fault && !plan.is_signed && files_.needs_signature(key_of_file(plan.name)))
         fault = lacks_signature(plan.name);
       if (fault) return reply.fail(*fault);
-      then();
+      if (announcer_.writer().check(key_of_file(plan.name), plan.conditions.only_if, reply)) then();
     });
   }
 
   void put_whole(const api::FilePut& request, const ReplyWith<api::FileStored>& reply) {
-    auto plan = upload_plan({.name = request.name, .mode = request.mode});
+    auto plan = upload_plan({.name = request.name, .mode = request.mode, .only_if = request.only_if},
+                            request.ttl.value_or(Duration{}), read_wait(request.waiting));
     if (!plan) return reply.fail(plan.error());
     for (const std::string& pair : request.where) {
       const std::size_t equals = pair.find('=');
@@ -91,7 +110,7 @@ class Uploads {
   }
 
   void begin(const api::UploadRequest& request, const ReplyWith<api::UploadBegun>& reply) {
-    const auto plan = upload_plan(request);
+    const auto plan = upload_plan(request, std::chrono::milliseconds(request.ttl_ms), read_wait(request.waiting));
     if (!plan) return reply.fail(plan.error());
     check(*plan, reply, [this, plan = *plan, reply] { open(plan, reply); });
   }
@@ -140,9 +159,12 @@ class Uploads {
                          });
   }
 
-  void finish(const api::UploadId& request, const ReplyWith<api::FileStored>& reply) {
+  void finish(const api::UploadEnd& request, const ReplyWith<api::FileStored>& reply) {
     Running* running = find(request.id, reply);
     if (running == nullptr) return;
+    const auto conditions = final_conditions(running->plan, request);
+    if (!conditions) return reply.fail(conditions.error());
+    running->plan.conditions = *conditions;
     files_.in_background([upload = running->upload] { return upload->finish(); },
                          [this, plan = running->plan, reply](const Result<services::files::Record>& record) {
                            announce(plan, record, reply);
@@ -192,24 +214,19 @@ class Uploads {
                 const ReplyWith<api::FileStored>& reply) {
     if (!kept) return reply.fail(kept.error());
     files_.engine()->on_put(kept->contents);
-    with_file_view(cluster_, [&cluster = cluster_, plan, record = *kept,
-                              reply](const services::files::View& view) mutable {
+    with_file_view(cluster_, [this, plan, record = *kept, reply](const services::files::View& view) mutable {
       record.mode = plan.mode;
       record.where = plan.where;
       set_origin(record, view);
-      const std::string key = std::string(kFileKeyPrefix) + plan.name;
-      if (plan.is_signed) return reply.send({.key = key, .value = encode(record)});
-      cluster.ask(WriteKv{{KvChange{key, encode(record)}}}, [plan, record,
-                                                             reply](const Result<KvVersion>& version) {
-        if (!version) return reply.fail(version.error());
-        const services::files::OwnProgress own{{record.contents, {FileInfo::State::held, record.contents.size}}};
-        reply.send({file_view(info_of({plan.name, record, *version}, own, {}))});
-      });
+      if (plan.is_signed) return reply.send({.key = key_of_file(plan.name), .value = encode(record)});
+      const services::files::OwnProgress own{{record.contents, {FileInfo::State::held, record.contents.size}}};
+      announcer_.announce(info_of({plan.name, record, {}}, own, {}), record, plan.conditions, reply);
     });
   }
 
   Cluster& cluster_;
   LocalFiles& files_;
+  FileAnnouncer announcer_;
   std::map<std::string, Running> running_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "agent/api/file_announcer.h"
+#include "agent/api/kv_views.h"
 #include "agent/api/views.h"
 #include "agent/member/local_files.h"
 #include "agent/text.h"
@@ -15,9 +17,18 @@
 namespace hearsay::agent {
 namespace {
 
-api::FileStatus file_status_view(const FileStatus& status) {
-  api::FileStatus out{file_view(status.file), status.members, status.held,  {},
-                      status.others,          status.failed,  status.line()};
+services::files::OwnProgress progress_of(LocalFiles& files) {
+  return files.engine() != nullptr ? files.engine()->progress() : services::files::OwnProgress{};
+}
+
+api::FileStatus file_status_view(const FileStatus& status, const KvVersion& version) {
+  api::FileStatus out{file_view(status.file, version),
+                      status.members,
+                      status.held,
+                      {},
+                      status.others,
+                      status.failed,
+                      status.line()};
   for (const FileStatus::Lacking& one : status.lacking)
     out.lacking.push_back({one.member, one.percent, one.trouble});
   return out;
@@ -25,7 +36,8 @@ api::FileStatus file_status_view(const FileStatus& status) {
 
 class FileRoutes {
  public:
-  FileRoutes(Router& router, Cluster& cluster, LocalFiles& files) : cluster_(cluster), files_(files) {
+  FileRoutes(Router& router, Cluster& cluster, LocalFiles& files)
+      : cluster_(cluster), files_(files), announcer_(cluster, router, files) {
     router.serve(api::kListFiles, &FileRoutes::list, *this);
     router.serve(api::kGetFile, &FileRoutes::status, *this);
     router.serve(api::kDeleteFile, &FileRoutes::remove, *this);
@@ -35,9 +47,7 @@ class FileRoutes {
   }
 
  private:
-  services::files::OwnProgress own() const {
-    return files_.engine() != nullptr ? files_.engine()->progress() : services::files::OwnProgress{};
-  }
+  services::files::OwnProgress own() const { return progress_of(files_); }
   FileInfo as_here(FileInfo file) const {
     if (files_.engine() != nullptr) return file;
     file.state = FileInfo::State::unwanted;
@@ -53,7 +63,7 @@ class FileRoutes {
       for (const auto& file : view.files) {
         if (!file.name.starts_with(prefix)) continue;
         const FileStatus status = *status_of(view, file.name, progress);
-        api::FileInfo one = file_view(as_here(status.file));
+        api::FileInfo one = file_view(as_here(status.file), file.version);
         one.held = status.held;
         one.members = status.members;
         all.push_back(std::move(one));
@@ -68,7 +78,7 @@ class FileRoutes {
       const auto progress = own();
       std::vector<api::FileInfo> all;
       for (const auto& file : services::files::read_announced(reader_of(cluster_), prefix))
-        all.push_back(file_view(as_here(info_of(file, progress, info.self.tags))));
+        all.push_back(file_view(as_here(info_of(file, progress, info.self.tags)), file.version));
       reply.send({std::move(all)});
     });
   }
@@ -76,24 +86,23 @@ class FileRoutes {
   void status(const api::FileName& request, const ReplyWith<api::FileStatus>& reply) {
     const std::string& name = request.name;
     if (const auto fault = fault_of_file_name(name)) return reply.fail(*fault);
-    with_file_view(cluster_, [this, name, reply](const services::files::View& view) {
-      auto status = status_of(view, name, own());
+    with_file_status(cluster_, files_, name, [this, reply](Result<FileStatus> status, const KvVersion& version) {
       if (!status) return reply.fail(status.error());
       status->file = as_here(status->file);
-      cluster_.info(
-          [reply, status = *status](const NodeInfo& node, const SocketCounters& /*sockets*/, Now /*now*/) mutable {
-            transfer::count_unheard(status, node);
-            reply.send(file_status_view(status));
-          });
+      reply.send(file_status_view(*status, version));
     });
   }
 
-  void remove(const api::FileName& request, const ReplyWith<api::Deleted>& reply) {
-    const std::string& name = request.name;
-    const std::string key = std::string(kFileKeyPrefix) + name;
-    if (!cluster_.read(ReadKv{key})) return reply.fail(services::files::no_such_file(name));
-    if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
-    cluster_.ask(WriteKv{{KvChange{key}}}, reply.with([](const KvVersion&) { return api::Deleted{true}; }));
+  void remove(const api::FileDeletion& request, const ReplyWith<api::Deleted>& reply) {
+    const std::string key = key_of_file(request.name);
+    const auto wait = read_wait(request.waiting);
+    if (!wait) return reply.fail(wait.error());
+    if (!cluster_.read(ReadKv{key})) return reply.fail(services::files::no_such_file(request.name));
+    if (files_.needs_signature(key)) return reply.fail(lacks_signature(request.name));
+    announcer_.writer().write({KvChange{key}}, request.only_if, reply,
+                              [this, wait, reply](const KvVersion& version) {
+                                wait_for_keys(cluster_, version, *wait, reply, then_send({true}, reply));
+                              });
   }
 
   void history(const api::FileName& request, const ReplyWith<api::FileHistory>& reply) {
@@ -102,28 +111,28 @@ class FileRoutes {
       const auto versions = services::files::history_of(reader_of(cluster_), view, name, own());
       if (!versions) return reply.fail(versions.error());
       std::vector<api::FileInfo> all;
-      for (const FileVersion& version : *versions)
-        all.emplace_back(file_view(as_here(version.file))).held = version.held;
+      const auto announced = services::files::read_versions(reader_of(cluster_), name);  // in the same order
+      for (const FileVersion& one : *versions)
+        all.emplace_back(file_view(as_here(one.file), announced.at(all.size()).version)).held = one.held;
       reply.send({std::move(all)});
     });
   }
 
   void roll_back(const api::FileRollback& request, const ReplyWith<api::FileStored>& reply) {
     if (const auto fault = fault_of_file_name(request.name)) return reply.fail(*fault);
-    with_file_view(cluster_, [this, request, reply](const services::files::View& view) {
-      const std::string name = request.name, key = std::string(kFileKeyPrefix) + name;
+    const auto conditions = read_file_conditions(request.only_if, std::chrono::milliseconds(request.ttl_ms),
+                                                 read_wait(request.waiting), request.signed_);
+    if (!conditions) return reply.fail(conditions.error());
+    with_file_view(cluster_, [this, request, conditions, reply](const services::files::View& view) {
+      const std::string name = request.name, key = key_of_file(name);
       auto record = rollback_target(reader_of(cluster_), view, name, own(), request.to);
       if (!record) return reply.fail(record.error());
       if (const auto fault = transfer::fault_of_put(view, name, record->mode, record->where))
         return reply.fail(*fault);
       if (request.signed_) return reply.send({.key = key, .value = encode(*record)});
       if (files_.needs_signature(key)) return reply.fail(lacks_signature(name));
-      const auto file = file_view(as_here(info_of({name, *record, {}}, own(), view.self().member.tags)));
-      cluster_.ask(WriteKv{{KvChange{key, encode(*record)}}}, reply.with([file](const KvVersion& version) {
-        api::FileStored stored{file};
-        stored.file->put_at = time_text(version.written());
-        return stored;
-      }));
+      const FileInfo file = as_here(info_of({name, *record, {}}, own(), view.self().member.tags));
+      announcer_.announce(file, *record, *conditions, reply);
     });
   }
 
@@ -178,11 +187,12 @@ class FileRoutes {
 
   Cluster& cluster_;
   LocalFiles& files_;
+  FileAnnouncer announcer_;
 };
 
 }  // namespace
 
-api::FileInfo file_view(const FileInfo& file) {
+api::FileInfo file_view(const FileInfo& file, const KvVersion& version) {
   return {.name = file.name,
           .size = file.size,
           .mode = fmt::format("{:03o}", file.mode),
@@ -190,11 +200,12 @@ api::FileInfo file_view(const FileInfo& file) {
           .id = file.id,
           .origin = file.origin,
           .where = file.where,
-          .put_at = time_text(file.put_at),
+          .put_at = time_text(version.written()),
           .state = name_of(file.state),
           .bytes_here = file.bytes_here,
           .bytes_sent = file.bytes_sent,
-          .trouble = file.trouble};
+          .trouble = file.trouble,
+          .version = version_text(version)};
 }
 
 services::files::Reader reader_of(const Cluster& cluster) {
@@ -204,6 +215,19 @@ services::files::Reader reader_of(const Cluster& cluster) {
 void with_file_view(Cluster& cluster, std::function<void(const services::files::View&)> then) {
   cluster.members([&cluster, then = std::move(then)](const Cluster::Members& members, Now now) {
     then(services::files::read_view(reader_of(cluster), *members, now));
+  });
+}
+
+void with_file_status(Cluster& cluster, LocalFiles& files, const std::string& name,
+                      std::function<void(const Result<FileStatus>&, const KvVersion&)> then) {
+  with_file_view(cluster, [&cluster, &files, name, then = std::move(then)](const services::files::View& view) {
+    auto status = status_of(view, name, progress_of(files));
+    if (!status) return then(status, {});
+    cluster.info([status, version = view.find(name)->version, then](const NodeInfo& node, const SocketCounters&,
+                                                                    Now) mutable {
+      transfer::count_unheard(*status, node);
+      then(status, version);
+    });
   });
 }
 

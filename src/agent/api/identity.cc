@@ -28,7 +28,7 @@ api::Invitation invitation_view(const Invitation& one) {
 // A signature that is not base64 is refused like any other wrong one. Release 0.4 accepted one without an owner,
 // and let the admitter sign.
 OwnerSignature owner_of(const api::OwnerSignature& by, const AnyReply& reply) {
-  if (by.owner.empty() && !by.signature.empty()) reply->add_field("Hearsay-Ignored", "signature");
+  if (by.owner.empty() && !by.signature.empty()) reply->add_field(std::string(api::kIgnoredField), "signature");
   return {by.owner, base::from_base64(by.signature).value_or(Bytes{0})};
 }
 

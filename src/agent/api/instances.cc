@@ -1,7 +1,11 @@
 // /v1/instances and /v1/checks: the services of this agent, with the output of their checks.
+#include <set>
+
 #include "agent/access/service_needs.h"
+#include "agent/api/preconditions.h"
 #include "agent/api/services.h"
 #include "agent/api/views.h"
+#include "agent/api/waiting.h"
 #include "agent/text.h"
 #include "base/ascii.h"
 #include "hearsay/queries.h"
@@ -74,25 +78,12 @@ void get_instance(LocalServices& local, const api::InstanceId& request,
   found ? reply.send({{definition_view(found->definition)}}) : reply.fail(no_local_instance(request.id));
 }
 
-LocalServices::Done show_when_done(const LocalServices& local, const std::string& id,
-                                   const ReplyWith<api::LocalInstance>& reply) {
-  return [&local, id, reply](const Result<void>& done) {
-    if (!done) return reply.fail(local.or_elsewhere(done.error(), id));
-    const auto found = local.instance(id);
-    if (!found) return reply.fail(no_local_instance(id));
-    api::LocalInstance view = local_view(*found, SIZE_MAX);
-    if (const std::string fault = local.saving_fault(); !fault.empty())
-      view.warning = "changes are lost when the agent exits, because they are not saved: " + fault;
-    reply.send(view);
-  };
-}
-
 Result<ServiceDefinition> read_registration(const api::Registration& request) {
   boost::json::object body;
   for (const auto& [key, value] : request.definition.fields) {
     if (base::lower_case(key) != "id") {
       body[key] = value;
-    } else if (value != boost::json::string(request.id)) {
+    } else if (!value.is_null() && value != boost::json::string(request.id)) {
       return fail(Errc::invalid_argument, "the body has another id than the path, " + in_quotes(request.id),
                   "leave it out of the body");
     }
@@ -101,38 +92,89 @@ Result<ServiceDefinition> read_registration(const api::Registration& request) {
   return read_service(body, Source::api);
 }
 
-void register_instance(LocalServices& local, const api::Registration& request,
-                       const ReplyWith<api::LocalInstance>& reply) {
-  auto service = read_registration(request);
-  if (!service) return reply.fail(service.error());
-  local.add(*std::move(service), OtherChecks::keep_added, show_when_done(local, request.id, reply));
-}
+class InstanceWriter {
+ public:
+  InstanceWriter(Router& router, Cluster& cluster, LocalServices& local) : cluster_(cluster), local_(local) {
+    const auto of_instance = [&local](auto&, const auto& request) { return needs_of_instance(local, request.id); };
+    const auto of_check = [&local](auto&, const auto& request) { return needs_of_check(local, request.id); };
+    const auto of_registration = [&local](auto&, const auto& request) {
+      return needs_of_registration(local, read_registration(request));
+    };
+    router.serve(api::kSetMemberMaintenance, &InstanceWriter::set_member_maintenance, *this);
+    router.serve(api::kRegisterInstance, &InstanceWriter::add, *this, of_registration);
+    router.serve(api::kDeregisterInstance, &InstanceWriter::remove, *this, of_instance);
+    router.serve(api::kSetInstanceMaintenance, &InstanceWriter::set_maintenance, *this, of_instance);
+    router.serve(api::kReportCheck, &InstanceWriter::report, *this, of_check);
+  }
 
-void deregister_instance(LocalServices& local, const api::InstanceId& request,
-                         const ReplyWith<api::Deregistered>& reply) {
-  const auto removed = local.remove(request.id);
-  removed ? reply.send({request.id, true}) : reply.fail(local.or_elsewhere(removed.error(), request.id));
-}
+ private:
+  template <class Answer>
+  void send_after(const Wait& wait, const Answer& answer, const ReplyWith<Answer>& reply) {
+    wait_for_state(cluster_, 0, wait, reply, then_send(answer, reply));
+  }
 
-void set_instance_maintenance(LocalServices& local, const api::InstanceMaintenance& request,
-                              const ReplyWith<api::LocalInstance>& reply) {
-  local.set_maintenance(request.id, request.maintenance, show_when_done(local, request.id, reply));
-}
+  void show(const std::string& id, const Result<void>& done, const Wait& wait,
+            const ReplyWith<api::LocalInstance>& reply) {
+    if (!done) return reply.fail(local_.or_elsewhere(done.error(), id));
+    const auto found = local_.instance(id);
+    if (!found) return reply.fail(no_local_instance(id));
+    api::LocalInstance view = local_view(*found, SIZE_MAX);
+    if (const std::string fault = local_.saving_fault(); !fault.empty())
+      view.warning = "changes are lost when the agent exits, because they are not saved: " + fault;
+    send_after(wait, view, reply);
+  }
 
-void set_member_maintenance(LocalServices& local, const api::Maintenance& request,
-                            const ReplyWith<api::LocalInstances>& reply) {
-  local.set_maintenance("", request.maintenance, [&local, reply](const Result<void>& done) {
-    done ? reply.send(all_instances(local)) : reply.fail(done.error());
-  });
-}
+  void add(const api::Registration& request, const ReplyWith<api::LocalInstance>& reply) {
+    auto service = read_registration(request);
+    const auto wait = read_wait(request.waiting);
+    if (!service || !wait) return reply.fail(service ? wait.error() : service.error());
+    const bool exists = coming_.contains(request.id) || local_.instance(request.id);
+    if (!check_preconditions(request.only_if, request.id, exists ? std::optional<std::string>("") : std::nullopt,
+                             reply))
+      return;
+    local_.add(*std::move(service), OtherChecks::keep_added,
+               [this, id = coming_.insert(request.id), wait, reply](const Result<void>& done) {
+                 show(coming_.extract(id).value(), done, *wait, reply);
+               });
+  }
 
-void report_check(LocalServices& local, const api::CheckReport& request,
-                  const ReplyWith<api::CheckReported>& reply) {
-  const auto health = read_health(request.health);
-  if (!health) return reply.reject(health.error().cause, "use passing, warning or critical");
-  const auto done = local.report(request.id, *health, request.output);
-  done ? reply.send({request.id, name_of(*health)}) : reply.fail(done.error());
-}
+  void remove(const api::Deregistration& request, const ReplyWith<api::Deregistered>& reply) {
+    const auto wait = read_wait(request.waiting);
+    if (!wait) return reply.fail(wait.error());
+    const auto removed = local_.remove(request.id);
+    if (!removed) return reply.fail(local_.or_elsewhere(removed.error(), request.id));
+    send_after(*wait, {request.id, true}, reply);
+  }
+
+  void set_maintenance(const api::InstanceMaintenance& request, const ReplyWith<api::LocalInstance>& reply) {
+    const auto wait = read_wait(request.waiting);
+    if (!wait) return reply.fail(wait.error());
+    local_.set_maintenance(
+        request.id, request.maintenance,
+        [this, id = request.id, wait, reply](const Result<void>& done) { show(id, done, *wait, reply); });
+  }
+
+  void set_member_maintenance(const api::Maintenance& request, const ReplyWith<api::LocalInstances>& reply) {
+    const auto wait = read_wait(request.waiting);
+    if (!wait) return reply.fail(wait.error());
+    local_.set_maintenance("", request.maintenance, [this, wait, reply](const Result<void>& done) {
+      done ? send_after(*wait, all_instances(local_), reply) : reply.fail(done.error());
+    });
+  }
+
+  void report(const api::CheckReport& request, const ReplyWith<api::CheckReported>& reply) {
+    const auto wait = read_wait(request.waiting);
+    if (!wait) return reply.fail(wait.error());
+    const auto health = read_health(request.health);
+    if (!health) return reply.reject(health.error().cause, "use passing, warning or critical");
+    const auto done = local_.report(request.id, *health, request.output);
+    done ? send_after(*wait, {request.id, name_of(*health)}, reply) : reply.fail(done.error());
+  }
+
+  Cluster& cluster_;
+  LocalServices& local_;
+  std::multiset<std::string> coming_;  // the IDs of registrations that have no answer yet
+};
 
 }  // namespace
 
@@ -147,17 +189,9 @@ void add_instance_routes(Router& router, Cluster& cluster, LocalServices& local)
     request.member ? ask_member(cluster, *request.member, reply) : reply.send(all_instances(own));
   };
   const auto of_instance = [](const auto& own, const auto& request) { return needs_of_instance(own, request.id); };
-  const auto of_check = [](const auto& own, const auto& request) { return needs_of_check(own, request.id); };
-  const auto of_registration = [](const auto& own, const auto& request) {
-    return needs_of_registration(own, read_registration(request));
-  };
   router.serve(api::kListInstances, list, local);
-  router.serve(api::kSetMemberMaintenance, &set_member_maintenance, local);
   router.serve(api::kGetInstance, &get_instance, local, of_instance);
-  router.serve(api::kRegisterInstance, &register_instance, local, of_registration);
-  router.serve(api::kDeregisterInstance, &deregister_instance, local, of_instance);
-  router.serve(api::kSetInstanceMaintenance, &set_instance_maintenance, local, of_instance);
-  router.serve(api::kReportCheck, &report_check, local, of_check);
+  router.own<InstanceWriter>(router, cluster, local);
 }
 
 }  // namespace hearsay::agent

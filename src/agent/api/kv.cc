@@ -7,6 +7,8 @@
 #include "agent/api/kv_polls.h"
 #include "agent/api/kv_stream.h"
 #include "agent/api/kv_views.h"
+#include "agent/api/kv_writer.h"
+#include "agent/api/preconditions.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
 #include "api/bytes.h"
@@ -20,12 +22,6 @@ namespace {
 constexpr api::Count kListedMax = 10'000;
 // At most this many questions of /v1/kv-status at a time: a quarter of a node's queries.
 constexpr std::size_t kAskedMax = 16;
-
-// Removes the quotes, if there are any.
-std::string tag_of(std::string_view field) {
-  if (field.size() >= 2 && field.front() == '"' && field.back() == '"') field = field.substr(1, field.size() - 2);
-  return std::string(field);
-}
 
 // Fills the page with other keys, if `hides` leaves some out.
 std::vector<KvEntry> read_kv_list(Cluster& cluster, ListKv list, bool hides) {
@@ -58,91 +54,28 @@ void list_kv(Cluster& cluster, const api::KvQuery& request, const ReplyWith<api:
   });
 }
 
-// `has_condition`: the request has one change with If-Match or If-None-Match. If the condition no longer holds,
-// the status is 412.
-void apply_kv_changes(Cluster& cluster, std::vector<KvChange> changes, const Wait& wait,
-                      const ReplyWith<api::KvWritten>& reply, bool has_condition = false) {
-  for (KvChange& change : changes) {
-    const auto entry = change.if_version ? cluster.read(ReadKv{change.key}) : std::nullopt;
-    if (entry && *change.if_version == version_text(entry->version)) change.if_version = to_string(entry->version);
-    if (!change.replaces) continue;
-    for (const KvEntry& one : cluster.read(ReadKvSiblings{change.key}))
-      std::ranges::replace(*change.replaces, version_text(one.version), to_string(one.version));
-  }
-  const KvChange first =
-      has_condition ? KvChange{changes.front().key, {}, {}, changes.front().if_version} : KvChange();
-  cluster.ask(WriteKv{std::move(changes)}, [&cluster, reply, first, wait](const Result<KvVersion>& written) {
-    if (!written) {
-      auto response = http::error_response(written.error());
-      const auto entry = first.if_version ? cluster.read(ReadKv{first.key}) : std::nullopt;
-      if (first.if_version && *first.if_version != (entry ? to_string(entry->version) : "")) response.status = 412;
-      return reply->respond(std::move(response));
-    }
-    if (!wait.wanted) return reply.send({stamp_view(*written)});
-    const auto on_end = [reply, written](const auto& end) {
-      reply.send({stamp_view(*written), wait_view(end, "it")});
-    };
-    reply->on_gone(cluster.ask(FindKvHolders{*written, *wait.wanted, wait.timeout}, on_end, nullptr));
-  });
-}
-
-struct KvWriter {
-  KvWriter(Cluster& the_cluster, const Router& the_router) : cluster(the_cluster), router(the_router) {}
-  Cluster& cluster;
-  const Router& router;
-};
-
-// The same, but "only if it does not exist" needs all of the cluster's keys.
-void apply_if_decidable(const KvWriter& writer, std::vector<KvChange> changes, const Wait& wait,
-                        const ReplyWith<api::KvWritten>& reply, bool has_condition = false) {
-  const auto relies_on_absence = [&](const KvChange& change) {
-    return change.if_version == "" && !writer.cluster.read(ReadKv{change.key});
-  };
-  const auto unknown = std::ranges::find_if(changes, relies_on_absence);
-  const Completeness copy = writer.router.completeness(SharedData::keys);
-  if (unknown == changes.end() || !copy.blocks_writes())
-    return apply_kv_changes(writer.cluster, std::move(changes), wait, reply, has_condition);
-  if (copy.level == Completeness::Level::awaited) {
-    return writer.router.wait_for_copy(reply, [&writer, changes, wait, reply, has_condition] {
-      apply_if_decidable(writer, changes, wait, reply, has_condition);
-    });
-  }
-  reply.try_again_later(in_quotes(unknown->key) + " is not here, but may exist: " + std::string(copy.why),
-                        "ask another member, or write it without the condition");
-}
-
-void change_one_key(const KvWriter& writer, const api::KvTarget& target, KvChange change,
-                    const ReplyWith<api::KvWritten>& reply) {
-  const auto wait = read_wait(target.wait, target.timeout);
+template <class Request>
+void apply_kv_changes(const KvWriter& writer, std::vector<KvChange> changes, const Request& request,
+                      const ReplyWith<api::KvWritten>& reply) {
+  const auto wait = read_wait(request.waiting);
   if (!wait) return reply.fail(wait.error());
-  if (target.if_none_match && (target.if_none_match != "*" || target.if_match))
-    return reply.reject("this condition is not supported", "send If-Match: \"VERSION\" or If-None-Match: *");
-  const bool has_condition = target.if_match || target.if_none_match;
-  if (has_condition) {
-    const std::string wanted = tag_of(target.if_match.value_or(""));
-    const std::string present = present_version(writer.cluster, target.key);
-    if (wanted == "*" ? present.empty() : wanted != present) {
-      const auto cause =
-          present.empty() ? no_key(target.key).cause : in_quotes(target.key) + " has the version " + present;
-      return reply->respond(http::error_response(412, "wrong_state", cause, "read it again"));
-    }
-    change.if_version = present;
-  }
-  apply_if_decidable(writer, {std::move(change)}, *wait, reply, has_condition);
+  writer.write(std::move(changes), request.only_if, reply,
+               [&cluster = writer.cluster(), wait, reply](const KvVersion& version) {
+                 wait_for_keys(cluster, version, *wait, reply, then_send({stamp_view(version)}, reply));
+               });
 }
 
 void put_kv(const KvWriter& writer, const api::KvPut& request, const ReplyWith<api::KvWritten>& reply) {
-  change_one_key(writer, request.target, {request.target.key, request.value, request.ttl.value_or(Duration{})},
-                 reply);
+  std::vector<KvChange> changes;
+  changes.push_back({request.target.key, request.value, request.ttl.value_or(Duration{})});
+  apply_kv_changes(writer, std::move(changes), request.target, reply);
 }
 
 void delete_kv(const KvWriter& writer, const api::KvTarget& request, const ReplyWith<api::KvWritten>& reply) {
-  change_one_key(writer, request, {request.key}, reply);
+  apply_kv_changes(writer, {KvChange{request.key}}, request, reply);
 }
 
 void write_kv(const KvWriter& writer, const api::KvWrite& request, const ReplyWith<api::KvWritten>& reply) {
-  const auto wait = read_wait(request.waiting);
-  if (!wait) return reply.fail(wait.error());
   std::vector<KvChange> changes;
   for (const api::KvChange& one : request.changes) {
     if (one.delete_ == (one.content.value || one.content.base64)) {
@@ -151,11 +84,12 @@ void write_kv(const KvWriter& writer, const api::KvWrite& request, const ReplyWi
     }
     auto value = api::bytes_of(one.content);
     if (!value) return reply.fail(value.error());
-    changes.push_back({one.key, std::nullopt, std::chrono::milliseconds(one.ttl_ms), one.if_version, one.replaces});
+    const std::chrono::milliseconds ttl(one.ttl_ms.value_or(one.delete_ ? 0 : request.ttl_ms));
+    changes.push_back({one.key, std::nullopt, ttl, one.if_version, one.replaces});
     if (one.if_version && one.if_version->size() > 2) changes.back().if_version = tag_of(*one.if_version);
     if (!one.delete_) changes.back().value = *std::move(value);
   }
-  apply_if_decidable(writer, std::move(changes), *wait, reply);
+  apply_kv_changes(writer, std::move(changes), request, reply);
 }
 
 struct KvQuestions {

@@ -78,7 +78,8 @@ void Router::handle(const http::Request& request, const Reply& reply) {
 
 bool Router::read_and_admit(const api::AnyRoute& route, const http::Request& from, void* request,
                             const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply) {
-  const auto error = api::read_request(route, from, request);
+  std::string ignored;
+  const auto error = api::read_request(route, from, request, &ignored);
   const api::Permission& permission = route.permission;
   const bool is_admitted = admit([&]() -> Needs {
     if (error) return {need_for_some(permission.mode, permission.resource)};
@@ -87,10 +88,11 @@ bool Router::read_and_admit(const api::AnyRoute& route, const http::Request& fro
     if (needs.empty()) needs.push_back({permission.mode, {permission.resource}});
     return needs;
   });
-  if (const auto unused = api::unused_parts(route, from); is_admitted && !unused.empty())
-    reply->add_field("Hearsay-Ignored", unused);
-  if (is_admitted && error) reply.fail(*error);
-  return is_admitted && !error;
+  if (!is_admitted) return false;
+  if (!ignored.empty()) reply->add_field(std::string(api::kIgnoredField), ignored);
+  if (api::asks_for_strictness(from)) reply->add_field("Preference-Applied", std::string(api::kStrictHandling));
+  if (error) reply.fail(*error);
+  return !error;
 }
 
 bool Router::admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,

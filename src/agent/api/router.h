@@ -44,6 +44,9 @@ class Router {
   using Admit = std::function<bool(const std::function<Needs()>& needs)>;
   using Run = std::function<void(const http::Request&, const Reply&, const Admit& admit)>;
   void serve_unread(const api::AnyRoute& route, Run run, bool (*takes)(const std::string& target) = nullptr);
+  // Reads the request struct, and calls `admit`. False: the caller has its answer, or waits.
+  static bool read_and_admit(const api::AnyRoute& route, const http::Request& from, void* request,
+                             const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply);
 
   // Makes a context that lives as long as the router.
   template <class Context, class... Arguments>
@@ -70,8 +73,6 @@ class Router {
     bool (*takes)(const std::string& target);
   };
   // False: the caller has its answer, or waits.
-  static bool read_and_admit(const api::AnyRoute& route, const http::Request& from, void* request,
-                             const std::function<Needs()>& own_needs, const Admit& admit, const AnyReply& reply);
   bool admit(const api::AnyRoute& route, const http::Request& request, const Reply& reply,
              const std::function<Needs()>& in_detail);
   // False: the caller has its answer, or waits.

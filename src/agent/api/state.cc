@@ -3,6 +3,7 @@
 
 #include "agent/api/all.h"
 #include "agent/api/json_list.h"
+#include "agent/api/preconditions.h"
 #include "agent/api/views.h"
 #include "agent/api/waiting.h"
 #include "api/bytes.h"
@@ -49,11 +50,6 @@ std::uint64_t version_of(const std::vector<StateWrite>& writes, const NodeState&
   return latest;
 }
 
-api::WaitResult holders_view(const StateHolders& it) {
-  return {api::WaitCounts{it.needed, it.held, it.members, it.others, it.missing, it.more, whole_ms(it.took)},
-          api::WaitCost{it.questions, it.question_bytes, it.answers, it.answer_bytes}};
-}
-
 void list_states(Cluster& cluster, const api::StateQuery& request, const ReplyWith<api::StateList>& reply) {
   reply.send_slices([&cluster, keys = request.key] {
     if (!keys.empty()) return sliced({}, &api::StateList::states, cluster.read(ReadStates{keys}), &state_view);
@@ -85,7 +81,26 @@ class StateWriter {
     const auto writes = read_writes(request);
     const auto wait = read_wait(request.waiting);
     if (!writes || !wait) return reply.fail(writes ? wait.error() : writes.error());
-    if (!wait->wanted) return write(*writes, *wait, reply, nullptr);
+    if (!has_any(request.only_if)) return take_turn(*writes, *wait, reply);
+    cluster_.info([this, all = *writes, only_if = request.only_if, wait, reply](
+                      const NodeInfo& now, const SocketCounters&, Now) mutable {
+      for (StateWrite& one : all) {
+        const auto own = cluster_.read(ReadState{now.self.name, {one.key}});
+        const std::uint64_t version = own && !own->items.empty() ? own->items.front().version : 0;
+        const auto tag = version == 0 ? std::nullopt : std::optional(std::to_string(version));
+        if (!check_preconditions(only_if, one.key, tag, reply)) return;
+        if (!one.if_version) one.if_version = version;  // another write may come first
+      }
+      take_turn(all, *wait, reply);
+    });
+  }
+
+ private:
+  using Turn = std::shared_ptr<void>;
+
+  void take_turn(const std::vector<StateWrite>& writes, const Wait& wait,
+                 const ReplyWith<api::StateWritten>& reply) {
+    if (!wait.wanted) return write(writes, wait, reply, nullptr);
     if (std::cmp_greater(turns_.use_count(), kStateWatchesMax)) {
       return reply.fail({Errc::wrong_state,
                          std::to_string(kStateWatchesMax) + " requests wait already; nothing was written",
@@ -93,29 +108,19 @@ class StateWriter {
     }
     const Turn turn = std::make_shared<Turn>(turns_);
     cluster_.info([this, writes, wait, reply, turn](const NodeInfo& now, const SocketCounters&, Now) {
-      if (!now.has_left) return write(*writes, *wait, reply, turn);
+      if (!now.has_left) return write(writes, wait, reply, turn);
       reply.fail({Errc::wrong_state, "this node has left: nobody is told of its state; nothing was written",
                   "join again first"});
     });
   }
 
- private:
-  using Turn = std::shared_ptr<void>;
-
   void write(const std::vector<StateWrite>& writes, const Wait& wait, const ReplyWith<api::StateWritten>& reply,
              const Turn& turn) {
     cluster_.ask(WriteState{writes}, [this, writes, wait, reply, turn](const Result<NodeState>& after) {
       if (!after) return reply.fail(after.error());
-      api::StateWritten out{after->member, after->generation, version_of(writes, *after)};
-      if (!wait.wanted) return reply.send(out);
-      const auto progress = std::make_shared<StateHolders>();  // in case waiting ends with an error
-      const auto on_end = [reply, turn, progress, out](const Result<StateHolders>& end) mutable {
-        out.wait = holders_view(end ? *end : *progress);
-        if (!end) out.wait->error = error_view(end.error());
-        reply.send(out);
-      };
-      reply->on_gone(cluster_.ask(WatchState{out.version, *wait.wanted, wait.timeout}, on_end,
-                                  [progress](const StateHolders& now) { *progress = now; }));
+      const api::StateWritten out{after->member, after->generation, version_of(writes, *after)};
+      wait_for_state(cluster_, out.version, wait, reply,
+                     [turn, send = then_send(out, reply)](const auto& result) { send(result); });
     });
   }
 

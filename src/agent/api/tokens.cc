@@ -75,7 +75,8 @@ void add_token_routes(Router& router, TokenStore& store, const AgentConfig& conf
   router.serve(api::kRevokeToken, &TokenRoutes::revoke, routes);
   router.serve_unread(
       api::kGetAccess, [&router](const http::Request& request, const Reply& reply, const auto& admit) {
-        if (!admit([] { return Needs{Need{Mode::read, {Resource::anything}}}; })) return;
+        api::Nothing nothing;
+        if (!Router::read_and_admit(api::kGetAccess, request, &nothing, nullptr, admit, AnyReply(reply))) return;
         const auto user = [&] { return reply->user(); };
         const Grants grants = router.access.grants_of(request, user).value();
         const bool may_do_all = !router.access.refuses({Need{Mode::write}}, request, user);

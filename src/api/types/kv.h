@@ -23,14 +23,8 @@ HEARSAY_STRUCT(KvHeaders, "The header fields that come with a value.",
 
 HEARSAY_STRUCT(KvTarget, "The key of a write, and its conditions.",
   (Text, key, "The key, such as `app/limit`.", kInPath, kSubject),
-  (Optional<Text>, wait,
-   "Answer when this many members are known to have it: `95%`, `all`, or a number such as `7`.", kOmitEmpty),
-  (Optional<Duration>, timeout,
-   "Answer after this time at the latest. Default: 10s. It needs `wait`.", kOmitEmpty, range(1, kWaitMsMax)),
-  (Optional<Text>, if_match,
-   "Only if it has this version, or any with `*`. Otherwise the status is 412.", kOmitEmpty, kInHeader),
-  (Optional<Text>, if_none_match,
-   "`*`: only if it does not exist. Otherwise the status is 412.", kOmitEmpty, kInHeader));
+  (WaitParameters, waiting, "", kInline),
+  (Preconditions, only_if, "", kInline));
 
 HEARSAY_STRUCT(KvPut, "Writes one key.",
   (KvTarget, target, "", kInline),
@@ -47,13 +41,15 @@ HEARSAY_STRUCT(KvChange, "The change of one key. It has one of `value`, `base64`
   (bool, delete_, "Delete the key.", kOmitEmpty),
   (Optional<List<Text>>, replaces,
    "For a key that keeps siblings: the versions to replace. Default: all that this agent knows.", kOmitEmpty),
-  (Int, ttl_ms,
-   "Delete it after this time, unless it is written again.", kOmitEmpty, range(0, INT64_MAX / 1'000'000 - 1)),
+  (Optional<Int>, ttl_ms,
+   "Delete it after this time, unless it is written again. 0: never.", kOmitEmpty, range(0, kTtlMsMax)),
   (Optional<Text>, if_version, "Only if it has this version. Empty: only if it does not exist.", kOmitEmpty));
 
 HEARSAY_STRUCT(KvWrite, "An atomic write of several keys.",
   (List<KvChange>, changes, "Such as `[{\"key\":\"app/limit\",\"value\":\"250\"}]`."),
-  (WaitFor, waiting, "", kInline));
+  (WaitFor, waiting, "", kInline),
+  (Int, ttl_ms, "The time to live of each value that has none of its own.", kOmitEmpty, range(0, kTtlMsMax)),
+  (Preconditions, only_if, "", kInline));
 
 HEARSAY_STRUCT(KvStamp, "Who wrote a value, and when.",
   (Text, version, "The version: `TIME.COUNTER@WRITER`."),

@@ -74,7 +74,9 @@ HEARSAY_STRUCT(InstanceId, "Selects an instance of this agent.",
 HEARSAY_STRUCT(Registration, "An instance for this agent.",
   (Text, id, "The ID of the instance.", kInPath),
   (ServiceDefinition, definition,
-   "Such as `{\"name\":\"web\",\"port\":8080,\"check\":{\"ttl\":\"30s\"}}`.", kWholeBody));
+   "Such as `{\"name\":\"web\",\"port\":8080,\"check\":{\"ttl\":\"30s\"}}`.", kWholeBody),
+  (WaitParameters, waiting, "", kInline),
+  (Preconditions, only_if, "", kInline));
 
 HEARSAY_STRUCT(LocalCheck, "A check, as its own agent sees it.",
   (Text, id, "Its ID."),
@@ -100,34 +102,45 @@ HEARSAY_STRUCT(LocalInstance, "An instance, as its own agent sees it.",
   (Optional<Text>, maintenance, "Why it is in maintenance."),
   (bool, configured, "Whether it is in the configuration, and can only be changed there."),
   (List<LocalCheck>, checks, "Its checks."),
-  (Text, warning, "After a change: why it could not be saved.", kOmitEmpty));
+  (Text, warning, "After a change: why it could not be saved.", kOmitEmpty),
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(LocalInstancesQuery, "Selects whose instances to list.",
   (Optional<Text>, member, "Ask this member for its own, with the first 512 bytes of each output.", kOmitEmpty));
 
 HEARSAY_STRUCT(LocalInstances, "The instances of one agent.",
   (List<LocalInstance>, instances, "Its instances."),
-  (List<LocalCheck>, checks, "The checks of the whole member."));
+  (List<LocalCheck>, checks, "The checks of the whole member."),
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(Maintenance, "Begins or ends maintenance.",
-  (Optional<Text>, maintenance, "The reason, or null to end it."));
+  (Optional<Text>, maintenance, "The reason, or null to end it."),
+  (WaitFor, waiting, "", kInline));
 
 HEARSAY_STRUCT(InstanceMaintenance, "Begins or ends the maintenance of one instance.",
   (Text, id, "The ID of an instance.", kInPath),
-  (Optional<Text>, maintenance, "The reason, or null to end it."));
+  (Optional<Text>, maintenance, "The reason, or null to end it."),
+  (WaitFor, waiting, "", kInline));
+
+HEARSAY_STRUCT(Deregistration, "An instance to remove from this agent.",
+  (Text, id, "The ID of an instance.", kInPath),
+  (WaitParameters, waiting, "", kInline));
 
 HEARSAY_STRUCT(Deregistered, "An instance is gone.",
   (Text, id, "Its ID."),
-  (bool, deregistered, "Always true."));
+  (bool, deregistered, "Always true."),
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(CheckReport, "The health that a service reports of itself.",
   (Text, id, "The ID of a check with `ttl`, such as `service:web`.", kInPath),
   (Text, health, "Its health.", kHealthWords),
-  (Text, output, "Why, for people.", kOmitEmpty));
+  (Text, output, "Why, for people.", kOmitEmpty),
+  (WaitFor, waiting, "", kInline));
 
 HEARSAY_STRUCT(CheckReported, "A report was taken.",
   (Text, id, "The check."),
-  (Text, health, "What was reported.", kHealthWords));
+  (Text, health, "What was reported.", kHealthWords),
+  (Optional<WaitResult>, wait, "With `wait`: how the waiting ended.", kOmitEmpty));
 
 HEARSAY_STRUCT(TargetFilter, "Selects instances for Prometheus.",
   (List<Text>, service, "Only instances of these services.", kOmitEmpty, kSubject),

@@ -30,7 +30,8 @@ HEARSAY_STRUCT(StateChange, "An atomic change of what this member publishes.",
    "Delete what is set after this time, unless it is written again.", kOmitEmpty, range(1, UINT32_MAX)),
   (Map<Count>, if_version,
    "Only if these keys still have these versions. 0: if the key does not exist.", kOmitEmpty),
-  (WaitFor, waiting, "", kInline));
+  (WaitFor, waiting, "", kInline),
+  (Preconditions, only_if, "", kInline));
 
 HEARSAY_STRUCT(StateWritten, "The result of a change.",
   (Text, member, "This member."),

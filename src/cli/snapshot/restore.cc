@@ -122,7 +122,7 @@ class Restore {
   Result<void> write_part(api::KvWrite write, std::int64_t planned_ms) const {
     const std::int64_t passed_ms = wall_now_ms() - planned_ms;
     for (api::KvChange& change : write.changes) {
-      if (change.ttl_ms != 0) change.ttl_ms = std::max<std::int64_t>(change.ttl_ms - passed_ms, 1000);
+      if (change.ttl_ms) change.ttl_ms = std::max<std::int64_t>(*change.ttl_ms - passed_ms, 1000);
     }
     const auto answer = client_.call(api::kWriteKv, write, kLong);
     if (answer || answer.error().code != Errc::invalid_argument || !write.changes.front().replaces)

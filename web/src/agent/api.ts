@@ -118,10 +118,13 @@ export interface CheckDefinition {
 export interface CheckReport {
   health: "passing" | "warning" | "critical";
   output?: string;
+  wait?: string;
+  timeout_ms?: number;
 }
 export interface CheckReported {
   id: string;
   health: "passing" | "warning" | "critical";
+  wait?: WaitResult;
 }
 export interface CheckResult {
   id: string;
@@ -156,10 +159,12 @@ export interface CutOff {
 }
 export interface Deleted {
   deleted: boolean;
+  wait?: WaitResult;
 }
 export interface Deregistered {
   id: string;
   deregistered: boolean;
+  wait?: WaitResult;
 }
 export interface Difference {
   member: string;
@@ -265,6 +270,7 @@ export interface FileInfo {
   trouble: string;
   held?: number;
   members?: number;
+  version?: string;
 }
 export interface FileList {
   files: FileInfo[];
@@ -282,6 +288,9 @@ export interface FileRollback {
   name: string;
   signed?: boolean;
   to?: string;
+  wait?: string;
+  timeout_ms?: number;
+  ttl_ms?: number;
 }
 export interface FileStatus {
   file: FileInfo;
@@ -296,6 +305,7 @@ export interface FileStored {
   file?: FileInfo;
   key?: string;
   value?: string;
+  wait?: WaitResult;
 }
 export interface ForceLeaveRequest {
   name: string;
@@ -454,6 +464,8 @@ export interface InstanceList {
 }
 export interface InstanceMaintenance {
   maintenance: string | null;
+  wait?: string;
+  timeout_ms?: number;
 }
 export interface Invitation {
   id: string;
@@ -656,6 +668,7 @@ export interface KvWrite {
   changes: KvChange[];
   wait?: string;
   timeout_ms?: number;
+  ttl_ms?: number;
 }
 export interface KvWritten {
   version: string;
@@ -742,13 +755,17 @@ export interface LocalInstance {
   configured: boolean;
   checks: LocalCheck[];
   warning?: string;
+  wait?: WaitResult;
 }
 export interface LocalInstances {
   instances: LocalInstance[];
   checks: LocalCheck[];
+  wait?: WaitResult;
 }
 export interface Maintenance {
   maintenance: string | null;
+  wait?: string;
+  timeout_ms?: number;
 }
 export interface Member {
   name: string;
@@ -1324,6 +1341,9 @@ export interface UploadRequest {
   mode?: string;
   where?: Record<string, string>;
   signed?: boolean;
+  wait?: string;
+  timeout_ms?: number;
+  ttl_ms?: number;
 }
 export interface UserEvent {
   name: string;
