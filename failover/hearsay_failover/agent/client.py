@@ -37,7 +37,7 @@ class Agent:
     def headers(self) -> dict[str, str]:
         # The file is read each time, so that it can be replaced.
         token = self.token_file and re.search(r"[!-~]+", read_text(self.token_file))
-        return {"Authorization": f"Bearer {token[0]}"} if token else {}
+        return {"Prefer": "handling=strict"} | ({"Authorization": f"Bearer {token[0]}"} if token else {})
 
     def no_answer(self, error: Exception) -> OSError:
         return OSError(f"the agent at {self.address} does not answer ({error}); start it, "

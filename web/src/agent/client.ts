@@ -45,7 +45,8 @@ async function request(target: string, signal: AbortSignal): Promise<Response> {
     throw new Refusal('a browser cannot ask for the names "." and ".."', "use the command above in a terminal");
   }
   const sent = token;
-  const response = await fetch(BASE + target, { signal, headers: token ? { Authorization: `Bearer ${token}` } : {} });
+  const headers = { Prefer: "handling=strict", ...(token ? { Authorization: `Bearer ${token}` } : {}) };
+  const response = await fetch(BASE + target, { signal, headers });
   if (response.ok) return response;
   const body = (await response.json().catch(() => ({}))) as { error?: { code: string; cause: string; cure: string } };
   const error = body.error ?? { code: "", cause: `the answer has the status ${response.status}`, cure: "" };
