@@ -1,5 +1,7 @@
 #include "agent/dns/outside_names.h"
 
+#include <resolv.h>
+
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <utility>
@@ -16,6 +18,18 @@ constexpr std::size_t kOutsideNamesMax = 1024;
 constexpr std::size_t kOutsideWaitingMax = 1024;
 
 }  // namespace
+
+Resolved look_up_instance(const std::string& absolute_name, std::uint16_t port, bool v4, bool v6) {
+  // A dot at the end would turn the search domains off, but /etc/hosts as well.
+  const std::string name = absolute_name.substr(0, absolute_name.find_last_not_of('.') + 1);
+  if (name.find('.') == std::string::npos) return net::Resolver::system_lookup(name, port, v4, v6);
+  ::res_init();
+  const auto options = _res.options;  // of this thread alone
+  _res.options &= ~static_cast<unsigned long>(RES_DNSRCH | RES_DEFNAMES);
+  Resolved resolved = net::Resolver::system_lookup(name, port, v4, v6);
+  _res.options = options;
+  return resolved;
+}
 
 struct OutsideNames::Entry {
   using Clock = std::chrono::steady_clock;
@@ -44,7 +58,6 @@ OutsideAddresses OutsideNames::find(const std::string& name, bool may_wait) {
     found->second->timer.async_wait([this, weak](const boost::system::error_code&) {
       if (const auto late = weak.lock()) resume(*late);
     });
-    // With a dot at the end, so that no search domain is appended.
     resolver_.resolve(dns::describe_name(name), 0, [this, weak](Resolved resolved) {
       const auto done = weak.lock();
       done->addresses = std::move(resolved.addresses);

@@ -12,10 +12,14 @@
 
 namespace hearsay::agent {
 
+// Finds a name in /etc/hosts or in DNS. Only a name without dots gets the machine's search domains: a wildcard in
+// one of them would otherwise answer for a full name that does not exist.
+Resolved look_up_instance(const std::string& absolute_name, std::uint16_t port, bool v4, bool v6);
+
 // Belongs to the loop's thread.
 class OutsideNames {
  public:
-  explicit OutsideNames(boost::asio::io_context& loop, net::Resolver::Lookup lookup = net::Resolver::system_lookup);
+  explicit OutsideNames(boost::asio::io_context& loop, net::Resolver::Lookup lookup = look_up_instance);
   // As DnsDirectory::outside. The wait must be used at once or not at all, and takes a second at most.
   OutsideAddresses find(const std::string& name, bool may_wait);
 
