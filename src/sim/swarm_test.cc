@@ -214,6 +214,8 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1620185, "an agent took itself for cut off from members that the operator had skipped"},
       {1623366, "a member crashed in its turn with all witnesses, was barred, and the next one got the version"},
       {1641804, "a member died of the version, was barred, and counted as departed when it was back"},
+      {1658190,
+       "a newcomer made a second plan, while a restarted member still missed the one that had died of the first"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

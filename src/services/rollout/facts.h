@@ -76,7 +76,11 @@ struct Facts {
   // have tried it, and died of it.
   bool awaits_reports = false;         // some members may yet turn out to be such ones
   std::vector<std::string> unheard{};  // these are down, and this node has no report of them
-  Participant unknown{};               // what member() returns for any other name; the core has no static objects
+  // The part of both that this node knows by itself. It reports that, because a newcomer has never seen these
+  // members.
+  bool awaits_former = false;
+  std::vector<std::string> own_unheard{};
+  Participant unknown{};  // what member() returns for any other name; the core has no static objects
 
   const Participant& member(const std::string& name) const {
     const auto found = members.find(name);

@@ -59,6 +59,8 @@ struct Report {
   // What it has seen of the others.
   bool is_isolated = false;             // see Facts::knows_fleet
   bool misses_members = false;          // ... and Facts::misses_members
+  bool awaits_former = false;           // ... and Facts::awaits_former
+  std::vector<std::string> unheard{};   // ... and Facts::own_unheard
   std::string lost{};                   // a member that went down during this trial, or has failed
   std::string failure{};                // what that one has reported, until the halt is recorded
   std::vector<std::string> confirms{};  // Verdict::stage_id and Verdict::announcements
@@ -92,6 +94,8 @@ struct Report {
     field("unknown_failure", unknown_failure);
     field("isolated", is_isolated);
     field("misses_members", misses_members);
+    field("awaits_former", awaits_former);
+    field("unheard", unheard);
     field("lost", lost);
     field("failure", failure);
     field("confirms", confirms);

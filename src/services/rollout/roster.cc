@@ -10,6 +10,8 @@ namespace {
 constexpr Duration kReportWait = std::chrono::seconds(15);
 // A plan that names a member may arrive after that member is forgotten.
 constexpr Duration kRemembered = std::chrono::minutes(1);
+// In one report. The others follow when these are skipped.
+constexpr std::size_t kUnheardReportedMax = 16;
 
 bool seems_failed(const table::MemberTable& members, MemberId id) {
   const Status status = table::status_of(members.row(id));
@@ -107,13 +109,34 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   return !facts.misses_members && std::ranges::none_of(facts.members, misses);
 }
 
+// Any member may write the plan, so it is not enough that the one with a doubt waits.
+void add_doubts_of_others(const Context& context, Facts& facts) {
+  std::set<std::string> names;
+  for (const auto& [name, member] : facts.members) {
+    const Report& report = member.report;
+    if (name == context.config.name || (!report.awaits_former && report.unheard.empty())) continue;
+    if (member.may_be_up()) {
+      facts.awaits_reports = facts.awaits_reports || report.awaits_former;
+      for (const std::string& missed : report.unheard) {
+        if (!facts.member(missed).is_known()) names.insert(missed);
+      }
+    } else if (member.presence != Presence::removed) {
+      names.insert(name);  // it cannot withdraw its doubt, so an operator decides
+    }
+  }
+  for (const std::string& name : names) {
+    if (!facts.is_skipped(name) && std::ranges::count(facts.unheard, name) == 0) facts.unheard.push_back(name);
+  }
+}
+
 // Members that have shut down do not count towards the share. So the others may have had a plan of their own, which
 // the returning ones would repeat with a second first stage.
 void find_unheard_members(const Context& context, Facts& facts) {
   const table::MemberTable& members = context.members;
   const Duration uptime = context.now.steady - members.self_row().status_since;
-  facts.awaits_reports = false;
+  facts.awaits_reports = facts.awaits_former = false;
   facts.unheard.clear();
+  facts.own_unheard.clear();
   if (facts.present.plan || facts.is_present_good() || facts.written_ago <= uptime) return;
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
@@ -121,8 +144,12 @@ void find_unheard_members(const Context& context, Facts& facts) {
   const auto may_report = [&](MemberId id) {
     return !members.is_self(id) && is_seen(members, id) && !has_reported(std::string(members.name(id)));
   };
+  facts.awaits_former = members.arrival().missed > 0;
   facts.awaits_reports =
-      members.arrival().missed > 0 || (uptime < kReportWait && std::ranges::any_of(members.order(), may_report));
+      facts.awaits_former || (uptime < kReportWait && std::ranges::any_of(members.order(), may_report));
+  facts.own_unheard = facts.unheard;
+  facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
+  add_doubts_of_others(context, facts);
 }
 
 // Machines that an autoscaler has switched off would otherwise pile up, until the living ones are less than half.

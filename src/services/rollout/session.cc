@@ -123,6 +123,8 @@ RolloutTask Session::step(Time now, const StepRollout& step, const Facts& facts,
   take_result(step);
   report_.is_isolated = !facts.knows_fleet;
   report_.misses_members = report_.is_isolated && facts.misses_members;
+  report_.awaits_former = facts.awaits_former;
+  report_.unheard = facts.own_unheard;
   if (has_crashed_after_passing_) {
     judge_crash(in);
   } else if (is_trying(report_.phase) && is_done(step) && !has_finished(facts.good.version)) {
