@@ -189,4 +189,7 @@ def test_no_sync_tries_what_an_interrupted_restore_has_left_of_a_large_version(f
     wait_until("it has the good one", lambda: seen(small) == "good")
     assert (rollout(small)["state"], run(small, "kv get web/conf")) == ("halted", "bad")
     assert "restored only in part" in run(small, "rollout resume web", 1)
-    assert "stop them on n1" in run(small, f"snapshot restore {path}", 1)
+    write(small, "web/conf", b"corrected")
+    wait_until("another part of a version is halted, too", lambda: rollout(small)["state"] == "halted")
+    assert "///restoring" in run(small, "rollout resume web", 1) and seen(small) == "good"
+    assert "stop them on n1" in run(small, f"snapshot restore {path} --replace", 1)

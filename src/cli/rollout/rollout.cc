@@ -6,6 +6,7 @@
 #include "cli/rollout/follow.h"
 #include "cli/rollout/summary.h"
 #include "cli/snapshot/plan.h"
+#include "cli/snapshot/rollouts.h"
 #include "hearsay/files.h"
 #include "services/rollout/records.h"
 
@@ -108,7 +109,9 @@ int run_rollout(const std::string& verb, const ApiClient& client, const RolloutO
   if (!wait) return report(terminal, command, wait.error());
   wait->prefixes = {prefix};
   if (verb != "status" && rollout->now.reason == kRestoredInPart)
-    return report(terminal, command, {Errc::wrong_state, kRestoredInPart, "or deploy a whole version"});
+    return report(terminal, command,
+                  {Errc::wrong_state, kRestoredInPart,
+                   "or deploy a whole version, and then delete the key " + restoring_mark(prefix).key});
   if (verb != "status") {
     const auto given =
         client.call(api::kControlRollout, {prefix, options.all ? "resume_all" : verb, options.member});

@@ -57,6 +57,11 @@ class RestorePlanner {
     for (const auto& [key, stored] : present_) {
       if (!is_rollout_key(key) && !wanted_.contains(key) && stored.plain()) plan_other_key(key, stored, others);
     }
+    for (const std::string& prefix : saved_prefixes_) {
+      const std::string mark = restoring_mark(prefix).key;
+      if (present_.contains(mark) && !saved_.contains(mark))
+        changes_near(prefix).push_back({.key = mark, .delete_ = true});
+    }
     for (const auto& [prefix, changes] : changes_) plan_writes(prefix, changes);
     return std::move(plan_);
   }
@@ -138,9 +143,9 @@ class RestorePlanner {
   }
 
   void plan_writes(const std::string& prefix, std::span<const api::KvChange> changes) {
-    // Each rollout within the prefix may need the two records of a halt.
+    // Each rollout within the prefix may need the two records of a halt, and its mark.
     const auto reserved =
-        2 * static_cast<std::size_t>(std::ranges::count_if(
+        3 * static_cast<std::size_t>(std::ranges::count_if(
                 prefixes_, [&](const std::string& other) { return !prefix.empty() && other.starts_with(prefix); }));
     const std::size_t first = plan_.writes.size();
     while (!changes.empty()) {
@@ -153,6 +158,17 @@ class RestorePlanner {
     if (prefix.empty() || writes.size() < 2) return;
     plan_.split_prefixes.push_back(prefix);
     halt_partial_versions(prefix, writes.first(writes.size() - 1));
+    mark_as_restoring(prefix, writes);
+  }
+
+  // A halt is for one version, and any write makes another. Release 0.4 knows only the halts.
+  void mark_as_restoring(const std::string& prefix, std::span<api::KvWrite> writes) const {
+    for (const std::string& inner : saved_prefixes_) {
+      const api::KvChange mark = restoring_mark(inner);
+      if (!inner.starts_with(prefix) || present_.contains(mark.key) || saved_.contains(mark.key)) continue;
+      writes.front().changes.push_back(mark);
+      writes.back().changes.push_back({.key = mark.key, .delete_ = true});
+    }
   }
 
   void halt_partial_versions(const std::string& prefix, std::span<api::KvWrite> writes) const {

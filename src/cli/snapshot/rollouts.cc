@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/words.h"
+#include "cli/snapshot/plan.h"
 #include "services/rollout/records.h"
 
 namespace hearsay::cli {
@@ -29,6 +30,7 @@ class SavedRolloutReader {
     out_.good = last.version;
     out_.present = version_below(present_, out_.prefix);
     keep("last");
+    keep(rollout::kRestoringRecord);
     keep("good/");
     read_good_keys();
     if (!last.run.empty()) keep_run(last.run, out_.present == out_.good);
@@ -103,6 +105,11 @@ std::array<api::KvChange, 2> SavedRollout::halt_changes(const std::string& why) 
   const api::KvValue end{rollout::encode(rollout::End{.failure = why, .version = present})};
   const std::string folder = records_folder_of(prefix);
   return {api::KvChange{folder + "halt/" + run + ".0", end}, api::KvChange{folder + "end/" + run, end}};
+}
+
+api::KvChange restoring_mark(const std::string& prefix) {
+  return {records_folder_of(prefix) + rollout::kRestoringRecord,
+          {rollout::encode(rollout::End{.failure = kRestoredInPart})}};
 }
 
 std::vector<SavedRollout> rollouts_in(const StoreCopy& store) {

@@ -35,4 +35,7 @@ std::string original_of_key(const std::string& key);
 // The same for its value.
 StoredKey original_of_value(const std::string& key, StoredKey stored);
 
+// The record that halts every version of this prefix, until the restore deletes it with its last write.
+api::KvChange restoring_mark(const std::string& prefix);
+
 }  // namespace hearsay::cli

@@ -167,6 +167,7 @@ void Ledger::read_records(Facts& facts, const KvVersion& written) const {
     read_run(*run);
     if (!run->halt && run->version == facts.present.version) run->halt = halt_of_other_run(*run, written);
   }
+  if (!facts.present.halt && !facts.is_present_good()) facts.present.halt = record<End>(kRestoringRecord);
   facts.present.other_trials = trials_of_other_runs(facts.present, written);
 }
 

@@ -25,6 +25,9 @@ inline constexpr std::string_view kLocalVersion = "local";
 // Stands for the last good version without a file that has since become one for this member.
 inline constexpr std::string_view kPartialVersion = "partial";
 
+// While this record exists, the prefix may have only a part of a version, so every new one is halted. It is an End.
+inline constexpr const char* kRestoringRecord = "restoring";
+
 // What a member that takes part publishes, and what its sync saves.
 struct Report {
   std::string prefix{};
