@@ -182,7 +182,7 @@ Result<Part> Agent::Impl::start_services() {
   Part part{made};
   part.reconfigure = [this] {
     services->hide_ids(!config.roles.empty() && !config.http_read_token_file.empty());
-    services->configure(config.services, config.critical_machine_checks);
+    services->configure(all_services(config), config.critical_machine_checks, config.member_checks_of_files);
   };
   part.run = [this, configure = part.reconfigure] {
     services->set_address(host->advertised());

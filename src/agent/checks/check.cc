@@ -34,10 +34,7 @@ RunningCheck::RunningCheck(CheckDefinition definition, Health start, double spre
   if (definition_.kind == CheckKind::ttl) next_ = later(now, definition_.ttl);
 }
 
-bool RunningCheck::is_probe() const {
-  return definition_.kind == CheckKind::http || definition_.kind == CheckKind::tcp ||
-         definition_.kind == CheckKind::command || definition_.kind == CheckKind::grpc;
-}
+bool RunningCheck::is_probe() const { return definition_.runs(); }
 
 bool RunningCheck::is_awaited() const { return is_probe() && !is_known_ && !definition_.initial; }
 

@@ -18,66 +18,55 @@ namespace {
 using CheckKind = CheckDefinition::Kind;
 
 // What Consul can do, and this agent cannot. Ignoring one of them would make a service look healthy, or private.
-constexpr std::string_view kChecksNotSupported[] = {"udp",        "h2ping",     "docker_container_id",
-                                                    "os_service", "alias_node", "script"};
+constexpr std::string_view kChecksNotSupported[] = {"udp", "os_service", "alias_node", "script"};
 constexpr std::string_view kServicesNotSupported[] = {"kind", "connect", "proxy"};
 
-// Files for Consul may have these keys, which change nothing here.
-constexpr std::string_view kOnlyForConsul[] = {"token",    "namespace",  "partition",
-                                               "locality", "service_id", "output_max_size"};
+// What is written for Consul may have these keys, which change nothing here.
+constexpr std::string_view kOnlyForConsul[] = {"token",      "locality",          "socket_path",
+                                               "ports",      "proxy_destination", "shell",
+                                               "proxy_http", "proxy_grpc",        "service_tags"};
 
-// Consul's clients may send these keys, but only empty.
-constexpr std::string_view kEmptyFromConsul[] = {"locality",          "socket_path", "ports",
-                                                 "proxy_destination", "shell",       "h2ping_use_tls",
-                                                 "proxy_http",        "proxy_grpc",  "service_tags"};
+bool is_for_consul(Source source) { return source == Source::consul || source == Source::consul_file; }
 
 void read_keys_of_consul(ObjectReader& from, Source source) {
-  if (source == Source::consul_file) {
-    for (const std::string_view key : kOnlyForConsul) from.ignore(key);
-  }
-  if (source != Source::consul) return;
-  for (const std::string_view key : kEmptyFromConsul) {
-    if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
+  if (!is_for_consul(source)) return;
+  for (const std::string_view key : kOnlyForConsul) {
+    if (from.has(key)) from.skip(key);
   }
   for (const std::string_view key : {"namespace", "partition"}) {
-    if (from.has(key) && from.text({key}) != "default")
-      from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out, or write \"default\"");
+    if (from.has(key) && *from.find({key}) != "default") from.skip(key);
   }
-  if (from.has("token")) from.refuse("\"token\" is not read from the body", "send it in the header X-Consul-Token");
+  if (from.has("output_max_size") && *from.find({"output_max_size"}) != kCheckOutputBytesMax)
+    from.skip("output_max_size");
 }
 
-// Consul ignores these. A timeout beside a ttl is allowed, because Nomad sends one with each of its scripts.
-void refuse_keys_of_other_kinds(ObjectReader& from, const CheckDefinition& check) {
+// Consul ignores these, too. A timeout beside a ttl is not named, because Nomad sends one with each of its scripts.
+void skip_keys_of_other_kinds(ObjectReader& from, const CheckDefinition& check) {
   const bool is_http = check.kind == CheckKind::http;
   const bool is_grpc = check.kind == CheckKind::grpc;
   const bool is_alias = check.kind == CheckKind::alias;
-  const bool runs = !is_alias && check.kind != CheckKind::ttl;
+  const bool runs = check.runs();
   const std::pair<const char*, bool> fitting[] = {
       {"method", is_http || check.method == "GET"},
       {"header", is_http},
       {"body", is_http},
       {"disable_redirects", is_http},
       {"grpc_use_tls", is_grpc},
-      {"tls_skip_verify", is_http || is_grpc},
-      {"tls_server_name", is_http || is_grpc},
+      {"tcp_use_tls", check.kind == CheckKind::tcp},
+      {"h2ping_use_tls", check.kind == CheckKind::h2ping},
+      {"tls_skip_verify", is_http || is_grpc || check.tls},
+      {"tls_server_name", is_http || is_grpc || check.tls},
       {"interval", runs},
       {"timeout", !is_alias},
       {"success_before_passing", runs || check.success_before_passing <= 1},
       {"failures_before_warning", runs || check.failures_before_warning <= 1},
       {"failures_before_critical", runs || check.failures_before_critical <= 1}};
   for (const auto& [key, fits] : fitting) {
-    if (!fits && from.has(key) && check.kind != CheckKind::none) {
-      from.refuse("\"" + std::string(key) + "\" has no effect on a check of the kind " + name_of(check.kind),
-                  "leave it out");
-    }
+    if (!fits && from.has(key))
+      from.skip(key, std::string("has no effect on a check of the kind ") + name_of(check.kind));
   }
   if (check.failures_before_warning > std::max(check.failures_before_critical, 1u))
-    from.refuse("\"failures_before_warning\" is above \"failures_before_critical\"", "lower it");
-  // Consul, too, keeps no more than this.
-  if (from.has("output_max_size") && from.number({"output_max_size"}, 0, 0, UINT32_MAX) < kCheckOutputBytesMax) {
-    from.refuse("\"output_max_size\" is not supported below " + std::to_string(kCheckOutputBytesMax),
-                "leave it out");
-  }
+    from.skip("failures_before_warning", "is above \"failures_before_critical\"");
 }
 
 struct TargetKey {
@@ -87,6 +76,7 @@ struct TargetKey {
 constexpr TargetKey kTargetKeys[] = {{CheckKind::http, "http"},
                                      {CheckKind::tcp, "tcp"},
                                      {CheckKind::grpc, "grpc"},
+                                     {CheckKind::h2ping, "h2ping"},
                                      {CheckKind::alias, "alias_service"}};
 
 bool is_web_address(std::string_view text) {
@@ -116,6 +106,8 @@ void refuse_target(ObjectReader& from, Source source, const CheckDefinition& che
     from.refuse("\"http\" is not a URL", "write it as \"http://127.0.0.1:8080/health\"");
   if (check.kind == CheckKind::tcp && !is_host_with_port(target))
     from.refuse("\"tcp\" is not a host with its port", "write it as \"127.0.0.1:8080\"");
+  if (check.kind == CheckKind::h2ping && !is_host_with_port(target))
+    from.refuse("\"h2ping\" is not a host with its port", "write it as \"127.0.0.1:8443\"");
   if (check.kind == CheckKind::grpc && !is_host_with_port(target.substr(0, target.find('/'))))
     from.refuse("\"grpc\" is not a host with its port", "write it as \"127.0.0.1:8080\", or with \"/SERVICE\"");
 }
@@ -125,7 +117,7 @@ void read_kind(ObjectReader& from, Source source, CheckForm& form) {
   for (const std::string_view key : kChecksNotSupported) {
     if (from.has(key)) {
       from.refuse("\"" + std::string(key) + "\" is not supported",
-                  "use http, tcp, grpc, ttl or alias_service, or in the configuration run");
+                  "use http, tcp, grpc, ttl or alias_service; the configuration also allows \"run\"");
     }
   }
   const auto choose = [&](CheckKind kind) {
@@ -140,12 +132,18 @@ void read_kind(ObjectReader& from, Source source, CheckForm& form) {
     if (target.empty()) continue;
     choose(kind);
     // In Go, ":8080" is that port of this machine.
-    const bool is_port = (kind == CheckKind::tcp || kind == CheckKind::grpc) && target.rfind(':') == 0;
+    const bool is_port = kind != CheckKind::http && kind != CheckKind::alias && target.rfind(':') == 0;
     check.target = is_port ? "localhost" + target : target;
+  }
+  if (from.has("docker_container_id") && source == Source::consul_file && !check.run.empty()) {
+    check.run.insert(check.run.begin(), {"docker", "exec", "--", from.text({"docker_container_id"})});
+  } else if (from.has("docker_container_id")) {
+    from.refuse("\"docker_container_id\" is not supported here",
+                R"(in the configuration, write run = ["docker", "exec", ...])");
   }
   if (!check.run.empty()) {
     choose(CheckKind::command);
-    if (source != Source::file) {
+    if (source != Source::file && source != Source::consul_file) {
       from.refuse(
           "commands come only from the configuration, so that nobody can run programs here over the network",
           "write this check into the configuration, or use http, tcp, grpc or ttl");
@@ -154,7 +152,7 @@ void read_kind(ObjectReader& from, Source source, CheckForm& form) {
   }
   if (check.kind == CheckKind::none) {
     from.refuse_last("it does not say what to check",
-                     "add http, tcp, grpc, ttl or alias_service, or in the configuration run");
+                     "add http, tcp, grpc, ttl or alias_service; the configuration also allows \"run\"");
   }
   refuse_target(from, source, check);
 }
@@ -171,8 +169,8 @@ void read_http(ObjectReader& from, CheckForm& form) {
   check.tls_verify = !form.tls_skip_verify;
   const auto url = check.kind == CheckKind::http ? parse_url(check.target) : std::nullopt;
   if (check.kind != CheckKind::grpc) check.tls = url && url->tls;
-  if (from.has("tcp_use_tls") && from.flag({"tcp_use_tls"}))
-    from.refuse("\"tcp_use_tls\" is not supported", "check it with http or grpc, or without TLS");
+  if (check.kind == CheckKind::tcp) check.tls = form.tcp_use_tls;
+  if (check.kind == CheckKind::h2ping) check.tls = form.h2ping_use_tls;
 }
 
 CheckDefinition read_fields(ObjectReader& from, Source source) {
@@ -193,7 +191,7 @@ CheckDefinition read_fields(ObjectReader& from, Source source) {
     if (!health) from.refuse("\"status\" is not a health", "write passing, warning or critical");
     if (health) check.initial = *health;
   }
-  if (source == Source::consul) refuse_keys_of_other_kinds(from, check);
+  if (is_for_consul(source)) skip_keys_of_other_kinds(from, check);
   return check;
 }
 
@@ -202,7 +200,7 @@ void read_checks(ObjectReader& from, std::string_view key, Source source, Servic
   std::vector<CheckDefinition>& to = service.checks;
   const auto* value = from.find({key});
   // Some of Consul's clients send a check with empty fields for none.
-  if (value == nullptr || (source == Source::consul && key == "check" && !from.has(key))) return;
+  if (value == nullptr || (is_for_consul(source) && key == "check" && !from.has(key))) return;
   const auto add = [&](const boost::json::value& entry) {
     const std::string which = "check " + std::to_string(to.size() + 1) + ": ";
     if (to.size() == kChecksMax)
@@ -210,10 +208,11 @@ void read_checks(ObjectReader& from, std::string_view key, Source source, Servic
     if (!entry.is_object()) return from.refuse(which + "it is not a table", "write its keys and values");
     ObjectReader fields(entry.get_object(), source);
     CheckDefinition check = read_fields(fields, source);
-    if (source == Source::consul && fields.has("service_id") &&
+    if (is_for_consul(source) && fields.has("service_id") &&
         fields.text({"service_id"}, kInstanceIdBytesMax) != service.instance.id) {
-      fields.refuse("\"service_id\" names another service", "leave it out");
+      fields.skip("service_id", "has no effect on a check inside a service");
     }
+    from.add_skipped(fields);
     if (auto fault = fields.fault()) return from.refuse(which + fault->cause, fault->cure);
     const auto has_its_id = [&](const CheckDefinition& other) { return !check.id.empty() && other.id == check.id; };
     if (std::ranges::any_of(to, has_its_id))
@@ -236,6 +235,7 @@ void read_weights(ObjectReader& from, Source source, ServiceInstance& to) {
   WeightsForm form;
   if (source == Source::consul) form.warning = 0;
   weights.read(form.rows());
+  from.add_skipped(weights);
   to.weight = form.passing;
   to.weight_warning = form.warning;
   if (auto fault = weights.fault()) from.refuse("weights: " + fault->cause, fault->cure);
@@ -245,6 +245,7 @@ void read_tagged_addresses(ObjectReader& from, Source source, ServiceInstance& t
   const auto* value = from.find({"tagged_addresses"});
   if (value == nullptr) return;
   const auto refuse = [&](const std::string& cause, std::string cure) {
+    if (is_for_consul(source)) return from.skip("tagged_addresses", "has a part that is left out: " + cause);
     from.refuse("tagged_addresses: " + cause, std::move(cure));
   };
   const char* example = R"(write it as {"wan": {"address": "192.0.2.1", "port": 80}})";
@@ -256,10 +257,14 @@ void read_tagged_addresses(ObjectReader& from, Source source, ServiceInstance& t
     ObjectReader fields(entry.get_object(), source);
     TaggedAddressForm place;
     fields.read(place.rows());
-    to.tagged_addresses[tag] = place;
+    from.add_skipped(fields);
     auto error = fields.fault();
     if (!error) error = fault_of(ServiceInstance{.service = to.service, .address = place.address});
-    if (error) return refuse(error->cause, error->cure);
+    if (error) {
+      refuse(error->cause, error->cure);
+    } else {
+      to.tagged_addresses[tag] = place;
+    }
   }
 }
 
@@ -273,7 +278,7 @@ bool wants_sidecar(ObjectReader& from) {
 
 // Whether an address has the form that every release has demanded: no port, no URL.
 bool looks_like_host(std::string_view address) {
-  return address.find_first_of(" =/[]*@?#,") == std::string_view::npos && std::ranges::count(address, ':') != 1;
+  return address.find_first_of(" =/[]") == std::string_view::npos && std::ranges::count(address, ':') != 1;
 }
 
 // A text is the reason; true: there is none.
@@ -305,13 +310,15 @@ const char* name_of(CheckDefinition::Kind kind) {
       return "command";
     case CheckKind::grpc:
       return "grpc";
+    case CheckKind::h2ping:
+      return "h2ping";
     case CheckKind::alias:
       return "alias";
   }
   return "?";
 }
 
-Result<ServiceDefinition> read_service(const boost::json::object& object, Source source) {
+Result<ServiceDefinition> read_service(const boost::json::object& object, Source source, SkippedKeys* skipped) {
   ObjectReader from(object, source);
   ServiceForm service;
   ServiceInstance& instance = service.instance;
@@ -329,15 +336,18 @@ Result<ServiceDefinition> read_service(const boost::json::object& object, Source
   for (const std::string_view key : kServicesNotSupported) {
     if (from.has(key)) from.refuse("\"" + std::string(key) + "\" is not supported", "leave it out");
   }
-  if (source == Source::consul && wants_sidecar(from)) from.refuse("\"connect\" is not supported", "leave it out");
+  if (wants_sidecar(from)) from.skip("connect");
+  if (is_for_consul(source) && from.has("service_id")) from.skip("service_id");
   read_tagged_addresses(from, source, instance);
   read_keys_of_consul(from, source);
   read_checks(from, "check", source, service);
   read_checks(from, "checks", source, service);
+  if (skipped != nullptr) *skipped = from.skipped();
   auto fault = from.fault();
   if (!fault) {
     ServiceInstance checked = instance;
-    if (source == Source::file && looks_like_host(checked.address)) checked.address.clear();
+    if (source == Source::consul_file || (source == Source::file && looks_like_host(checked.address)))
+      checked.address.clear();
     fault = fault_of(checked);
   }
   if (!fault) return ServiceDefinition(std::move(service));
@@ -359,14 +369,16 @@ std::vector<std::string> doubts_about_service(const boost::json::object& object)
   return doubts;
 }
 
-Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& object, Source source) {
+Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& object, Source source,
+                                                           SkippedKeys* skipped) {
   ObjectReader from(object, source);
   std::string service = from.text({"service_id"}, kInstanceIdBytesMax);
   CheckDefinition check = read_fields(from, source);
   if (check.id.empty()) check.id = check.name;
   if (check.id.empty()) from.refuse("it has neither id nor name", "add a name");
-  if (source == Source::consul && service.empty() && check.deregister_after != Duration::zero())
-    from.refuse("\"deregister_critical_service_after\" needs a service", "add \"ServiceID\", or leave it out");
+  if (is_for_consul(source) && service.empty() && check.deregister_after != Duration::zero())
+    from.skip("deregister_critical_service_after", "has no effect without a service");
+  if (skipped != nullptr) *skipped = from.skipped();
   if (const auto fault = from.fault()) return fail(Errc::invalid_argument, "check: " + fault->cause, fault->cure);
   return std::pair(std::move(service), std::move(check));
 }
@@ -404,6 +416,8 @@ boost::json::object definition_view(const CheckDefinition& check) {
   put("body", check.body, usual.body);
   put("disable_redirects", !check.follow_redirects, false);
   put("grpc_use_tls", check.kind == CheckKind::grpc && check.tls, false);
+  if (check.kind == CheckKind::tcp) put("tcp_use_tls", check.tls, false);
+  if (check.kind == CheckKind::h2ping) put("h2ping_use_tls", check.tls, true);
   put("tls_skip_verify", !check.tls_verify, false);
   put("tls_server_name", check.tls_server_name, usual.tls_server_name);
   put("success_before_passing", check.success_before_passing, 0u);

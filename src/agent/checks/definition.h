@@ -21,7 +21,7 @@ inline constexpr std::size_t kAllChecksMax = 40'000;
 inline constexpr std::size_t kCheckIdBytesMax = 2 * kInstanceIdBytesMax;
 
 struct CheckDefinition {
-  enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias };
+  enum class Kind : std::uint8_t { none, ttl, http, tcp, command, grpc, alias, h2ping };
   std::string id;    // empty: "service:ID", with several checks "service:ID:1", ...
   std::string name;  // for people
   std::string notes;
@@ -36,7 +36,7 @@ struct CheckDefinition {
   std::vector<std::pair<std::string, std::string>> header;
   std::string body;
   bool follow_redirects = true;
-  // http with TLS, grpc
+  // of all kinds that connect
   bool tls = false;
   bool tls_verify = true;
   std::string tls_server_name;
@@ -48,6 +48,8 @@ struct CheckDefinition {
   std::optional<Health> initial;
   // After being critical for this long, the instance is deregistered; 0: never.
   Duration deregister_after{};
+  // Whether it has an interval and a timeout.
+  bool runs() const { return kind != Kind::none && kind != Kind::ttl && kind != Kind::alias; }
   bool operator==(const CheckDefinition&) const = default;
 };
 const char* name_of(CheckDefinition::Kind kind);
@@ -64,17 +66,26 @@ struct ServiceDefinition {
 enum class Source : std::uint8_t {
   file,         // commands are allowed, unknown keys are faults
   api,          // no commands, unknown keys are faults
-  consul,       // no commands; the keys of Consul's clients are honoured or refused, unless they are empty
-  consul_file,  // no commands; keys that only Consul needs are ignored, unknown ones are faults
+  consul,       // no commands; unknown keys, and those that have no effect, are skipped
+  consul_file,  // commands are allowed; keys that only Consul needs are skipped, unknown ones are faults
 };
+
+// A key that was accepted, although its value is not used as it was given.
+struct SkippedKey {
+  std::string name;
+  std::string why;  // continues the name: "has no effect in hearsay"
+};
+using SkippedKeys = std::vector<SkippedKey>;
 
 // Errors: invalid_argument, with cause and cure. In a file, an address such as 10.0.0.256 is no error, so that it
 // does not keep the agent from starting: see fault_of(ServiceInstance).
-Result<ServiceDefinition> read_service(const boost::json::object& from, Source source);
+Result<ServiceDefinition> read_service(const boost::json::object& from, Source source,
+                                       SkippedKeys* skipped = nullptr);
 // What read_service accepts, although something else was probably meant.
 std::vector<std::string> doubts_about_service(const boost::json::object& from);
 // A check by itself, as Consul's agent/check/register takes it. `service`: the "service_id" in it; empty: none.
-Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& from, Source source);
+Result<std::pair<std::string, CheckDefinition>> read_check(const boost::json::object& from, Source source,
+                                                           SkippedKeys* skipped = nullptr);
 // The same form, to be saved and shown. read_service(…, Source::file) reads it again.
 boost::json::object definition_view(const ServiceDefinition& service);
 boost::json::object definition_view(const CheckDefinition& check);

@@ -40,8 +40,8 @@ settings::Settings ServiceForm::rows() {
       {"tagged_addresses", inner_table(Kind::map, kTextsMax, keys_of<TaggedAddressForm>),
        "Further addresses by name, such as `wan`, for clients of Consul's API."},
       {"check", inner_table(Kind::tables, kChecksMax, keys_of<CheckForm>),
-       "Its health checks. Each has one of `ttl`, `http`, `tcp`, `grpc`, `alias_service` and `run`.", kReloads,
-       "checks"},
+       "Its health checks. Each has one of `ttl`, `http`, `tcp`, `grpc`, `h2ping`, `alias_service` and `run`.",
+       kReloads, "checks"},
   };
 }
 
@@ -60,6 +60,7 @@ settings::Settings CheckForm::rows() {
       {"tcp", text(targets[Kind::tcp], kCheckTextBytesMax), "`HOST:PORT` that must accept a connection."},
       {"grpc", text(targets[Kind::grpc], kCheckTextBytesMax),
        "`HOST:PORT[/SERVICE]` to ask with gRPC's health protocol."},
+      {"h2ping", text(targets[Kind::h2ping], kCheckTextBytesMax), "`HOST:PORT` that must answer a ping of HTTP/2."},
       {"alias_service", text(targets[Kind::alias], kCheckTextBytesMax),
        "The id of another instance of this agent, whose health it shares."},
       {"run", settings::texts(check.run, kTextsMax),
@@ -70,6 +71,8 @@ settings::Settings CheckForm::rows() {
       {"body", text_with_lines(check.body, 16 << 10), "The body of the HTTP request."},
       {"disable_redirects", boolean(disable_redirects), "Do not follow redirects."},
       {"grpc_use_tls", boolean(check.tls), "Use TLS for `grpc`."},
+      {"tcp_use_tls", boolean(tcp_use_tls), "Use TLS for `tcp`."},
+      {"h2ping_use_tls", boolean(h2ping_use_tls), "Use TLS for `h2ping`."},
       {"tls_skip_verify", boolean(tls_skip_verify), "Accept any certificate."},
       {"tls_server_name", text(check.tls_server_name, kShortTextBytesMax),
        "The name that the certificate must have."},

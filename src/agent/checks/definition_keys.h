@@ -24,6 +24,8 @@ struct CheckForm {
   std::string status;
   bool disable_redirects = false;
   bool tls_skip_verify = false;
+  bool tcp_use_tls = false;
+  bool h2ping_use_tls = true;
   settings::Settings rows();
 };
 

@@ -119,9 +119,8 @@ TEST(Definition, only_the_configuration_may_name_commands) {
 
 TEST(Definition, checks_that_cannot_be_done_are_refused) {
   for (const char* json :
-       {R"({"UDP": "a:1"})", R"({"H2PING": "a:1"})", R"({"OSService": "x"})",
-        R"({"AliasNode": "n2", "AliasService": "db"})", R"({"AliasNode": "n2"})",
-        R"({"DockerContainerID": "x", "Args": ["a"]})", R"({"TCP": "a:1", "TCPUseTLS": true})"}) {
+       {R"({"UDP": "a:1"})", R"({"OSService": "x"})", R"({"AliasNode": "n2", "AliasService": "db"})",
+        R"({"AliasNode": "n2"})", R"({"DockerContainerID": "x", "Args": ["a"]})"}) {
     EXPECT_NE(check_fault(json, Source::consul).find("is not supported"), std::string::npos) << json;
   }
   EXPECT_NE(check_fault(R"({"name": "x"})", Source::consul).find("does not say what to check"), std::string::npos);
@@ -133,7 +132,7 @@ TEST(Definition, unknown_keys_are_errors) {
             "service \"web\": check 1: there is no key \"intervall\"; did you mean \"interval\"?");
   EXPECT_EQ(fault_in(R"({"name": "web", "prot": 80})", Source::api),
             "service \"web\": there is no key \"prot\"; did you mean \"port\"?");
-  EXPECT_NE(fault_in(R"({"name": "web", "prot": 80})", Source::consul), "");
+  EXPECT_NE(fault_in(R"({"name": "web", "prot": 80})", Source::consul_file), "");
 }
 
 TEST(Definition, what_clients_of_consul_send_by_default_is_accepted) {
@@ -154,7 +153,7 @@ TEST(Definition, what_clients_of_consul_send_by_default_is_accepted) {
   EXPECT_EQ(read_service(definition_view(*service), Source::api).value().instance, service->instance);
 }
 
-TEST(Definition, a_field_of_consul_that_would_have_no_effect_is_refused_by_name) {
+TEST(Definition, a_field_of_consul_that_has_no_effect_is_accepted_and_named) {
   const std::pair<std::string, const char*> cases[] = {
       {R"("Namespace": "team")", "namespace"},
       {R"("Partition": "eu")", "partition"},
@@ -167,11 +166,21 @@ TEST(Definition, a_field_of_consul_that_would_have_no_effect_is_refused_by_name)
       {R"("Check": {"TTL": "1us"})", "ttl"},
       {R"("Check": {"TCP": "a:1", "Method": "POST"})", "method"},
       {R"("Check": {"TCP": "a:1", "Shell": "/bin/sh"})", "shell"},
-      {R"("Check": {"HTTP": "http://a:99999/"})", "http"},
+      {R"("Check": {"TCP": "a:1", "Interval": "500ms"})", "interval"},
+      {R"("Check": {"TCP": "a:1", "Intervall": "5s"})", "Intervall"},
+      {R"("Service": "db")", "Service"},
+      {R"("Token": "secret")", "token"},
+      {R"("Prot": 80)", "Prot"},
   };
-  for (const auto& [fields, name] : cases)
-    EXPECT_NE(fault_in(R"({"Name": "web", )" + fields + "}", Source::consul).find(name), std::string::npos)
-        << fields;
+  for (const auto& [fields, name] : cases) {
+    SkippedKeys skipped;
+    const auto body = disk::parse_json(R"({"Name": "web", )" + fields + "}").value();
+    const auto service = read_service(body.as_object(), Source::consul, &skipped);
+    ASSERT_TRUE(service) << fields;
+    ASSERT_EQ(skipped.size(), 1u) << fields;
+    EXPECT_EQ(skipped[0].name, name);
+    EXPECT_TRUE(read_service(definition_view(*service), Source::api)) << "it must open after a restart: " << fields;
+  }
 }
 
 TEST(Definition, limits_are_above_what_nomad_and_traefik_send) {

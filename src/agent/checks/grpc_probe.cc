@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
+#include "agent/checks/tcp_probe.h"
 #include "agent/text.h"
-#include "hearsay/address.h"
 #include "http/client_stream.h"
 
 namespace hearsay::agent {
@@ -64,17 +64,9 @@ class GrpcAttempt final : public Attempt {
     const std::size_t slash = std::min(check_.target.find('/'), check_.target.size());
     server_ = check_.target.substr(0, slash);
     if (slash < check_.target.size()) service_ = check_.target.substr(slash + 1);
-    const auto to = split_host_port(server_, 0);
-    if (!to || to->host.empty() || to->port == 0)
-      return finish(because("this is no host with a port, such as 10.0.0.1:50051"));
-    http::Destination target{to->host, to->port};
-    if (check_.tls) {
-      target.tls = http::TlsOptions{.verify = check_.tls_verify,
-                                    .server_name = check_.tls_server_name,
-                                    .accepts_common_name = true,
-                                    .protocol = "h2"};
-    }
-    stream_.emplace(loop_, std::move(target), check_.timeout);
+    auto target = destination_of(check_, server_, "h2");
+    if (!target) return finish(because("this is no host with a port, such as 10.0.0.1:50051"));
+    stream_.emplace(loop_, *std::move(target), check_.timeout);
     stream_->open({[this] { ask(); }, [this](std::string_view bytes) { on_received(bytes); },
                    [this](const Result<void>& how) { finish(how ? result() : because(how.error().cause)); }});
   }

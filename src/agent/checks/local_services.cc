@@ -205,10 +205,11 @@ LocalServices::~LocalServices() { impl_->end(); }
 void LocalServices::set_address(const Address& advertised) { impl_->ports.set_member(advertised); }
 
 void LocalServices::configure(const std::vector<ServiceDefinition>& services,
-                              std::vector<std::string> critical_machine_checks) {
+                              std::vector<std::string> critical_machine_checks,
+                              const std::vector<CheckDefinition>& member_checks) {
   const Now now = impl_->clock.now();
   impl_->table.set_critical_machine_checks(std::move(critical_machine_checks));
-  impl_->table.configure(services, now);
+  impl_->table.configure(services, now, member_checks);
   if (!std::exchange(impl_->restored, true) && impl_->file)
     impl_->table.restore(impl_->file->load(), impl_->boot, now);
   impl_->settle();

@@ -70,7 +70,8 @@ class LocalServices {
   // Registers those of the configuration, and deregisters those that it no longer has. The first call also restores
   // saved registrations.
   void configure(const std::vector<ServiceDefinition>& services,
-                 std::vector<std::string> critical_machine_checks = {});
+                 std::vector<std::string> critical_machine_checks = {},
+                 const std::vector<CheckDefinition>& member_checks = {});
 
   // These three answer when the change is in the catalogue. After an error, nothing has changed.
   // Errors: invalid_argument; wrong_state (the configuration has this id); those of RegisterService.

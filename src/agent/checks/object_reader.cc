@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <limits>
+#include <set>
 
 #include "agent/text.h"
 #include "base/ascii.h"
@@ -56,6 +57,8 @@ const boost::json::value* ObjectReader::take(Names names) {
       if (!is_given(*entry.value)) continue;
       if (found == nullptr) {
         found = &entry;
+      } else if (*found->value != *entry.value && source_ == Source::consul) {
+        skip(entry.key, "means the same as " + key_in_quotes(found->key));
       } else if (*found->value != *entry.value) {
         refuse(key_in_quotes(found->key) + " and " + key_in_quotes(entry.key) + " differ, and mean the same",
                "keep one of them");
@@ -82,7 +85,7 @@ std::optional<settings::Value> ObjectReader::value_for(const settings::Type& typ
       return texts(names, range.most, kCheckTextBytesMax);
     case settings::Kind::duration: {
       const Duration least(range.least);
-      const Duration time = duration(names, Duration::zero(), least, least >= std::chrono::seconds(1));
+      const Duration time = duration(names, Duration::zero(), least);
       if (time == Duration::zero()) return std::nullopt;
       return duration_text(time);
     }
@@ -114,6 +117,7 @@ bool ObjectReader::has_table(std::string_view name) {
 
 std::optional<std::string> ObjectReader::text_of(const boost::json::value& value, std::string_view name,
                                                  std::size_t bytes_max, bool may_have_lines) {
+  if (value.is_null() && source_ == Source::consul) return "";  // an entry of a list or table, as Go reads it
   const auto* text = value.if_string();
   if (text == nullptr) {
     refuse(key_in_quotes(name) + " is not a text", "put it into quotes");
@@ -215,14 +219,14 @@ std::uint64_t ObjectReader::number(Names names, std::uint64_t otherwise, std::ui
   return otherwise;
 }
 
-Duration ObjectReader::duration(Names names, Duration otherwise, Duration least, bool consul_raises) {
+Duration ObjectReader::duration(Names names, Duration otherwise, Duration least) {
   const auto* value = find(names);
   if (value == nullptr) return otherwise;
   std::optional<Duration> read;
   if (const auto* text = value->if_string()) read = parse_duration({text->data(), text->size()});
+  const bool is_for_consul = source_ == Source::consul || source_ == Source::consul_file;
   // In a file, a small number was meant as seconds.
-  const bool takes_number = source_ == Source::consul || source_ == Source::consul_file;
-  if (takes_number && value->is_int64() && value->get_int64() >= (source_ == Source::consul ? 0 : least.count()))
+  if (is_for_consul && value->is_int64() && value->get_int64() >= (source_ == Source::consul ? 0 : least.count()))
     read = Duration(value->get_int64());
   const std::string name = key_in_quotes(*names.begin());
   if (!read) {
@@ -234,10 +238,29 @@ Duration ObjectReader::duration(Names names, Duration otherwise, Duration least,
     return otherwise;
   }
   if (*read >= least) return *read;
-  if (source_ == Source::consul && *read == Duration::zero()) return otherwise;
-  if (source_ == Source::consul && consul_raises) return least;
+  if (is_for_consul && *read == Duration::zero()) return otherwise;
+  if (is_for_consul) {
+    skip(*names.begin(), "is raised from " + duration_text(*read) + " to the minimum of " + duration_text(least));
+    return least;
+  }
   refuse(name + " is " + duration_text(*read), "use " + duration_text(least) + " or more");
   return otherwise;
+}
+
+void ObjectReader::add_skipped(const ObjectReader& inner) {
+  for (SkippedKey& key : inner.skipped()) skipped_.push_back(std::move(key));
+}
+
+SkippedKeys ObjectReader::skipped() const {
+  SkippedKeys all;
+  std::set<std::string_view> named;  // a key is looked up several times, and several checks may have it
+  for (const SkippedKey& key : skipped_) {
+    if (named.insert(key.name).second) all.push_back(key);
+  }
+  for (const Entry& entry : entries_) {
+    if (!entry.used && says_something(*entry.value)) all.push_back({std::string(entry.key), "is not known"});
+  }
+  return all;
 }
 
 void ObjectReader::refuse(std::string cause, std::string cure) {
@@ -247,7 +270,7 @@ void ObjectReader::refuse(std::string cause, std::string cure) {
 std::optional<Error> ObjectReader::fault() const {
   if (fault_) return fault_;
   const auto unknown = std::ranges::find(entries_, false, &Entry::used);
-  if (unknown == entries_.end()) return last_;
+  if (unknown == entries_.end() || (source_ == Source::consul && !last_)) return last_;
   const std::string_view near = closest(unknown->key, known_);
   return Error{
       Errc::invalid_argument, "there is no key " + key_in_quotes(unknown->key),

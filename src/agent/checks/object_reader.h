@@ -41,7 +41,6 @@ class ObjectReader {
   // zero and false values, however deep, is not there.
   bool has(std::string_view name);
   bool has_table(std::string_view name);
-  void ignore(std::string_view name) { take({name}); }
 
   // Without control characters.
   std::string text(Names names, std::size_t bytes_max = 256);
@@ -53,9 +52,16 @@ class ObjectReader {
   Table table(Names names, std::size_t count_max, std::size_t bytes_max);
   bool flag(Names names);
   std::uint64_t number(Names names, std::uint64_t otherwise, std::uint64_t least, std::uint64_t most);
-  // "10s". Consul's clients also write nanoseconds, and zero for none. With `consul_raises`, they get the least
-  // duration instead of an error.
-  Duration duration(Names names, Duration otherwise, Duration least, bool consul_raises = false);
+  // "10s". What is written for Consul may also have nanoseconds, and zero for none, and is raised to `least`.
+  Duration duration(Names names, Duration otherwise, Duration least);
+
+  void skip(std::string_view name, std::string why = "has no effect in hearsay") {
+    skipped_.push_back({std::string(name), std::move(why)});
+  }
+  // Takes over what the reader of an inner object has skipped.
+  void add_skipped(const ObjectReader& inner);
+  // Those, and the keys that nobody asked for. REQUIRES: all keys were asked for.
+  SkippedKeys skipped() const;
 
   // Notes a fault, unless there is one.
   void refuse(std::string cause, std::string cure);
@@ -81,6 +87,7 @@ class ObjectReader {
   Source source_;
   std::vector<Entry> entries_;
   std::vector<std::string_view> known_;
+  SkippedKeys skipped_;
   std::optional<Error> fault_;
   std::optional<Error> last_;
 };

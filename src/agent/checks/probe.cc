@@ -9,6 +9,7 @@
 #include "agent/checks/attempt.h"
 #include "agent/checks/command_probe.h"
 #include "agent/checks/grpc_probe.h"
+#include "agent/checks/h2ping_probe.h"
 #include "agent/checks/http_probe.h"
 #include "agent/checks/tcp_probe.h"
 #include "agent/config/secrets.h"
@@ -43,6 +44,8 @@ std::unique_ptr<Attempt> make_attempt(asio::io_context& loop, const CheckDefinit
       return make_command_attempt(loop, check);
     case Kind::grpc:
       return make_grpc_attempt(loop, check);
+    case Kind::h2ping:
+      return make_h2ping_attempt(loop, check);
     case Kind::none:
     case Kind::ttl:
     case Kind::alias:

@@ -44,6 +44,10 @@ Error is_configured(std::string_view id) {
           "change it there, and reload"};
 }
 
+Error is_configured_check(std::string_view id) {
+  return {Errc::wrong_state, "the check " + quoted_id(id) + " is in service_files", "change it there, and reload"};
+}
+
 // A program has its pipes.
 std::size_t descriptors_of(const CheckDefinition& check) { return check.kind == CheckKind::command ? 4 : 1; }
 
@@ -73,7 +77,12 @@ ServiceTable::ServiceTable(std::uint64_t seed, std::size_t descriptors)
 
 // ---- changes ----
 
-void ServiceTable::configure(const std::vector<ServiceDefinition>& services, Now now) {
+void ServiceTable::configure(const std::vector<ServiceDefinition>& services, Now now,
+                             const std::vector<CheckDefinition>& member_checks) {
+  // The member's old checks go first and its new ones come last, so that an id can move to or from a service.
+  for (const std::string& id : std::exchange(configured_member_checks_, {})) {
+    if (std::ranges::count(member_checks, id, &CheckDefinition::id) == 0) (void)remove_check(id);
+  }
   std::set<std::string> wanted;
   for (const ServiceDefinition& service : services) {
     wanted.insert(service.instance.id.empty() ? service.instance.service : service.instance.id);
@@ -86,6 +95,13 @@ void ServiceTable::configure(const std::vector<ServiceDefinition>& services, Now
   for (const ServiceDefinition& service : services) {
     if (const auto added = apply_quietly(Registration{service, OtherChecks::keep_added, true}, now); !added)
       lines_.push_back({LogLevel::error, "not registered: " + describe(added.error())});
+  }
+  for (const CheckDefinition& check : member_checks) {
+    if (const auto added = apply(AddedCheck{"", check}, now)) {
+      configured_member_checks_.insert(check.id);
+    } else {
+      lines_.push_back({LogLevel::error, "not registered: " + describe(added.error())});
+    }
   }
 }
 
@@ -100,6 +116,7 @@ std::optional<Error> ServiceTable::refusal_of(const CheckDefinition& check, cons
   if (std::ranges::any_of(kReservedIds, [&](std::string_view own) { return id.starts_with(own); })) {
     return Error{Errc::invalid_argument, "the agent itself uses ids like " + quoted_id(id), "choose another id"};
   }
+  if (configured_member_checks_.contains(check.id)) return is_configured_check(id);
   const auto other = owners_.find(check.id);
   if (other == owners_.end()) {
     if (owners_.size() < kAllChecksMax) return std::nullopt;
@@ -212,6 +229,7 @@ std::optional<std::string> ServiceTable::owner_of(const std::string& check) cons
 }
 
 Result<void> ServiceTable::remove_check(const std::string& id) {
+  if (configured_member_checks_.contains(id)) return Failure(is_configured_check(id));
   if (const auto owner = owners_.find(id); owner != owners_.end()) {
     ServiceEntry& entry = entries_.at(owner->second);
     if (entry.configured) return Failure(is_configured(entry.id()));

@@ -37,7 +37,8 @@ class ServiceTable {
   ServiceTable(std::uint64_t seed, std::size_t descriptors);
 
   // As in LocalServices.
-  void configure(const std::vector<ServiceDefinition>& services, Now now);
+  void configure(const std::vector<ServiceDefinition>& services, Now now,
+                 const std::vector<CheckDefinition>& member_checks = {});
   void set_critical_machine_checks(std::vector<std::string> names);
   Result<void> remove(const std::string& id);
   Result<void> remove_check(const std::string& id);
@@ -121,6 +122,7 @@ class ServiceTable {
   std::map<std::string, ServiceEntry> entries_;
   std::map<std::string, MachineCheck> machine_;
   std::vector<std::string> critical_machine_checks_;
+  std::set<std::string> configured_member_checks_;  // their ids; they are not saved, and no client changes them
   UnreadEntries unread_;
 
   // Indexes, with the ids of checks.

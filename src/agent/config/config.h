@@ -69,6 +69,9 @@ struct AgentConfig : host::MemberConfig {
   std::uint16_t handlers_waiting_max = 256;
   std::vector<Election> elections;
   std::vector<ServiceDefinition> services;
+  std::string service_files;
+  std::vector<ServiceDefinition> services_of_files;
+  std::vector<CheckDefinition> member_checks_of_files;
   std::vector<std::string> critical_machine_checks;
   std::optional<Address> dns;  // none: off
   std::string dns_domain = "hearsay";

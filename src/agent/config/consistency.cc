@@ -109,9 +109,9 @@ void check_consistency(Loaded& loaded) {
   read_keyring(loaded);
   check_api_settings(loaded, wall_now());
   check_settings_from_serf(loaded);
+  check_services(loaded);  // reads the files of services, which the next step looks into
   refuse_published_keys(loaded);
   check_elections(loaded);
-  check_services(loaded);
   check_node(loaded);
 }
 

@@ -182,6 +182,11 @@ void LiveSettings::apply_loaded(Result<Loaded> read, ReloadDone done) {
   if (config_.access != loaded.config.access) result.changed.emplace_back("the tokens");
   if (config_.roles != loaded.config.roles && std::ranges::count(result.changed, "access_role") == 0)
     result.changed.emplace_back("the tokens or users of a role");
+  if (config_.services_of_files != loaded.config.services_of_files ||
+      config_.member_checks_of_files != loaded.config.member_checks_of_files)
+    result.changed.emplace_back("the files of services");
+  next.services_of_files = loaded.config.services_of_files;
+  next.member_checks_of_files = loaded.config.member_checks_of_files;
   next.access = loaded.config.access;
   // Ports with TLS stay open until a restart, so they keep their certificate if the configuration has none.
   if (config_.certificate && loaded.config.certificate) {

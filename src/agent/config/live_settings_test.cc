@@ -176,7 +176,8 @@ std::optional<Loaded> with_other_value(const settings::Description& setting) {
                                            "[{ name = 'scheduler', etcd = 'http://127.0.0.1:1' }]",
                                            "'DuAzLLa3Km0zjvDeP5Me9Si1xiGPn5FwcT5EwpSCRVk='",
                                            "'hs1-BAoAAAEfCg" + std::string(63, 'A') + "FrTOr_M'",
-                                           "'" + keyring + "'"};
+                                           "'" + keyring + "'",
+                                           "'/proc/sys'"};  // a directory without services
   const AgentConfig before = load_config_text("", "a.toml", {}).config;
   for (const auto& value : values) {
     Loaded loaded = load_config_text(std::string(setting.key) + " = " + value, "a.toml", {});

@@ -4,6 +4,7 @@
 
 #include "agent/access/token.h"
 #include "agent/config/foreign_names.h"
+#include "agent/config/services.h"
 #include "agent/config/settings.h"
 #include "base/ascii.h"
 #include "base/base64.h"
@@ -119,7 +120,7 @@ void refuse_published_keys(Loaded& loaded) {
   for (const KvSigners& signers : config.node.kv.signers) {
     for (const std::string& key : signers.keys) look("kv.signers", signers.prefix, key);
   }
-  for (const ServiceDefinition& service : config.services) {
+  for (const ServiceDefinition& service : all_services(config)) {
     for (const auto& [name, value] : service.instance.meta) look("service", name, value);
     for (const std::string& tag : service.instance.tags) look("service", "", tag);
     for (const auto& [tag, place] : service.instance.tagged_addresses) look("service", tag, place.address);

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <set>
 
 #include "agent/checks/definition.h"
 #include "agent/checks/definition_keys.h"
+#include "agent/config/service_files.h"
 #include "agent/member/datacenters.h"
 #include "hearsay/state.h"
 #include "http/json.h"
@@ -63,7 +65,31 @@ std::string show_services(const std::vector<ServiceDefinition>& services) {
   return "[" + out + "]";
 }
 
+void load_service_files(Loaded& loaded) {
+  AgentConfig& config = loaded.config;
+  auto files = read_service_files(config.service_files);
+  if (!files) return loaded.refuse("service_files", files.error().cause, files.error().cure);
+  loaded.warnings.insert(loaded.warnings.end(), files->warnings.begin(), files->warnings.end());
+  if (files->services.empty() && files->member_checks.empty())
+    loaded.warnings.push_back("no *.json or *.hcl in " + config.service_files + " defines a service");
+  std::set<std::string_view> configured;
+  for (const ServiceDefinition& service : config.services) configured.insert(service.instance.id);
+  for (const ServiceDefinition& service : files->services) {
+    if (configured.contains(service.instance.id))
+      return loaded.refuse("service_files", "a [[service]] has the id \"" + service.instance.id + "\", too",
+                           "keep one of them");
+  }
+  config.services_of_files = std::move(files->services);
+  config.member_checks_of_files = std::move(files->member_checks);
+}
+
 }  // namespace
+
+std::vector<ServiceDefinition> all_services(const AgentConfig& config) {
+  std::vector<ServiceDefinition> all = config.services;
+  all.insert(all.end(), config.services_of_files.begin(), config.services_of_files.end());
+  return all;
+}
 
 settings::Field service_tables(std::vector<ServiceDefinition>& place) {
   return settings::field<read_services, show_services>(
@@ -72,14 +98,15 @@ settings::Field service_tables(std::vector<ServiceDefinition>& place) {
 
 void check_services(Loaded& loaded) {
   const AgentConfig& config = loaded.config;
+  if (!config.service_files.empty()) load_service_files(loaded);
   if (const auto fault = config.dns ? fault_of(dns_options(config)) : std::nullopt) {
     const std::string key = fault->cause.find("datacenter") == std::string::npos ? "dns_domain" : "state.keys";
     loaded.refuse(key, fault->cause, fault->cure);
   }
-  for (const ServiceDefinition& service : config.services) {
+  for (const ServiceDefinition& service : all_services(config)) {
     if (const auto error = fault_of(service.instance))
       loaded.warnings.push_back("the service \"" + service.instance.id +
-                                "\" cannot be registered: " + describe(*error));
+                                "\" is always critical: " + describe(*error));
   }
   if (config.data_dir.empty() && std::ranges::count(config.critical_machine_checks, "disk") != 0)
     loaded.warnings.emplace_back(

@@ -9,7 +9,9 @@
 namespace hearsay::agent {
 
 settings::Field service_tables(std::vector<ServiceDefinition>& place);
-// Checks the names for DNS, and warns of services and checks that cannot work.
+// Those of [[service]] and those of `service_files`.
+std::vector<ServiceDefinition> all_services(const AgentConfig& config);
+// Reads `service_files`, checks the names for DNS, and warns of services and checks that cannot work.
 void check_services(Loaded& loaded);
 
 // The name of Consul's datacenter: the published value "dc", or else the zone, or else "dc1".

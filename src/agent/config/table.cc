@@ -69,6 +69,10 @@ settings::Settings own_settings(AgentConfig& c) {
        kReloads},
       {"service", service_tables(c.services),
        "Services of this machine, each a table `[[service]]` with its checks: docs/services.md.", kReloads},
+      {"service_files", settings::path(c.service_files),
+       "A file or directory with services as they are written for Consul, such as `/etc/consul.d`. Their checks "
+       "may run programs. See docs/services.md.",
+       kReloads},
       {"critical_machine_checks",
        settings::names(c.critical_machine_checks, "a list of machine checks", machine_checks),
        "The checks of this machine that count for the health of the member and of all its services. The others are "

@@ -71,7 +71,9 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
   EXPECT_THAT(in_file(R"({"name":"web","chek":{"ttl":"5s"}})"), HasSubstr("no key \"chek\""));
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30}})"), HasSubstr("not a duration"));
   EXPECT_THAT(in_file(R"({"name":"web","check":{"ttl":30000000000}})"), HasSubstr("30s"));
-  EXPECT_THAT(in_file(R"({"services":[{"name":"web"},{"name":"web"}]})"), HasSubstr("two services"));
+  const char* twice = R"({"services":[{"name":"web"},{"name":"web","port":2}]})";
+  EXPECT_EQ(in_file(twice), R"({"name":"web","port":2,"id":"web"})");
+  EXPECT_THAT(read_service_file(twice).value().warnings, testing::ElementsAre(HasSubstr("two services")));
   const std::string check = R"( check { id = "c", ttl = "5s" } })";
   EXPECT_THAT(in_file("service { name = \"a\"" + check + "service { name = \"b\"" + check),
               HasSubstr("two checks"));
@@ -79,8 +81,18 @@ TEST(ServiceBody, mistakes_in_a_file_are_refused_and_keys_of_consul_are_ignored)
 }
 
 TEST(ServiceBody, a_check_is_not_lost_because_it_stands_beside_its_service) {
-  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"tcp":"127.0.0.1:80","service_id":"web"}})"),
-              HasSubstr("checks beside its services"));
+  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"tcp":"127.0.0.1:80","service_id":"web","id":"c"}})"),
+              HasSubstr(R"("checks":[{"id":"c","tcp":"127.0.0.1:80")"));
+  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"id":"c","ttl":"1s","service_id":"db"}})"),
+              HasSubstr("do not define"));
+  EXPECT_THAT(in_file(R"({"service":{"name":"web"},"check":{"id":"c","ttl":"1s"}})"), HasSubstr("whole machine"));
+}
+
+TEST(ServiceBody, short_times_of_a_file_are_raised_with_a_warning) {
+  const auto read = read_service_file(R"({"name":"web","check":{"tcp":"a:1","interval":"500ms","timeout":"0s"}})");
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->bodies.at(0).at("checks").at(0).at("interval"), "1s");
+  EXPECT_THAT(read->warnings, testing::ElementsAre(HasSubstr("raised from 500ms")));
 }
 
 TEST(ServiceBody, a_file_that_cannot_be_read_says_what_to_do) {

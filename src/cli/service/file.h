@@ -1,4 +1,4 @@
-// Reads service definitions as they are written for Consul, in JSON or HCL.
+// Turns files that were written for Consul into the requests of `service register`.
 #pragma once
 
 #include <boost/json/object.hpp>

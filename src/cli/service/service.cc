@@ -76,7 +76,8 @@ void print_registered(const api::LocalInstance& instance, Terminal& terminal) {
   for (const auto& check : instance.checks) {
     if (check.kind == "ttl")
       terminal.out("report its health with: hearsay service report " + printable(check.id) + " passing\n");
-    const bool is_probe = check.kind == "http" || check.kind == "tcp" || check.kind == "grpc";
+    const bool is_probe =
+        check.kind == "http" || check.kind == "tcp" || check.kind == "grpc" || check.kind == "h2ping";
     if (is_probe && !check.checked)
       terminal.out("the first result of the check " + printable(check.id) + " is still pending\n");
   }

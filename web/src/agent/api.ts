@@ -98,6 +98,7 @@ export interface CheckDefinition {
   http?: string;
   tcp?: string;
   grpc?: string;
+  h2ping?: string;
   alias_service?: string;
   run?: string[];
   method?: string;
@@ -105,6 +106,8 @@ export interface CheckDefinition {
   body?: string;
   disable_redirects?: boolean;
   grpc_use_tls?: boolean;
+  tcp_use_tls?: boolean;
+  h2ping_use_tls?: boolean;
   tls_skip_verify?: boolean;
   tls_server_name?: string;
   interval?: string;

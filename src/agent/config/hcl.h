@@ -7,9 +7,9 @@
 
 #include "hearsay/result.h"
 
-namespace hearsay::cli {
+namespace hearsay::agent {
 
 // The same document as a JSON object. Blocks with one name become a list. Errors: invalid_argument, with the line.
 Result<boost::json::value> parse_hcl(std::string_view text);
 
-}  // namespace hearsay::cli
+}  // namespace hearsay::agent

@@ -1,4 +1,4 @@
-#include "cli/service/hcl.h"
+#include "agent/config/hcl.h"
 
 #include <algorithm>
 #include <boost/json/value.hpp>
@@ -10,7 +10,7 @@
 #include "agent/text.h"
 #include "runtime/disk/json.h"
 
-namespace hearsay::cli {
+namespace hearsay::agent {
 namespace {
 
 namespace json = boost::json;
@@ -86,10 +86,14 @@ class HclParser {
     const std::string key(std::string_view(name->get_string()));
     if (key.empty()) return refuse(begin, "a name was expected", "write NAME = VALUE, or NAME { ... }");
     skip_blanks();
-    if (!take("=") && !rest().starts_with('{')) {
-      return refuse(begin, "\"" + key + "\" is followed by neither = nor {",
-                    "write NAME = VALUE, or NAME { ... } without a label");
+    // `a "b" { ... }` is short for `a { b { ... } }`.
+    if (rest().starts_with('"') && depth < disk::kJsonDepthMax) {
+      json::value& outer = body[key];
+      if (outer.is_null()) outer.emplace_object();
+      if (outer.is_object()) return read_entry(depth + 1, outer.get_object());
     }
+    if (!take("=") && !rest().starts_with('{'))
+      return refuse(begin, "\"" + key + "\" is followed by neither = nor {", "write NAME = VALUE, or NAME { ... }");
     auto value = read_value(depth + 1);
     if (!value) return Failure(value.error());
     json::value& before = body[key];
@@ -115,7 +119,7 @@ class HclParser {
     if (rest().starts_with('"')) return read_string();
     const std::string_view word = take_word();
     if (word == "true" || word == "false") return json::value(word == "true");
-    const auto number = agent::to_number<std::int64_t>(word);
+    const auto number = to_number<std::int64_t>(word);
     if (!number) {
       return refuse(begin, "a string, a whole number, true, false, a list or a block was expected",
                     "put text in straight double quotes (\"); variables and functions are not supported");
@@ -186,4 +190,4 @@ Result<json::value> parse_hcl(std::string_view text) {
   return HclParser(text).read_body(0);
 }
 
-}  // namespace hearsay::cli
+}  // namespace hearsay::agent

@@ -1,4 +1,4 @@
-#include "cli/service/hcl.h"
+#include "agent/config/hcl.h"
 
 #include <gmock/gmock.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 
-namespace hearsay::cli {
+namespace hearsay::agent {
 namespace {
 
 std::string hcl_as_json(std::string_view text) {
@@ -47,7 +47,7 @@ TEST(Hcl, an_error_names_its_line) {
                                                        {"a = 2", "a second time"},
                                                        {"b = 0443", "octal"},
                                                        {"b = var.x", "a string"},
-                                                       {"b \"label\" {}", "neither"},
+                                                       {"b \"label\"", "neither"},
                                                        {"b = [1 2]", "comma"},
                                                        {"b = \"\\d\"", "escape"},
                                                        {"}", "a name"},
@@ -69,5 +69,9 @@ TEST(Hcl, a_damaged_file_is_read_or_refused_with_a_line) {
   }
 }
 
+TEST(Hcl, a_label_names_an_inner_block) {
+  EXPECT_EQ(parse_hcl(R"(a "b" { c = 1 } a "d" {})").value(), parse_hcl("a { b { c = 1 } d {} }").value());
+}
+
 }  // namespace
-}  // namespace hearsay::cli
+}  // namespace hearsay::agent

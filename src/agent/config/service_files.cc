@@ -1,0 +1,199 @@
+#include "agent/config/service_files.h"
+
+#include <boost/json/value.hpp>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "agent/checks/object_reader.h"
+#include "agent/config/hcl.h"
+#include "base/ascii.h"
+#include "base/listed.h"
+#include "runtime/disk/file.h"
+#include "runtime/disk/json.h"
+
+namespace hearsay::agent {
+namespace {
+
+namespace json = boost::json;
+
+Result<json::value> parse_json_or_hcl(std::string_view text) {
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  if (text.find_first_not_of(" \t\r\n") != text.find_first_of("{[") || text.empty()) return parse_hcl(text);
+  auto parsed = disk::parse_json(text);
+  if (!parsed) return fail(Errc::invalid_argument, "the file is " + parsed.error().cause, parsed.error().cure);
+  const std::string repeated = disk::describe_repeated_key(text);
+  if (!repeated.empty()) return fail(Errc::invalid_argument, repeated, "keep one of them, or write a list");
+  return parsed;
+}
+
+// One table, or a list of them.
+json::array tables_in(const json::value& value) {
+  if (const auto* list = value.if_array()) return *list;
+  return value.is_object() ? json::array(1, value) : json::array();
+}
+
+class ServiceFileReader {
+ public:
+  // `may_have_none`: it may be a file with other settings of Consul's agent.
+  Result<void> read(std::string_view text, const std::string& path, bool may_have_none) {
+    place_ = path.empty() ? "" : path + ": ";
+    const auto file = parse_json_or_hcl(text);
+    const Result<void> done = file ? add_file(*file, may_have_none) : Failure(file.error());
+    if (!done) return fail(Errc::invalid_argument, place_ + done.error().cause, done.error().cure);
+    return {};
+  }
+
+  // After all files, because a check may come before its service.
+  Result<ServiceFiles> finish() {
+    for (SeparateCheck& separate : separate_checks_) {
+      if (separate.service.empty()) {
+        found_.member_checks.push_back(std::move(separate.check));
+        continue;
+      }
+      const auto service = places_.find(separate.service);
+      if (service == places_.end()) {
+        return fail(Errc::invalid_argument,
+                    separate.place + "the check \"" + separate.check.id + "\" names the service \"" +
+                        separate.service + "\", which these files do not define",
+                    "give the directory that has both");
+      }
+      found_.services[service->second].checks.push_back(std::move(separate.check));
+    }
+    return std::move(found_);
+  }
+
+ private:
+  // A check beside the services, which names its own with "service_id", or else is about the whole machine.
+  struct SeparateCheck {
+    std::string place;
+    std::string service;
+    CheckDefinition check;
+  };
+
+  Result<void> add_file(const json::value& file, bool may_have_none) {
+    const json::object* object = file.if_object();
+    if (object == nullptr) return add_service(file);
+    json::array services;
+    json::array checks;
+    std::vector<std::string> others;
+    bool has_name = false;
+    for (const auto& [key, value] : *object) {
+      const std::string name = base::lower_case(key);
+      has_name = has_name || name == "name" || (name == "service" && value.is_string());
+      if (name == "service" || name == "services") {
+        for (json::value& table : tables_in(value)) services.push_back(std::move(table));
+      } else if (name == "check" || name == "checks") {
+        for (json::value& table : tables_in(value)) checks.push_back(std::move(table));
+      } else {
+        others.emplace_back(key);
+      }
+    }
+    // Consul's configuration entries, such as service-defaults, have a name and a kind.
+    has_name = has_name && !ObjectReader(*object, Source::consul_file).has("kind");
+    if (services.empty() && (has_name || (checks.empty() && !may_have_none))) return add_service(file);
+    for (const json::value& check : checks) {
+      if (auto added = add_separate_check(check); !added) return added;
+    }
+    if (!others.empty())
+      found_.warnings.push_back(place_ + "these keys define no service, and are skipped: " + base::listed(others));
+    for (const json::value& service : services) {
+      if (auto added = add_service(service); !added) return added;
+    }
+    return {};
+  }
+
+  Result<void> add_separate_check(const json::value& definition) {
+    if (!definition.is_object())
+      return fail(Errc::invalid_argument, "a check is not a table", "write its keys and values");
+    SkippedKeys skipped;
+    const auto read = read_check(definition.get_object(), Source::consul_file, &skipped);
+    if (!read) return Failure(read.error());
+    const auto& [service, check] = *read;
+    warn_of("check \"" + check.id + "\"", skipped);
+    separate_checks_.push_back({place_, service, check});
+    return reserve_id_of(check);
+  }
+
+  Result<void> reserve_id_of(const CheckDefinition& check) {
+    if (check.id.empty() || check_ids_.insert(check.id).second) return {};
+    return fail(Errc::invalid_argument, "two checks have the id \"" + check.id + "\"", "give each its own");
+  }
+
+  void warn_of(const std::string& subject, const SkippedKeys& skipped) {
+    for (const SkippedKey& key : skipped)
+      found_.warnings.push_back(place_ + subject + ": \"" + key.name + "\" " + key.why);
+  }
+
+  Result<void> add_service(const json::value& definition) {
+    if (!definition.is_object() || definition.get_object().empty()) {
+      return fail(Errc::invalid_argument, "the file describes no service",
+                  R"(write for example {"service":{"name":"web","port":8080}}, as for Consul)");
+    }
+    SkippedKeys skipped;
+    const auto service = read_service(definition.get_object(), Source::consul_file, &skipped);
+    if (!service) return Failure(service.error());
+    const std::string& id = service->instance.id;
+    const auto [place, is_new] = places_.emplace(id, found_.services.size());
+    ServiceDefinition& kept = is_new ? found_.services.emplace_back() : found_.services[place->second];
+    if (!is_new)
+      found_.warnings.push_back(place_ + "two services have the id \"" + id +
+                                "\"; as in Consul, the last one counts");
+    for (const CheckDefinition& replaced : kept.checks) check_ids_.erase(replaced.id);
+    if (places_.size() > kInstancesMax)
+      return fail(Errc::invalid_argument, "an agent has at most " + std::to_string(kInstancesMax) + " services");
+    for (const CheckDefinition& check : service->checks) {
+      if (auto reserved = reserve_id_of(check); !reserved) return reserved;
+    }
+    warn_of("service \"" + id + "\"", skipped);
+    for (const std::string& doubt : doubts_about_service(definition.get_object()))
+      found_.warnings.push_back(place_ + "service \"" + id + "\": " + doubt);
+    kept = *service;
+    return {};
+  }
+
+  std::string place_;  // begins each message
+  ServiceFiles found_;
+  std::map<std::string, std::size_t> places_;  // in found_.services, by id
+  std::vector<SeparateCheck> separate_checks_;
+  std::set<std::string> check_ids_;
+};
+
+Result<std::set<std::string>> service_files_in(const std::string& directory) {
+  std::set<std::string> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = base::lower_case(entry->path().filename().string());
+    if (std::error_code unknown; entry->is_directory(unknown)) continue;
+    if (!name.starts_with('.') && (name.ends_with(".json") || name.ends_with(".hcl")))
+      files.insert(entry->path().string());
+  }
+  if (error) return fail(Errc::io, "cannot read " + directory + ": " + error.message(), "check its permissions");
+  return files;
+}
+
+}  // namespace
+
+Result<ServiceFiles> parse_service_file(std::string_view text) {
+  ServiceFileReader reader;
+  if (const auto read = reader.read(text, "", false); !read) return Failure(read.error());
+  return reader.finish();
+}
+
+Result<ServiceFiles> read_service_files(const std::string& path) {
+  std::error_code unreadable;  // reading it says why
+  const bool is_directory = std::filesystem::is_directory(path, unreadable);
+  const auto files = is_directory ? service_files_in(path) : std::set{path};
+  if (!files) return Failure(files.error());
+  ServiceFileReader reader;
+  for (const std::string& file : *files) {
+    const auto text = disk::read_file(file);
+    if (!text) return Failure(text.error());
+    if (const auto read = reader.read(*text, file, is_directory); !read) return Failure(read.error());
+  }
+  return reader.finish();
+}
+
+}  // namespace hearsay::agent

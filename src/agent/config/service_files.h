@@ -1,0 +1,24 @@
+// Reads service definitions as they are written for Consul, in JSON or HCL.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/checks/definition.h"
+#include "hearsay/result.h"
+
+namespace hearsay::agent {
+
+struct ServiceFiles {
+  std::vector<ServiceDefinition> services;     // their checks may run programs
+  std::vector<CheckDefinition> member_checks;  // of the whole machine
+  std::vector<std::string> warnings;           // about parts that have no effect
+};
+
+// The text is {"Name": ...}, or has "service" or "services". Errors: invalid_argument.
+Result<ServiceFiles> parse_service_file(std::string_view text);
+// A file, or all *.json and *.hcl files of a directory in the order of their names. Errors: also io, too_large.
+Result<ServiceFiles> read_service_files(const std::string& path);
+
+}  // namespace hearsay::agent
