@@ -324,6 +324,7 @@ Result<Part> Agent::Impl::start_consul() {
   options.names = config.http_names;
   options.access = access();
   options.on_left = weakly(&Impl::on_left);
+  options.warn = [this](const std::string& line) { log.warning(line); };
   auto started = consul::Server::start(loop, *cluster, *services, std::move(options));
   if (!started) return Failure(started.error());
   const std::shared_ptr<consul::Server> server = *std::move(started);

@@ -1,12 +1,15 @@
 """Removes from a pair of answers what docs/consul.md lists as a difference. Each use names its row of that table, and
 fails if the table does not have it."""
 import re
+from urllib.parse import unquote
 
 from support.cluster import ROOT
 
 INDEXES = ("CreateIndex", "ModifyIndex")
 # Fields that both have, whose values say which product or which run it is.
 OWN_VALUES = {"ContentHash", "NodeID", "Version", "Revision", "Coord"}
+# Consul has added these between 1.7 and the version that hearsay announces.
+LATER_FIELDS = {"Interval", "Timeout", "ExposedPort", "Mode", "ServiceSocketPath", "PrimaryDatacenter"}
 
 
 class Differences:
@@ -23,13 +26,30 @@ class Differences:
         if not isinstance(ours.body, str):
             return False
         return ours.status == 400 and (self.allow("Names and addresses", "valid name" in ours.body or "not an address" in ours.body)
-                                       or self.allow("Ids of checks", "belongs to" in ours.body)
-                                       or self.allow("Registrations", "has no effect" in ours.body or "needs a service" in ours.body))
+                                       or self.allow("Ids of checks", "belongs to" in ours.body))
+
+    def for_consul(self, request, ours):
+        """Without the field that hearsay has named as ignored, and that Consul would refuse."""
+        method, target, body = request
+        return (method, target, without(body, "Nothing")) if self.allow("Ignored parts", "Nothing" in ours.ignored) else request
+
+    def is_change_missed_by_consul(self, target, changes):
+        """A key was written, and then deleted with a shorter prefix than the one that is read."""
+        def key_of(request_target):
+            return unquote(request_target.partition("/kv/")[2].partition("?")[0])
+
+        read, is_written = key_of(target), False
+        for method, changed, _ in changes:
+            is_written |= method == "PUT" and key_of(changed).startswith(read)
+            if is_written and method == "DELETE" and "recurse" in changed and read and read[:-1].startswith(key_of(changed)):
+                return self.allow("Deleted prefixes")
+        return False
 
     def explains_status(self, request, ours, theirs):
         method, target, body = request
         pair = (ours.status, theirs.status)
-        return (self.allow("Unknown parameters", ours.status == 400 and re.search(r"[?&](nothing|ns|index|wait)=|state/fine", target))
+        return (self.allow("Ignored parts", ours.status == 400 and re.search(r"[?&](ns|index|wait)=|state/fine", target))
+                or self.allow("Ignored parts", pair == (200, 400) and re.search("index|wait", ours.ignored))
                 or self.allow("Data centres", ours.status == 500 and "dc=none" in target)
                 or self.allow("Consistency", 400 in pair and "stale" in target and "consistent" in target)
                 or self.allow("Status of errors", pair in ((400, 500), (404, 500)) or (pair == (404, 200) and "/deregister/" in target))
@@ -70,7 +90,7 @@ class Differences:
         if theirs is None and ours in ([], {}) and self.allow("Empty and additional fields"):
             return None
         if isinstance(ours, dict) and isinstance(theirs, dict):
-            extra = set(ours) - set(theirs) - ({"Datacenter", *INDEXES} if self.allow("Empty and additional fields") else set())
+            extra = set(ours) - set(theirs) - ({"Datacenter", *INDEXES, *LATER_FIELDS} if self.allow("Empty and additional fields") else set())
             missing = set(theirs) - set(ours)
             if extra or missing:
                 return f"{path}: only hearsay has {sorted(extra)}, only Consul has {sorted(missing)}"
@@ -104,6 +124,12 @@ class Differences:
                 or self.allow("DNS aliases", has_alias and codes in (("NOERROR", "NOERROR"), ("NXDOMAIN", "NOERROR")))
                 or self.allow("DNS text records", kind == "TXT" and ".service" in name and not ours["answer"])
                 or self.allow("DNS addresses", ".addr" in name or (kind == "PTR" and not name.startswith("REVERSE"))))
+
+
+def without(value, name):
+    if isinstance(value, dict):
+        return {key: without(inner, name) for key, inner in value.items() if key != name}
+    return [without(inner, name) for inner in value] if isinstance(value, list) else value
 
 
 def identity(row):

@@ -24,6 +24,7 @@ class Comparison:
         self.ours, self.theirs, self.differences = ours, theirs, Differences()
         self.found, self.changes = [], []
         self.last = {}  # by target: both answers
+        self.changes_at = {}  # by target: how many changes came before those answers
         self.compared = 0
 
     def note(self, what, why):
@@ -35,7 +36,7 @@ class Comparison:
         ours = self.ours.ask(*request)
         if self.differences.is_refused_only_here(request, ours):
             return None
-        theirs = self.theirs.ask(*request)
+        theirs = self.theirs.ask(*self.differences.for_consul(request, ours))
         if ours.status != theirs.status:
             if not self.differences.explains_status(request, ours, theirs):
                 self.note(request, f"hearsay {ours.status} {ours.body!r}, Consul {theirs.status} {theirs.body!r}")
@@ -59,6 +60,7 @@ class Comparison:
         if "/event/" not in request[1] and (before := self.last.get(request[1])):
             self.compare_indexes(request, before, answers)
         self.last[request[1]] = answers
+        self.changes_at[request[1]] = len(self.changes)
 
     def compare_indexes(self, request, before, after):
         """Ours rises when the answer has changed, stays when Consul's stays, and never falls."""
@@ -68,7 +70,8 @@ class Comparison:
             self.note(request, f"the index goes from {ours[0]} to {ours[1]}; the answer has changed: {bool(has_changed)}")
         # Our checks follow the tags of their service, and Consul's do not.
         has_checks = self.differences.allow("Checks in answers", "/health/" in request[1])
-        if ours[1] > ours[0] and theirs[0] == theirs[1] and not has_changed and not has_checks:
+        is_missed = self.differences.is_change_missed_by_consul(request[1], self.changes[self.changes_at[request[1]]:])
+        if ours[1] > ours[0] and theirs[0] == theirs[1] and not has_changed and not has_checks and not is_missed:
             self.note(request, "the index rises, and Consul's does not")
         old_ours, old_theirs, new_ours, new_theirs = (indexes_in(answer.body) for answer in (*before, *after))
         for place in old_ours.keys() & new_ours.keys() & old_theirs.keys() & new_theirs.keys():

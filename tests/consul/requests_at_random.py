@@ -49,7 +49,10 @@ class Requests:
 
     def target(self, path, name="", /, **parameters):
         query = urlencode({key.replace("_", "-").replace("max-", "max_"): value for key, value in parameters.items()}, doseq=True)
-        return f"/v1/{path}{quote(name)}" + (f"?{query}" if query else "")
+        # Clients join a base that ends with a slash, send empty and unknown parameters, and encode more or less.
+        base = self.rarely("/v1/", "//v1/")
+        query = self.rarely(query, f"&{query}&", f"{query}&_=1700000000", f"dc=&{query}".replace("&dc=", "&x="), query.replace("=&", "&"))
+        return f"{base}{path}{quote(name, safe=self.rarely('/', '', '/:'))}" + (f"?{query}" if query else self.rarely("", "?"))
 
     # ---- changes ----
 

@@ -61,9 +61,9 @@ HTTP = {
     "write leader:a": ['PUT leader/a {"epoch":1,"address":"10.0.0.1:80"}', "DELETE leader/a?epoch=1"],
 }
 CONSUL = {
-    "": ["GET agent/self", "GET status/leader", "GET status/peers", "GET catalog/datacenters", "GET session/list"],
+    "": ["GET agent/self", "GET catalog/datacenters", "GET session/list"],
     "read members": ["GET agent/members", "GET catalog/nodes", "GET coordinate/nodes", "GET coordinate/node/n1"],
-    "write agent": ["PUT agent/join/", "PUT agent/force-leave/a", "PUT agent/leave?wrong", "PUT agent/maintenance?enable=false",
+    "write agent": ["PUT agent/join/", "PUT agent/force-leave/a", "PUT agent/leave?ns=refused", "PUT agent/maintenance?enable=false",
                     'PUT agent/check/register {"Name":"a","TTL":"1h"}', "PUT agent/check/pass/a",
                     "PUT agent/check/deregister/_node_maintenance"],
     "read kv:a": ["GET kv/a"],
@@ -77,7 +77,7 @@ CONSUL = {
     "write event:a": ["PUT event/fire/a"],
     "read service:a": ["GET catalog/service/a", "GET health/service/A", "GET health/checks/a", "GET agent/service/i1",
                        "GET agent/health/service/name/a", "GET agent/health/service/id/i1"],
-    "read service:*": ["GET catalog/services", "GET catalog/node/a", "GET catalog/node-services/a", "GET health/node/a",
+    "read service:*": ["GET catalog/services?stale", "GET catalog/node/a", "GET catalog/node-services/a", "GET health/node/a",
                        "GET health/state/any", "GET agent/services", "GET agent/checks"],
     "write service:a": ['PUT agent/service/register {"Name":"a"}', "PUT agent/service/maintenance/i1?enable=false",
                         'PUT agent/check/register {"Name":"more","ServiceID":"i1","TTL":"1h"}', "PUT agent/service/deregister/i1",
@@ -162,4 +162,5 @@ def test_the_tables_have_every_route():
     sources = "".join(file.read_text() for file in (ROOT / "src/agent/consul").glob("*.cc") if not file.name.endswith("_test.cc"))
     endpoints = re.findall(r'\{"([A-Z]+)",\s*"/v1/([^"]*)"', sources)
     assert len(endpoints) > 30
-    assert not [one for one in endpoints if '"' + " ".join(one) not in json.dumps(CONSUL)]
+    public = [one for one in endpoints if '"' + " ".join(one) not in json.dumps(CONSUL)]
+    assert public == [("GET", "status/leader"), ("GET", "status/peers")]

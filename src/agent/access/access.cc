@@ -26,8 +26,10 @@ bool is_same(std::string_view given, std::string_view token) {
   return difference == 0;
 }
 
-// The token of "Bearer TOKEN". The case of the first word does not matter (RFC 9110 section 11.1).
-std::string_view token_of(const http::Request& request) {
+}  // namespace
+
+// The case of the first word does not matter (RFC 9110 section 11.1).
+std::string_view bearer_token_of(const http::Request& request) {
   static constexpr std::string_view kBearer = "bearer";
   const auto field = request.field("authorization").value_or("");
   const std::size_t space = std::min(field.find(' '), field.size());
@@ -36,8 +38,6 @@ std::string_view token_of(const http::Request& request) {
   });
   return is_bearer ? field.substr(std::min(field.find_first_not_of(' ', space), field.size())) : std::string_view();
 }
-
-}  // namespace
 
 Result<Access> Access::open(const AgentConfig& config) {
   auto look = read_token(config.http_read_token_file);
@@ -99,7 +99,7 @@ Grants Access::roles_of_user(std::optional<unsigned> user) const {
 }
 
 Result<Grants> Access::grants_of(const http::Request& request, const FindUser& find_user) const {
-  const std::string_view token = token_of(request);
+  const std::string_view token = bearer_token_of(request);
   if (is_same(token, write_token_)) return Grants{.write = {Scope{}}};
   const std::string_view other = is_same(token, read_token_) ? "" : token;
   auto grants = roles_of_token(other);
@@ -115,11 +115,11 @@ Result<Grants> Access::grants_of(const http::Request& request, const FindUser& f
 }
 
 std::string Access::token_id(const http::Request& request) {
-  return is_created_token(token_of(request)) ? id_of_token(token_of(request)) : "";
+  return is_created_token(bearer_token_of(request)) ? id_of_token(bearer_token_of(request)) : "";
 }
 
 bool Access::reads_everything(const http::Request& request) const {
-  const std::string_view token = token_of(request);
+  const std::string_view token = bearer_token_of(request);
   return read_token_.empty() ? !is_created_token(token) : is_same(token, read_token_);
 }
 
@@ -145,7 +145,7 @@ std::optional<http::Response> Access::refuses(const Needs& needs, const http::Re
   if (!error) return std::nullopt;
   if (!grants || !grants->roles.empty()) return http::error_response(403, "refused", error->cause, error->cure);
 
-  const std::string_view token = token_of(request);
+  const std::string_view token = bearer_token_of(request);
   if (!roles_.empty() && !token.empty() && !is_token(token)) {
     return http::error_response(403, "refused", "this agent does not know the token",
                                 "send a valid one, or none to have the permissions of your user");

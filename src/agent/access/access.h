@@ -22,6 +22,9 @@ namespace hearsay::agent {
 
 struct AgentConfig;
 
+// The token of "Authorization: Bearer TOKEN". Empty: there is none.
+std::string_view bearer_token_of(const http::Request& request);
+
 class Access {
  public:
   // Reads the files that the configuration names. Errors: io, invalid_argument (a file contains no token).

@@ -17,13 +17,23 @@ namespace json = boost::json;
 Found read_self(const Context& context, const Call& call) {
   const Member* self = call.nodes->find(context.self);
   const std::string like = std::string(kLikeConsul) + "+hearsay." + std::string(agent::version());
-  json::object config{{"Datacenter", text_of(context.objects.own_datacenter(*call.nodes))},
+  const json::string datacenter = text_of(context.objects.own_datacenter(*call.nodes));
+  json::object config{{"Datacenter", datacenter},
+                      {"PrimaryDatacenter", datacenter},
                       {"NodeName", text_of(context.self)},
                       {"NodeID", text_of(node_id(context.self))},
                       {"Server", false},
                       {"Revision", ""},
                       {"Version", text_of(like)}};
   json::object out{{"Config", std::move(config)}};
+  // Consul promises nothing about this object. These are the settings that clients read from it.
+  out["DebugConfig"] = {{"Datacenter", datacenter},
+                        {"NodeName", text_of(context.self)},
+                        {"NodeID", node_id(context.self)},
+                        {"AdvertiseAddrLAN", self == nullptr ? "" : ip_to_string(self->address)},
+                        {"ServerMode", false},
+                        {"ConnectEnabled", false},
+                        {"GRPCPort", -1}};
   out["Coord"] = coordinate_view(context.cluster.read(ReadCoordinate{}).value_or(Coordinate{}));
   out["Member"] = self == nullptr ? json::object() : context.objects.member(*self);
   out["Meta"] = self == nullptr ? json::value(json::object()) : context.objects.node(*self)["Meta"];
@@ -85,8 +95,6 @@ Found read_own_checks(const Context& context, const Call&) {
 template <bool by_id>
 Found read_own_health(const Context& context, const Call& call) {
   const std::string format = value_of(call.request, "format");
-  if (!format.empty() && format != "text" && format != "json")
-    return found(text_answer(400, "?format is text or json"));
   const std::vector<CheckStatus> of_member = context.services.member_checks();
   const Health member_health = context.services.member_health();
   Health worst = Health::passing;

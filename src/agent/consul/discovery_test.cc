@@ -28,9 +28,10 @@ TEST_F(ConsulTest, a_row_of_health_has_exactly_the_fields_of_consul) {
   EXPECT_THAT(names_in(row.at("Service")),
               ElementsAre("Address", "Connect", "CreateIndex", "EnableTagOverride", "ID", "Meta", "ModifyIndex",
                           "Port", "Proxy", "Service", "Tags", "Weights"));
-  EXPECT_THAT(names_in(row.at("Checks").at(0)),
-              ElementsAre("CheckID", "CreateIndex", "Definition", "ModifyIndex", "Name", "Node", "Notes", "Output",
-                          "ServiceID", "ServiceName", "ServiceTags", "Status", "Type"));
+  EXPECT_THAT(
+      names_in(row.at("Checks").at(0)),
+      ElementsAre("CheckID", "CreateIndex", "Definition", "ExposedPort", "Interval", "ModifyIndex", "Name", "Node",
+                  "Notes", "Output", "ServiceID", "ServiceName", "ServiceTags", "Status", "Timeout", "Type"));
   EXPECT_EQ(row.at("Node").at("Meta"), (json::object{{"rack", "7"}}));
   EXPECT_EQ(row.at("Checks").at(0).at("CheckID").as_string(), "serfHealth");
   EXPECT_EQ(row.at("Checks").at(1).at("CheckID").as_string(), "service:web-1");
@@ -50,8 +51,8 @@ TEST_F(ConsulTest, catalogue_and_health_have_the_same_rows_in_the_same_order) {
   EXPECT_THAT(names_in(get("/v1/catalog/service/web").body.at(0)),
               ElementsAre("Address", "CreateIndex", "Datacenter", "ID", "ModifyIndex", "Node", "NodeMeta",
                           "ServiceAddress", "ServiceConnect", "ServiceEnableTagOverride", "ServiceID",
-                          "ServiceKind", "ServiceMeta", "ServiceName", "ServicePort", "ServiceProxy", "ServiceTags",
-                          "ServiceWeights", "TaggedAddresses"));
+                          "ServiceKind", "ServiceMeta", "ServiceName", "ServicePort", "ServiceProxy",
+                          "ServiceSocketPath", "ServiceTags", "ServiceWeights", "TaggedAddresses"));
 }
 
 TEST_F(ConsulTest, only_passing_instances_of_living_members_are_passing) {
@@ -117,8 +118,8 @@ TEST_F(ConsulTest, nodes_have_an_id_of_their_own_that_stays) {
   EXPECT_EQ(get("/v1/catalog/datacenters").text, R"(["dc1"])");
   EXPECT_THAT(get("/v1/coordinate/nodes").each("", "Node"), ElementsAre("n1", "n3"));
   EXPECT_EQ(get("/v1/coordinate/nodes").body.at(0).at("Coord").at("Vec").as_array().size(), 8u);
-  EXPECT_EQ(get("/v1/status/leader").text, R"("")");
-  EXPECT_EQ(get("/v1/status/peers").text, "[]");
+  EXPECT_EQ(get("/v1/status/leader").body, get("/v1/status/peers").body.at(0));
+  EXPECT_TRUE(parse_address(std::string(get("/v1/status/leader").body.as_string())));
 }
 
 TEST_F(ConsulTest, checks_are_found_by_node_and_by_state) {

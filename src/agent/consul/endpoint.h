@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agent/access/role.h"
+#include "agent/consul/ignored.h"
 #include "agent/consul/indexes.h"
 #include "agent/consul/objects.h"
 #include "agent/consul/reads.h"
@@ -36,6 +37,8 @@ struct Context {
   const Objects& objects;
   std::string self;               // the name of this member
   std::function<void()> on_left;  // after the answer to agent/leave
+  IgnoredParts& ignored;
+  std::function<bool()> is_ready;  // whether reads of keys and services are answered
 };
 
 // It stays as it is until its answer is written.
@@ -64,7 +67,7 @@ struct Endpoint {
   std::string_view method;
   std::string_view path;  // if it ends with '/', a name follows
   std::variant<Read, Open, Act> run;
-  // What it understands beside the parameters of all requests, separated by spaces. Others are refused.
+  // What it understands beside the parameters of all requests, separated by spaces. Others are ignored.
   std::string_view parameters{};
   Topic topic = Topic::none;  // what a read waits for
 };

@@ -22,7 +22,16 @@ std::uint64_t hash_of_text(std::string_view text) {
   return hasher.value();
 }
 
+// Half a unit of the 14th digit is at most this much.
+std::uint64_t rounding_error_max(std::uint64_t index) { return index / 20'000'000'000'000; }
+
+std::uint64_t gap_between(std::uint64_t a, std::uint64_t b) { return std::max(a, b) - std::min(a, b); }
+
 }  // namespace
+
+bool may_round_to(std::uint64_t index, std::uint64_t rounded) {
+  return gap_between(index, rounded) <= rounding_error_max(index);
+}
 
 Indexes::Indexes(std::string_view agent)
     : agent_(base::quick_hash(as_bytes(agent)) % kAgents), started_(milliseconds_now()) {}
@@ -58,6 +67,16 @@ std::uint64_t Indexes::of_keys(std::string_view request, std::uint64_t hash, std
   const Seen now{hash, 0, kNone};
   Seen& seen = see(answers_, request, now, 1);
   return seen.changed = std::max(seen.changed, least);
+}
+
+bool Indexes::note_given(std::string_view request, std::uint64_t index) {
+  const std::uint64_t key = hash_of_text(request);
+  if (given_.size() >= kRememberedMax && !given_.contains(key)) given_.clear();
+  const auto [place, is_first] = given_.try_emplace(key, Given{index});
+  if (is_first) return false;  // the client has its index from before a restart, or from another agent
+  Given& given = place->second;
+  if (given.index != index) given = {index, gap_between(given.index, index) > 2 * rounding_error_max(index)};
+  return given.is_distinct;
 }
 
 bool Indexes::covers(std::uint64_t known, std::uint64_t present) const {

@@ -4,6 +4,9 @@
 // An index is a time in milliseconds x 1024, plus ten bits that name the agent. So it grows across restarts, stays
 // below 2^53, and a client that comes from another agent is answered at once. Keys have numbers of their own
 // (KvPage).
+//
+// LuaJIT and others print only 14 of the 16 digits. Smaller indexes would fall in an upgrade, which stops every
+// client that waits for a higher one. So the numbers stay, and a rounded one is recognised (may_round_to).
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -12,6 +15,9 @@
 #include <unordered_map>
 
 namespace hearsay::agent::consul {
+
+// Whether `rounded` can be what a client has made of `index` by keeping 14 digits or more.
+bool may_round_to(std::uint64_t index, std::uint64_t rounded);
 
 class Indexes {
  public:
@@ -36,6 +42,8 @@ class Indexes {
   std::uint64_t of_keys(std::string_view request, std::uint64_t hash, std::uint64_t least);
   // Whether a client with this index, which may be from another request, has seen everything up to `present`.
   bool covers(std::uint64_t known, std::uint64_t present) const;
+  // Records the index of each answer. False: after rounding, the previous one of this request may look the same.
+  bool note_given(std::string_view request, std::uint64_t index);
 
  private:
   struct Seen {
@@ -51,6 +59,11 @@ class Indexes {
   std::uint64_t highest_ = 0;  // of all that of_answer() has returned
   Memory objects_;
   Memory answers_;
+  struct Given {
+    std::uint64_t index = 0;
+    bool is_distinct = true;
+  };
+  std::unordered_map<std::uint64_t, Given> given_;  // by the hash of the request
 };
 
 }  // namespace hearsay::agent::consul

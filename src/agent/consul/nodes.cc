@@ -66,9 +66,22 @@ Found read_coordinate(const Context& context, const Call& call) {
   return read_coordinates_of(context, call, {node});
 }
 
-// There is no leader, and nothing here needs one.
-Found read_leader(const Context&, const Call& call) { return found(json_answer(call.request, "")); }
-Found read_peers(const Context&, const Call& call) { return found(json_answer(call.request, json::array())); }
+// Nothing here needs a leader, but programs wait for one before they begin. So the agent names itself once it is
+// ready.
+std::string address_of_leader(const Context& context, const Call& call) {
+  const Member* self = call.nodes->find(context.self);
+  return self != nullptr && context.is_ready() ? to_string(self->address) : "";
+}
+
+Found read_leader(const Context& context, const Call& call) {
+  return found(json_answer(call.request, text_of(address_of_leader(context, call))));
+}
+
+Found read_peers(const Context& context, const Call& call) {
+  json::array peers;
+  if (const std::string leader = address_of_leader(context, call); !leader.empty()) peers.emplace_back(leader);
+  return found(json_answer(call.request, peers));
+}
 
 }  // namespace
 

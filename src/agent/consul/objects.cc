@@ -1,5 +1,7 @@
 #include "agent/consul/objects.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json/array.hpp>
 
@@ -62,7 +64,22 @@ json::object check_fields(const std::string& node, const CheckResult& check, con
           {"ServiceName", instance == nullptr ? json::string() : text_of(instance->service)},
           {"ServiceTags", instance == nullptr ? json::array() : tags_view_of(*instance)},
           {"Type", text_of(check.kind)},
+          {"Interval", ""},
+          {"Timeout", ""},
+          {"ExposedPort", 0},
           {"Definition", json::object()}};
+}
+
+// As Go prints it, because clients compare the text: "500ms", "1.5s", "1m0s", "1h0m0s".
+std::string go_duration(Duration time) {
+  using namespace std::chrono_literals;
+  const auto with_fraction = [](Duration part, Duration unit) {
+    return fmt::format("{:.11g}", static_cast<double>(part.count()) / static_cast<double>(unit.count()));
+  };
+  if (time < 1s) return with_fraction(time, 1ms) + "ms";
+  const std::string hours = time < 1h ? "" : std::to_string(time / 1h) + "h";
+  const std::string minutes = time < 1min ? "" : std::to_string(time % 1h / 1min) + "m";
+  return hours + minutes + with_fraction(time % 1min, 1s) + "s";
 }
 
 // Clients compute the health from the checks. So if it is worse than all of them, one more check says so.
@@ -143,7 +160,7 @@ json::object Objects::node(const FoundInstance& instance, const Member* node) co
 
 json::object Objects::service(const FoundInstance& instance) const {
   json::object out = service_fields(instance);
-  out["Proxy"] = {{"MeshGateway", json::object()}, {"Expose", json::object()}};
+  out["Proxy"] = {{"Mode", ""}, {"MeshGateway", json::object()}, {"Expose", json::object()}};
   out["Connect"] = json::object();
   indexes_.stamp(out, name_of_instance(instance), indexes_.of_version(instance.created),
                  indexes_.of_version(instance.changed));
@@ -198,6 +215,7 @@ json::object Objects::catalogue_row(const FoundInstance& instance, const Member*
   row.erase("Meta");
   row["NodeMeta"] = std::move(meta);
   row["ServiceKind"] = "";
+  row["ServiceSocketPath"] = "";
   for (auto& field : service(instance)) {
     const std::string name(field.key());
     row[name.ends_with("Index") ? name
@@ -228,6 +246,10 @@ json::object Objects::own_check(const CheckStatus& status, const ServiceInstance
       {definition.id, definition.name, status.kind, status.health, has_reason ? status.output : definition.notes},
       instance);
   if (!has_reason) out["Output"] = text_of(status.output);
+  if (definition.runs()) {
+    out["Interval"] = go_duration(definition.interval);
+    out["Timeout"] = go_duration(definition.timeout);
+  }
   for (const char* index : {"CreateIndex", "ModifyIndex"}) out[index] = 0;
   return out;
 }

@@ -12,6 +12,8 @@ constexpr std::chrono::seconds kAnswersKept{5};
 // If there are more groups than this beside those of readers, small answers are not kept.
 constexpr std::size_t kIdleGroupsMax = 1024;
 constexpr std::size_t kSmallAnswerBytes = std::size_t{64} << 10;
+// For a client whose rounded index may also be that of an earlier answer. Without any wait, it would ask in a loop.
+constexpr Duration kWaitInDoubt = std::chrono::seconds(1);
 
 void send_answer(const Reply& reply, const Reading::Answer& answer) {
   http::Response response = answer.response;
@@ -186,6 +188,7 @@ void Reads::release(Group& group) {
 bool Reads::has_seen(const Reader& reader, const Reading::Answer& answer) const {
   const std::uint64_t known = reader.patience.index;
   if (!answer.index || known == 0 || ends_) return false;
+  if (reader.patience.is_rounded) return may_round_to(*answer.index, known);
   return known == *answer.index || (answer.is_of_catalogue && indexes_.covers(known, *answer.index));
 }
 
@@ -198,12 +201,15 @@ void Reads::distribute(const GroupPointer& group, const AnswerPointer& answer) {
     woken_ += group->waiting.size();
     while (!group->waiting.empty()) give(*group->waiting.begin(), answer);
   }
+  const bool is_distinct = answer->index && indexes_.note_given(group->request, *answer->index);
   for (const std::uint64_t number : std::exchange(group->served, {})) {
     const auto reader = readers_.find(number);
     if (reader == readers_.end()) continue;
     if (!has_seen(reader->second, *answer)) {
       give(number, answer);
     } else if (waiting_ < limits_.waiting_max) {
+      if (Patience& patience = reader->second.patience; patience.is_rounded && !is_distinct)
+        patience.wait = std::min(patience.wait, kWaitInDoubt);
       begin_to_wait(number, reader->second);
     } else {
       give(number,

@@ -59,7 +59,7 @@ class Reads : public std::enable_shared_from_this<Reads> {
   };
   // Calls its argument later, with all members as they are then.
   using Prepare = std::function<void(std::function<void(const std::shared_ptr<const Nodes>&)>)>;
-  Reads(boost::asio::io_context& loop, const Indexes& indexes, Limits limits, Prepare prepare)
+  Reads(boost::asio::io_context& loop, Indexes& indexes, Limits limits, Prepare prepare)
       : indexes_(indexes), limits_(limits), prepare_(std::move(prepare)), collecting_(loop), sweeping_(loop) {}
 
   struct Subject {
@@ -122,7 +122,7 @@ class Reads : public std::enable_shared_from_this<Reads> {
   void forget(const GroupPointer& group);
   void sweep_later();
 
-  const Indexes& indexes_;
+  Indexes& indexes_;
   const Limits limits_;
   const Prepare prepare_;
   std::map<std::string, GroupPointer> groups_;  // by request

@@ -30,23 +30,33 @@ std::optional<json::object> read_object(const Call& call, const Reply& reply) {
   return std::nullopt;
 }
 
+// As IgnoredParts::report.
+bool report_skipped(const Context& context, const Call& call, std::string_view endpoint, const SkippedKeys& skipped,
+                    const Reply& reply) {
+  std::vector<std::string> names;
+  for (const SkippedKey& key : skipped) names.push_back(key.name);
+  return context.ignored.report(call.request, endpoint, names, *reply);
+}
+
 void register_service(const Context& context, const Call& call, const Reply& reply) {
   const auto body = read_object(call, reply);
   if (!body) return;
-  const auto replaces = read_switch(call.request, "replace-existing-checks");
-  if (!replaces)
-    return reply->respond(text_answer(400, "Invalid value for replace-existing-checks: it is true or false"));
-  auto service = read_service(*body, Source::consul);
+  const bool replaces = read_switch(call.request, "replace-existing-checks") == true;
+  SkippedKeys skipped;
+  auto service = read_service(*body, Source::consul, &skipped);
   if (!service) return reply->respond(error_answer(service.error()));
-  context.services.add(*std::move(service), *replaces ? OtherChecks::remove : OtherChecks::keep,
+  if (!report_skipped(context, call, "/v1/agent/service/register", skipped, reply)) return;
+  context.services.add(*std::move(service), replaces ? OtherChecks::remove : OtherChecks::keep,
                        answer_when_published(reply));
 }
 
 void register_check(const Context& context, const Call& call, const Reply& reply) {
   const auto body = read_object(call, reply);
   if (!body) return;
-  auto check = read_check(*body, Source::consul);
+  SkippedKeys skipped;
+  auto check = read_check(*body, Source::consul, &skipped);
   if (!check) return reply->respond(error_answer(check.error()));
+  if (!report_skipped(context, call, "/v1/agent/check/register", skipped, reply)) return;
   context.services.add_check(check->first, std::move(check->second), answer_when_published(reply));
 }
 
@@ -90,6 +100,7 @@ void update_check(const Context& context, const Call& call, const Reply& reply) 
     return reply->respond(text_answer(
         400, "Invalid check status \"" + http::clean_text(status) + "\": it is passing, warning or critical"));
   }
+  if (!report_skipped(context, call, "/v1/agent/check/update/", from.skipped(), reply)) return;
   report_health(context, call, reply, *health, std::move(output));
 }
 

@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
+#include <cmath>
 
 #include "agent/text.h"
 #include "http/json.h"
@@ -23,6 +24,26 @@ bool is_among(std::string_view name, std::string_view names) {
     names.remove_prefix(std::min(next.size() + 1, names.size()));
   }
   return false;
+}
+
+// "1.8416055979102e+15". A client that does not encode the plus has sent a space.
+std::optional<std::uint64_t> read_rounded_index(std::string text) {
+  std::ranges::replace(text, ' ', '+');
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool is_whole = number >= 0 && number < 0x1p64 && number == std::floor(number);
+  if (error != std::errc() || end != text.data() + text.size() || !is_whole) return std::nullopt;
+  return static_cast<std::uint64_t>(number);
+}
+
+// Consul takes these for parameters that were not given.
+bool has_unknown_value(const http::Request& request, const std::string& name, const std::string& value,
+                       bool can_wait) {
+  if (value.empty()) return false;
+  if (name == "format") return value != "text" && value != "json";
+  if (name == "replace-existing-checks") return !read_switch(request, name);
+  if (name == "index") return !can_wait && !read_rounded_index(value);
+  return name == "wait" && !can_wait && !parse_duration(value);
 }
 
 }  // namespace
@@ -64,14 +85,28 @@ std::string value_of(const http::Request& request, std::string_view parameter) {
   return std::string(request.parameter(parameter).value_or(""));
 }
 
-std::optional<http::Response> refuse_parameters(const http::Request& request, std::string_view understood) {
+std::vector<std::string> remove_ignored_parameters(http::Request& request, std::string_view understood,
+                                                   bool can_wait) {
+  std::vector<std::string> ignored;
+  http::Fields kept;
   for (const auto& [name, value] : request.query) {
-    if (is_among(name, understood) || is_among(name, kManner) || is_among(name, "dc pretty ns partition")) continue;
-    if (value.empty() && is_among(name, kEmptyMeansNothing)) continue;
-    return text_answer(400,
-                       "hearsay does not support ?" + http::clean_text(name.substr(0, 64)) + " here; leave it out" +
-                           (understood.empty() ? "" : " (this endpoint takes: " + std::string(understood) + ")"));
+    const bool is_known =
+        is_among(name, understood) || is_among(name, kManner) || is_among(name, "dc pretty ns partition");
+    if (is_known && !has_unknown_value(request, name, value, can_wait)) {
+      kept.emplace_back(name, value);
+    } else if (!value.empty() || !is_among(name, kEmptyMeansNothing)) {
+      ignored.push_back(name.substr(0, name.find('=')));  // a client that encodes too much has its token there
+    }
   }
+  request.query = std::move(kept);
+  // Consul skips them, too, but its clients may believe that they protect a write.
+  for (const char* condition : {"if-match", "if-none-match", "if-unmodified-since"}) {
+    if (request.method != "GET" && request.field(condition)) ignored.emplace_back(condition);
+  }
+  return ignored;
+}
+
+std::optional<http::Response> refuse_parameters(const http::Request& request) {
   for (const auto& [parameter, field] :
        {std::pair("ns", "x-consul-namespace"), {"partition", "x-consul-partition"}}) {
     for (const auto& value : {request.parameter(parameter), request.field(field)}) {
@@ -109,12 +144,14 @@ Result<Patience> read_patience(const http::Request& request) {
   constexpr Duration kWaitMax = std::chrono::minutes(10);
   Patience patience;
   if (const auto index = value_of(request, "index"); !index.empty()) {
-    const auto number = to_number<std::uint64_t>(index);
+    const auto exact = to_number<std::uint64_t>(index);
+    const auto number = exact ? exact : read_rounded_index(index);
+    patience.is_rounded = !exact;
     if (!number) return fail(Errc::invalid_argument, "Invalid index");
     patience.index = *number;
   }
   if (const std::string hash = value_of(request, "hash"); !hash.empty()) {
-    patience.index = 0;  // stays 0 if no answer has had this hash
+    patience = {};  // the index stays 0 if no answer has had this hash
     std::from_chars(hash.data(), hash.data() + hash.size(), patience.index, 16);
   }
   if (const auto wait = value_of(request, "wait"); !wait.empty()) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "hearsay/result.h"
 #include "hearsay/time.h"
@@ -26,9 +27,11 @@ bool has(const http::Request& request, std::string_view parameter);
 std::optional<bool> read_switch(const http::Request& request, std::string_view parameter);
 std::string value_of(const http::Request& request, std::string_view parameter);
 
-// The refusal of a request with parameters that contradict each other, or that would be ignored. `understood`: as
-// Endpoint::parameters.
-std::optional<http::Response> refuse_parameters(const http::Request& request, std::string_view understood);
+// Removes the parameters that have no effect, and returns their names. `understood`: as Endpoint::parameters.
+std::vector<std::string> remove_ignored_parameters(http::Request& request, std::string_view understood,
+                                                   bool can_wait);
+// The refusal of a request with parameters that Consul refuses, too.
+std::optional<http::Response> refuse_parameters(const http::Request& request);
 http::Response no_such_datacenter();
 
 // The request without what does not change its answer: tokens, waiting, and the consistency that it asks for. The
@@ -39,6 +42,7 @@ http::Request essence_of(const http::Request& request);
 struct Patience {
   std::uint64_t index = 0;  // 0: it does not wait
   Duration wait = std::chrono::minutes(5);
+  bool is_rounded = false;  // the index was written as a floating-point number
 };
 // Errors: invalid_argument.
 Result<Patience> read_patience(const http::Request& request);

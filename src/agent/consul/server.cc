@@ -6,6 +6,7 @@
 
 #include "agent/access/access.h"
 #include "agent/consul/endpoint.h"
+#include "agent/consul/tokens.h"
 #include "agent/member/open_reads.h"
 #include "api/route.h"
 #include "hearsay/events.h"
@@ -20,31 +21,43 @@ namespace {
 // Connections beside those of waiting reads.
 constexpr std::size_t kOtherConnections = 2048;
 
-// The request as Access knows it, with the token where it looks for one.
-http::Request with_bearer(const http::Request& request) {
-  http::Request out;
-  out.method = request.method;
-  std::string path;
-  http::Fields query;
-  http::split_target(request.target, path, query);
-  for (const auto& [name, value] : query) {
-    if (name == "token") out.fields = {{"authorization", "Bearer " + value}};
-  }
-  if (const auto field = request.field("authorization")) out.fields = {{"authorization", std::string(*field)}};
-  if (const auto token = request.field("x-consul-token"); token && !token->empty())
-    out.fields = {{"authorization", "Bearer " + std::string(*token)}};
-  return out;
-}
-
 // Returns the rest of the path if the endpoint ends in '/', and an empty text for others. None: it is another path.
 std::optional<std::string> rest_of(const Endpoint& endpoint, std::string_view path) {
-  if (endpoint.path.back() != '/') return path == endpoint.path ? std::optional<std::string>("") : std::nullopt;
-  if (path == endpoint.path.substr(0, endpoint.path.size() - 1)) return "";  // Consul redirects to the slash
-  if (!path.starts_with(endpoint.path)) return std::nullopt;
-  path.remove_prefix(endpoint.path.size());
-  // Some clients write "/v1/kv//a/b" for the key "a/b".
-  if (endpoint.path == kKeysPath && path.starts_with('/')) path.remove_prefix(1);
+  const bool has_name = endpoint.path.back() == '/';
+  for (const char expected : endpoint.path.substr(0, endpoint.path.size() - (has_name ? 1 : 0))) {
+    // Clients join "http://host/" and "/v1", and Consul redirects them to the path with single slashes.
+    while (path.starts_with("//")) path.remove_prefix(1);
+    if (!path.starts_with(expected)) return std::nullopt;
+    path.remove_prefix(1);
+  }
+  if (path.empty()) return "";
+  if (!has_name || !path.starts_with('/')) return std::nullopt;
+  path.remove_prefix(1);
+  // Some clients write "/v1/kv//a/b" for the key "a/b". The id of an instance or a check may begin with a slash.
+  const bool is_key_or_service = endpoint.path == kKeysPath || endpoint.topic == Topic::service;
+  if (is_key_or_service && path.starts_with('/')) path.remove_prefix(1);
   return std::string(path);
+}
+
+// Consul answers these without a token, and health checks send none.
+bool is_public(const Endpoint& endpoint) { return endpoint.path.starts_with("/v1/status/"); }
+
+// Spring's health check lists the services without its token, and only looks at the status. Consul shows it none.
+// A client that watches them is refused instead, so that it keeps the instances that it knows.
+bool is_anonymous_probe(const http::Request& request, const http::Request& credential) {
+  const bool has_parameters =
+      std::ranges::any_of(request.query, [](const auto& given) { return given.first != "token"; });
+  return credential.fields.empty() && request.path == "/v1/catalog/services" && !has_parameters;
+}
+
+http::Response no_services_answer() {
+  return {200,
+          "application/json",
+          "{}",
+          {{"X-Consul-Results-Filtered-By-ACLs", "true"},
+           {"X-Consul-Index", std::to_string(Indexes::kNone)},
+           {"X-Consul-LastContact", "0"},
+           {"X-Consul-KnownLeader", "true"}}};
 }
 
 // Asks who has the port that we wanted. Empty: nobody that speaks like Consul.
@@ -109,7 +122,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
         options(std::move(the_options)),
         indexes(options.member),
         objects(cluster, indexes, options.member),
-        context{cluster, services, indexes, objects, options.member, options.on_left} {
+        context{cluster,        services,        indexes, objects,
+                options.member, options.on_left, ignored, [this] { return is_ready(); }} {
     for (const auto& of_resource : {health_endpoints(), catalogue_endpoints(), node_endpoints(), kv_endpoints(),
                                     agent_endpoints(), registration_endpoints(), event_endpoints()})
       endpoints.insert(endpoints.end(), of_resource.begin(), of_resource.end());
@@ -123,6 +137,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Result<void> open();
   Result<void> listen(const Address& address, const http::CertificateSource& certificate, Address& taken);
   void handle(const http::Request& request, const Reply& reply);
+  void serve(const Endpoint& endpoint, Call call, const Reply& reply);
+  bool is_ready() const;
   // False: the caller has its refusal.
   bool admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail,
              std::optional<SharedData> shown = {});
@@ -136,6 +152,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   const Options options;
   Indexes indexes;
   const Objects objects;
+  IgnoredParts ignored{options.warn};
   const Context context;
   std::vector<Endpoint> endpoints;  // the longest paths first
   Access access = options.access;
@@ -164,9 +181,12 @@ Result<void> Server::Impl::open() {
   of_server.larger_body = [weak](const http::Request& head, const Access::FindUser& find_user) -> std::size_t {
     const auto self = weak.lock();
     if (!self || head.method != "PUT") return 0;
-    const Need need =
-        need_for_some(Mode::write, head.target.starts_with(kKeysPath) ? Resource::kv : Resource::service);
-    return self->access.refuses({need}, with_bearer(head), find_user) ? 0 : kKvValueBytesMax;
+    const Need need = need_for_some(
+        Mode::write, head.target.find("/kv/") != std::string::npos ? Resource::kv : Resource::service);
+    const auto is_permitted = [&](const http::Request& credential) {
+      return !self->access.refuses({need}, credential, find_user);
+    };
+    return std::ranges::any_of(credentials_of(head), is_permitted) ? kKvValueBytesMax : 0;
   };
   server = std::make_unique<http::Server>(loop, std::move(of_server),
                                           [weak](const http::Request& request, const Reply& reply) {
@@ -198,8 +218,15 @@ Result<void> Server::Impl::listen(const Address& address, const http::Certificat
 bool Server::Impl::admit(const http::Request& request, const Reply& reply, const std::function<Needs()>& in_detail,
                          std::optional<SharedData> shown) {
   const auto user = [&] { return reply->user(); };
-  http::Request head = with_bearer(request);
-  Needs needs = access.needs_of(head.method == "GET" ? Mode::read : Mode::write, head, user, in_detail);
+  const Mode mode = request.method == "GET" ? Mode::read : Mode::write;
+  const std::vector<http::Request> credentials = credentials_of(request);
+  http::Request head = credentials.front();
+  Needs needs = access.needs_of(mode, head, user, in_detail);
+  if (credentials.size() > 1 && access.refuses(needs, head, user)) {
+    head = credentials.back();
+    needs = access.needs_of(mode, head, user, in_detail);
+  }
+  const bool is_probe = mode == Mode::read && is_anonymous_probe(request, head);
   http::Guard guard = [this, needs = std::move(needs),
                        head = std::move(head)](const auto& find_user) -> std::optional<http::Response> {
     const auto refusal = access.refuses(needs, head, find_user);
@@ -215,6 +242,7 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply, const
     return text_answer(403, "Permission denied: " + error.cause + "; " + error.cure);
   };
   auto refusal = guard(user);
+  if (refusal && is_probe) refusal = no_services_answer();
   if (shown) guard = while_whole(std::move(guard), options.completeness, *shown, &incomplete_answer);
   refusal ? reply->respond(*refusal) : reply->set_guard(std::move(guard));
   return !refusal;
@@ -222,6 +250,7 @@ bool Server::Impl::admit(const http::Request& request, const Reply& reply, const
 
 void Server::Impl::handle(const http::Request& request, const Reply& reply) {
   ++counted.requests;
+  if (request.path == "/") return reply->respond(text_answer(200, "Consul Agent"));  // health checks ask for it
   std::string allowed;
   std::string_view matched;
   for (const Endpoint& endpoint : endpoints) {
@@ -234,11 +263,7 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
       allowed += (allowed.empty() ? "" : ", ") + std::string(endpoint.method);
       continue;
     }
-    const auto needs = [&] { return needs_of(endpoint, request, *name, context.services); };
-    if (!admit(request, reply, needs, shared_data_of(endpoint))) return;
-    if (auto refusal = refuse_parameters(request, endpoint.parameters)) return reply->respond(*std::move(refusal));
-    if (std::holds_alternative<Endpoint::Act>(endpoint.run)) return act(endpoint, {request, *name}, reply);
-    return read(endpoint, request, *name, reply);
+    return serve(endpoint, {request, *name}, reply);
   }
   if (!admit(request, reply, [] { return Needs{Need{Mode::read, {Resource::anything}}}; })) return;
   if (const auto why = allowed.empty() ? why_not(request.path) : std::nullopt) {
@@ -249,6 +274,24 @@ void Server::Impl::handle(const http::Request& request, const Reply& reply) {
   http::Response response = text_answer(405, "method " + request.method + " not allowed: use " + allowed);
   response.fields.emplace_back("Allow", allowed);
   reply->respond(std::move(response));
+}
+
+void Server::Impl::serve(const Endpoint& endpoint, Call call, const Reply& reply) {
+  const auto unused = remove_ignored_parameters(call.request, endpoint.parameters, endpoint.topic != Topic::none);
+  const auto needs = [&] { return needs_of(endpoint, call.request, call.name, context.services); };
+  if (!is_public(endpoint) && !admit(call.request, reply, needs, shared_data_of(endpoint))) return;
+  if (auto refusal = refuse_parameters(call.request)) return reply->respond(*std::move(refusal));
+  if (!ignored.report(call.request, endpoint.path, unused, *reply)) return;
+  if (std::holds_alternative<Endpoint::Act>(endpoint.run)) return act(endpoint, std::move(call), reply);
+  read(endpoint, call.request, call.name, reply);
+}
+
+bool Server::Impl::is_ready() const {
+  const auto is_answered = [&](SharedData data) {
+    const Completeness::Level level = options.completeness(data).level;
+    return level == Completeness::Level::whole || level == Completeness::Level::overflowing;
+  };
+  return !options.completeness || (is_answered(SharedData::keys) && is_answered(SharedData::published));
 }
 
 void Server::Impl::with_nodes(std::function<void(const std::shared_ptr<const Nodes>&)> then) {

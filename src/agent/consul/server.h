@@ -41,6 +41,7 @@ struct Options {
   std::function<void()> on_left;                          // after the answer to agent/leave: the agent should end
   // Unless it is whole, reads get 503, so that clients keep what they know. Null: it is whole.
   FindCompleteness completeness{};
+  std::function<void(const std::string&)> warn{};
 };
 
 struct ConsulFigures {

@@ -95,12 +95,78 @@ TEST_F(ConsulTest, wrong_requests_get_the_status_that_clients_understand) {
   EXPECT_EQ(ask("GET", "/v1/catalog/services", "", "Origin: http://evil.example\r\n").status, 403u);
 }
 
-TEST_F(ConsulTest, nothing_is_accepted_and_ignored) {
-  for (const char* target : {"/v1/health/service/web?pasing", "/v1/health/service/web?ns=team", "/v1/kv/a?filter=x",
-                             "/v1/catalog/nodes?tag=v1", "/v1/catalog/nodes?max_stale=x", "/v1/event/list?node=n1",
+TEST_F(ConsulTest, parameters_without_an_effect_are_named_to_the_client_and_once_in_the_log) {
+  Options options;
+  const auto log = std::make_shared<std::vector<std::string>>();
+  options.warn = [log](const std::string& line) { log->push_back(line); };
+  start(options);
+  const std::tuple<std::string, std::string, std::string> cases[] = {
+      {"/v1/health/service/web", "?pasing", "pasing"},
+      {"/v1/catalog/nodes", "?tag=v1&a%0D%0Ab", "tag, a%0D%0Ab"},
+      {"/v1/catalog/nodes", "?token%3Dsecret", "token"},
+      {"/v1/event/list", "?filter=(", "filter"},
+      {"/v1/agent/services", "?index=x&wait=5", "index, wait"}};
+  for (const auto& [path, query, names] : cases) {
+    EXPECT_EQ(get(path + query).text, get(path).text);
+    EXPECT_EQ(get(path + query).field("hearsay-ignored"), names);
+    EXPECT_EQ(ask("GET", path + query, "", "Prefer: handling=strict\r\n").status, 400u);
+  }
+  EXPECT_EQ(log->size(), std::size(cases));
+  EXPECT_EQ(ask("PUT", "/v1/kv/a", "1", "If-None-Match: *\r\n").field("hearsay-ignored"), "if-none-match");
+  const char* body = R"({"Name":"api","Prot":80,"Meta":{"a":null}})";
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/register", body, "Prefer: handling=strict\r\n").status, 400u);
+  EXPECT_EQ(get("/v1/agent/services").text, "{}");
+  EXPECT_EQ(ask("PUT", "/v1/agent/service/register", body).field("hearsay-ignored"), "Prot");
+}
+
+TEST_F(ConsulTest, an_index_is_recognised_with_14_digits) {
+  for (const std::uint64_t first : {1'841'605'597'910'000ull, 9'000'000'000'000'000ull}) {
+    for (std::uint64_t index = first; index < first + 1024; ++index) {
+      const std::uint64_t rounded = (index + 50) / 100 * 100;
+      EXPECT_TRUE(may_round_to(index, rounded));
+      EXPECT_FALSE(may_round_to(index + 1024, rounded));
+    }
+  }
+  Indexes indexes("n1");
+  EXPECT_FALSE(indexes.note_given("a", 1'841'605'597'910'000));
+  EXPECT_TRUE(indexes.note_given("a", 1'841'605'597'910'000));
+  EXPECT_FALSE(indexes.note_given("a", 1'841'605'597'910'001));
+  EXPECT_FALSE(indexes.note_given("a", 1'841'605'597'910'001));
+  EXPECT_TRUE(indexes.note_given("a", 1'841'605'597'911'024));
+  for (const std::string index : {"-1", "1.5", "1e30", "nan", "1e3x"})
+    EXPECT_EQ(get("/v1/catalog/services?index=" + index).status, 400u) << index;
+}
+
+TEST_F(ConsulTest, paths_may_have_repeated_slashes) {
+  for (const char* path : {"//v1/health/service/web", "/v1//health//service//web"})
+    EXPECT_EQ(get(path).text, get("/v1/health/service/web").text) << path;
+  EXPECT_EQ(get("/").status, 200u);
+}
+
+TEST_F(ConsulTest, there_is_no_leader_until_the_agent_is_ready) {
+  Options options;
+  options.completeness = [](SharedData) {
+    return Completeness{Completeness::Level::awaited, "it has just started"};
+  };
+  start(options);
+  EXPECT_EQ(get("/v1/status/leader").text, R"("")");
+  EXPECT_EQ(get("/v1/status/peers").text, "[]");
+}
+
+TEST_F(ConsulTest, the_times_of_a_check_are_written_as_in_go) {
+  for (const std::string time : {"1.5s", "30s", "1m0s", "1h0m0s", "1h2m3s"}) {
+    ask("PUT", "/v1/agent/check/register",
+        R"({"Name":"c","TCP":"127.0.0.1:1","Timeout":"500ms","Interval":")" + time + "\"}");
+    const auto check = get("/v1/agent/checks").body.at("c");
+    EXPECT_EQ(std::string(check.at("Interval").as_string()), time);
+    EXPECT_EQ(check.at("Timeout"), "500ms");
+  }
+}
+
+TEST_F(ConsulTest, what_would_give_a_wrong_answer_is_refused) {
+  for (const char* target : {"/v1/health/service/web?ns=team", "/v1/catalog/nodes?max_stale=x",
                              "/v1/health/service/none?filter=Nope==1", "/v1/catalog/node/n1?filter=Nope==1"})
     EXPECT_EQ(get(target).status, 400u) << target;
-  EXPECT_THAT(get("/v1/health/service/web?sameness-group=a").text, HasSubstr("?sameness-group"));
   EXPECT_EQ(get("/v1/catalog/nodes?tag=&ns=default&stale=&wait=5ms&token=").status, 200u);
   EXPECT_EQ(get("/v1/health/service/web?peer=staging").text, "[]");
   for (const char* target :

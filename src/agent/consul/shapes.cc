@@ -26,7 +26,7 @@ std::array<boost::json::value, 8> make_examples() {
         "LocalBindAddress": "", "LocalBindPort": 0, "MeshGateway": {"Mode": ""}}]}})");
   const auto check = example(R"({"Node": "", "CheckID": "", "Name": "", "Status": "", "Notes": "", "Output": "",
     "ServiceID": "", "ServiceName": "", "ServiceTags": [""], "Type": "", "PeerName": "", "Definition": {"*": ""},
-    "CreateIndex": 0, "ModifyIndex": 0})");
+    "Interval": "", "Timeout": "", "ExposedPort": 0, "CreateIndex": 0, "ModifyIndex": 0})");
   const boost::json::object health_row{
       {"Node", node}, {"Service", service}, {"Checks", boost::json::array(1, check)}};
   boost::json::object catalogue_row = node.get_object();

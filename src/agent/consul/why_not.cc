@@ -28,7 +28,7 @@ constexpr Refusal kRefusals[] = {
     {"/v1/catalog/connect", "no service mesh: ask /v1/catalog/service/NAME"},
     {"/v1/config", "no central configuration of services: use the keys of /v1/kv"},
     {"/v1/operator", "no servers to operate: `hearsay info` shows the state of an agent"},
-    {"/v1/snapshot", "no snapshots: every member has all keys; GET /v1/kv/?recurse lists them"},
+    {"/v1/snapshot", "no snapshots in Consul's format: use `hearsay snapshot save`"},
     {"/v1/discovery-chain", "no service mesh: ask /v1/health/service/NAME"},
     {"/v1/health/ingress", "no service mesh: ask /v1/health/service/NAME"},
     {"/v1/catalog/gateway-services", "no service mesh: ask /v1/catalog/services"},
