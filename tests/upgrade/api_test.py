@@ -62,7 +62,7 @@ REQUESTS = [
 VARYING = re.compile(r"\.(\w+_(ms|us)|\w*(at|since|addr|id)|started|written|version|checked|line|cause|cure|upload|hash|store|life"
                      r"|address|targets|notes|bytes|unsaved|(release|addresses)\.value|checks\[\]\.(name|output))(\[\])?$")
 # The description of the API has sentences for people, too. They must say what is true today.
-PROSE = re.compile(r"^\.(paths\..*\.(summary|parameters\[\]\.description)|components\..*\.description)$")
+PROSE = re.compile(r"^\.(info\.description|paths\..*\.(summary|parameters\[\]\.description)|components\..*\.description)$")
 # Of these only the types are compared, and the first item of each list.
 BUSY = re.compile(r"/v1/(info|settings|timeline)")
 
@@ -107,6 +107,12 @@ def send(agent, ids, method, target, body):
     return response.status, answer
 
 
+def without_nulls(value):
+    if isinstance(value, dict):
+        return {key: without_nulls(inner) for key, inner in value.items() if inner is not None}
+    return [without_nulls(inner) for inner in value] if isinstance(value, list) else value
+
+
 def without_additions(old, new, place):
     """Like further fields, these break no caller: an optional parameter, and a line in the text that a sync hands back."""
     if place.endswith(".parameters") and isinstance(new, list):
@@ -138,6 +144,8 @@ def test_every_released_route_answers_as_before(cluster):
         asked.add(openapi.route_of(method, first))
         for target, body in variations(first, valid):
             (was, old), (status, new) = (send(agent, known, method, target, body) for agent, known in zip(agents, ids))
+            if was == 400 != status and without_nulls(body) != body:  # null now means what leaving the field out meant
+                was, old = send(agents[0], ids[0], method, target, without_nulls(body))
             found = differences(old, new, BUSY.match(target)) if was == status else [f"was {was} {old!r:.150}, is {status} {new!r:.150}"]
             faults += [f"{method} {target} {body}: {one}" for one in found[:2]]
             faults += openapi.faults_of(method, target, status, new) if new else []
