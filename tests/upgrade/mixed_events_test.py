@@ -30,6 +30,7 @@ def test_each_event_that_was_accepted_reaches_old_and_new_members(cluster, count
     def have_all():
         received = [agent.info()["counters"]["user_events"] - first for agent, first in zip(others, before)]
         if received != [count] * len(others):
-            raise ValueError(received)
+            raise ValueError(received, {agent.name: {name: times for name, times in agent.info()["counters"].items() if times}
+                                        for agent in (sender, *others)})
         return True
     wait_until("all have them", have_all, within=30)
