@@ -216,6 +216,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1641804, "a member died of the version, was barred, and counted as departed when it was back"},
       {1658190,
        "a newcomer made a second plan, while a restarted member still missed the one that had died of the first"},
+      {1661253, "a member left, restarted and was found by another, so a thief could replay its signed leave"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

@@ -268,6 +268,11 @@ void Intents::announce_join(Context& context) {
   tell(context, wire::JoinIntent{time, context.config.name});
 }
 
+bool Intents::must_end_earlier_leave(const Context& context) const {
+  const bool has_restarted = context.config.first_incarnation > Config{}.first_incarnation;
+  return !has_joined_ && has_restarted && signed_leaves_.are_needed(context);
+}
+
 void Intents::announce_leave(Context& context) {
   const LamportTime time = clock_->tick();
   table::Claim claim{IntentClaim{context.config.name, time, Intent::leaving}, {}};

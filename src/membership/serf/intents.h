@@ -54,6 +54,9 @@ class Intents {
   void on_pruned(component::Context& context, const component::Origin& origin, const wire::Prune& prune);
   // Gossips that we have joined, at the clock's present time or later.
   void announce_join(component::Context& context);
+  // This node may have signed its leave in an earlier run, and anybody can replay that until it announces a join.
+  // It has not, if the others have found it first.
+  bool must_end_earlier_leave(const component::Context& context) const;
   // Gossips that we are leaving.
   void announce_leave(component::Context& context);
   // Gossips a leave in a member's name. Returns the reason if that is not allowed.

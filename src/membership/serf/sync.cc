@@ -112,7 +112,8 @@ void Sync::merge(Context& context, const Origin& origin, ByteView state, bool jo
     intents_->on_pruned(context, quiet, prune);
   const auto& self = context.members.self_row();
   const bool outdated = self.intent_time > told;
-  if ((joined || outdated) && table::is_up(self.verdict) && self.intent != table::Intent::leaving)
+  if ((joined || outdated || intents_->must_end_earlier_leave(context)) && table::is_up(self.verdict) &&
+      self.intent != table::Intent::leaving)
     intents_->announce_join(context);
   services_->merge_events(context, quiet, sync->event_time, sync->events);
 }
