@@ -217,6 +217,7 @@ TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
       {1658190,
        "a newcomer made a second plan, while a restarted member still missed the one that had died of the first"},
       {1661253, "a member left, restarted and was found by another, so a thief could replay its signed leave"},
+      {1677937, "a restarted member saw the others again before their reports, and finished a rollout alone"},
   };
   for (const auto& [seed, why] : kFound) {
     for (const auto& what : judge(all_swarm_plan(seed)).wrong)

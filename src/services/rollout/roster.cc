@@ -109,6 +109,14 @@ bool has_found_fleet(const Context& context, const Facts& facts) {
   return !facts.misses_members && std::ranges::none_of(facts.members, misses);
 }
 
+// A member without a report may have no sync, or its report may be on its way.
+bool may_lack_reports(const Context& context, const Facts& facts) {
+  const table::MemberTable& members = context.members;
+  return std::ranges::any_of(members.order(), [&](MemberId id) {
+    return !members.is_self(id) && is_seen(members, id) && !facts.member(std::string(members.name(id))).is_known();
+  });
+}
+
 // Any member may write the plan, so it is not enough that the one with a doubt waits.
 void add_doubts_of_others(const Context& context, Facts& facts) {
   std::set<std::string> names;
@@ -141,12 +149,8 @@ void find_unheard_members(const Context& context, Facts& facts) {
   const auto has_reported = [&](const std::string& name) { return facts.member(name).is_known(); };
   facts.unheard = missed_members(context, facts);
   std::erase_if(facts.unheard, has_reported);
-  const auto may_report = [&](MemberId id) {
-    return !members.is_self(id) && is_seen(members, id) && !has_reported(std::string(members.name(id)));
-  };
   facts.awaits_former = members.arrival().missed > 0;
-  facts.awaits_reports =
-      facts.awaits_former || (uptime < kReportWait && std::ranges::any_of(members.order(), may_report));
+  facts.awaits_reports = facts.awaits_former || (uptime < kReportWait && may_lack_reports(context, facts));
   facts.own_unheard = facts.unheard;
   facts.own_unheard.resize(std::min(facts.own_unheard.size(), kUnheardReportedMax));
   add_doubts_of_others(context, facts);
@@ -301,6 +305,9 @@ void Roster::refresh(const Context& context, Facts& facts) {
   knows_fleet_ = knows_fleet_ || has_found_fleet(context, facts);
   facts.knows_fleet = knows_fleet_;
   find_unheard_members(context, facts);
+  // When a partition ends, the members are back before their reports. A plan would then have only this node.
+  if (facts.misses_members && !facts.missed.empty()) reports_due_ = context.after(kReportWait);
+  if (context.now.steady < reports_due_ && may_lack_reports(context, facts)) facts.awaits_reports = true;
 }
 
 }  // namespace hearsay::services::rollout

@@ -39,6 +39,7 @@ class Roster {
   std::map<std::string, Seen> seen_;
   std::set<std::string> awaited_;  // by the last plan, if that was replaced before its end
   bool knows_fleet_ = false;
+  Time reports_due_{};  // of the members that it has missed since its start
 };
 
 }  // namespace hearsay::services::rollout
