@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "agent/checks/http2_session.h"
 #include "agent/checks/tcp_probe.h"
 #include "agent/text.h"
 #include "http/client_stream.h"
@@ -76,10 +77,6 @@ class GrpcAttempt final : public Attempt {
   }
 
  private:
-  struct EndSession {
-    void operator()(nghttp2_session* session) const { nghttp2_session_del(session); }
-  };
-
   std::string text(const std::string& result) const { return "gRPC " + check_.target + ": " + result; }
   Probed because(const std::string& fault) const { return {Health::critical, text(fault)}; }
   void finish(Probed found) {
@@ -133,20 +130,13 @@ class GrpcAttempt final : public Attempt {
                                http2_field("user-agent", "hearsay")};
     nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, nullptr, 0);
     nghttp2_submit_request(session, nullptr, fields.data(), fields.size(), &body, nullptr);
-    push();
-  }
-
-  // Sends what the session has to say.
-  void push() {
-    const std::uint8_t* bytes = nullptr;
-    for (ssize_t count = 0; (count = nghttp2_session_mem_send(session_.get(), &bytes)) > 0;)
-      stream_->send(as_text({bytes, static_cast<std::size_t>(count)}));
+    send_frames(session_, *stream_);
   }
 
   void on_received(std::string_view bytes) {
     const auto view = as_bytes(bytes);
     const bool broken = nghttp2_session_mem_recv(session_.get(), view.data(), view.size()) < 0;
-    push();
+    send_frames(session_, *stream_);
     if (broken || ended_ || nghttp2_session_want_read(session_.get()) == 0) finish(result());
   }
 
@@ -174,7 +164,7 @@ class GrpcAttempt final : public Attempt {
   std::string service_;  // empty: the whole server
   Done done_;
   std::optional<http::ClientStream> stream_;
-  std::unique_ptr<nghttp2_session, EndSession> session_;
+  Http2Session session_;
   std::string request_;  // what is left to send
   std::string answer_;
   std::string http_status_;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "agent/checks/http2_session.h"
 #include "agent/checks/tcp_probe.h"
 #include "agent/text.h"
 #include "http/client_stream.h"
@@ -54,19 +55,13 @@ class PingAttempt final : public Attempt {
     session_.reset(session);
     nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, nullptr, 0);
     nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
-    send_frames();
-  }
-
-  void send_frames() {
-    const std::uint8_t* bytes = nullptr;
-    for (ssize_t count = 0; (count = nghttp2_session_mem_send(session_.get(), &bytes)) > 0;)
-      stream_->send(as_text({bytes, static_cast<std::size_t>(count)}));
+    send_frames(session_, *stream_);
   }
 
   void on_received(std::string_view bytes) {
     const bool is_broken = nghttp2_session_mem_recv(session_.get(), as_bytes(bytes).data(), bytes.size()) < 0;
     if (is_answered_) return finish(Health::passing, "success");
-    send_frames();
+    send_frames(session_, *stream_);
     if (is_broken || nghttp2_session_want_read(session_.get()) == 0)
       finish(Health::critical, "it does not speak HTTP/2");
   }
@@ -75,7 +70,7 @@ class PingAttempt final : public Attempt {
   const CheckDefinition check_;
   Done done_;
   std::optional<http::ClientStream> stream_;
-  std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> session_{nullptr, &nghttp2_session_del};
+  Http2Session session_;
   bool is_answered_ = false;
 };
 
