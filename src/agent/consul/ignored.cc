@@ -30,7 +30,7 @@ bool IgnoredParts::report(const http::Request& request, std::string_view endpoin
     reply.respond(text_answer(400, "these parts of the request would have no effect: " + list));
     return false;
   }
-  reply.add_field("Hearsay-Ignored", list);
+  reply.add_field(std::string(api::kIgnoredField), list);
   log_once("Consul's API ignores these parts of " + request.method + " " + std::string(endpoint) + ": " + list);
   return true;
 }
