@@ -4,7 +4,7 @@ import itertools
 
 from differences import Differences
 
-from support.consul_pair import STRANGER, start_pair
+from support.consul_pair import ANONYMOUS, start_pair
 
 READ, WRITE, WRONG = (f"{digit * 8}-1111-4111-8111-111111111111" for digit in "abc")
 RULES = " ".join(f'{kind}_prefix "" {{ policy = "read" }}' for kind in ("agent", "node", "service", "key", "event"))
@@ -36,7 +36,7 @@ def test_a_token_opens_what_it_opens_in_consul(cluster):
     tokens = [None, "", WRONG, READ, WRITE]
     authorizations = [None, "Basic YTpi", *(f"Bearer {token}" for token in (WRONG, READ, WRITE))]
     for (method, path, body), query, field, authorization in itertools.product(REQUESTS, tokens, tokens, authorizations):
-        headers = {name: value for name, value in {**STRANGER, "X-Consul-Token": field, "Authorization": authorization}.items()
+        headers = {name: value for name, value in {**ANONYMOUS, "X-Consul-Token": field, "Authorization": authorization}.items()
                    if value is not None}
         target = f"/v1/{path}" + ("" if query is None else f"?token={query}")
         ours, theirs = (outcome_of(side.ask(method, target, body, headers)) for side in sides)

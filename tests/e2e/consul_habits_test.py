@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.cluster import wait_until
-from support.consul_pair import STRANGER, Side
+from support.consul_pair import ANONYMOUS, Side
 from support.services import configure, fetch
 
 REGISTER = "/v1/agent/service/register"
@@ -39,7 +39,7 @@ def test_health_checks_need_no_token_and_one_good_token_is_enough(cluster):
     agent = configure(cluster.hearsay("n1"), f'http_read_token_file = "{file}"\n[[service]]\nname = "web"\n').start()
 
     def ask(target, headers=None):
-        return Side(agent.api_ip, agent.ip).ask("GET", target, None, {**STRANGER, **(headers or {})})
+        return Side(agent.api_ip, agent.ip).ask("GET", target, None, {**ANONYMOUS, **(headers or {})})
 
     wait_until("there is a leader", lambda: ask("/v1/status/leader").body.startswith("NODE:"))
     assert ask("/v1/catalog/services").body == ask("/v1/catalog/services?token=").body == {}

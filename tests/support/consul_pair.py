@@ -14,7 +14,7 @@ from support.cluster import wait_until
 from support.services import CONSUL_PORT, DNS_PORT, Program, configure
 
 # With this header, hearsay does not give a request the permissions of the user who runs the tests.
-STRANGER = {"Hearsay-On-Behalf": "nobody"}
+ANONYMOUS = {"Hearsay-On-Behalf": "nobody"}
 
 
 @dataclass
