@@ -47,7 +47,7 @@ target_compile_options(hearsay_core PRIVATE -ffp-contract=off)
 
 # ---- members under virtual time, for tests of other projects. Contains only these parts of the simulator. ----
 hearsay_library(testing FOLDERS sim/testing
-  APART sim/simulated_cluster.cc sim/simulated_streams.cc sim/network.cc sim/recorder.cc
+  APART sim/driver/simulated_cluster.cc sim/driver/simulated_streams.cc sim/driver/network.cc sim/driver/recorder.cc
   PUBLIC hearsay_core
   PRIVATE Boost::headers)
 target_compile_options(hearsay_testing PRIVATE -ffp-contract=off)
@@ -98,7 +98,7 @@ if(HEARSAY_DEVELOPER)
   hearsay_tests(host)
   hearsay_tests(sim OPTIMISED)
   # Only the trace hashes, to be built with other compilers and optimisation levels (script/trace-hash).
-  add_executable(trace_hash_tests EXCLUDE_FROM_ALL src/sim/trace_hash_test.cc)
+  add_executable(trace_hash_tests EXCLUDE_FROM_ALL src/sim/tests/trace_hash_test.cc)
   target_link_libraries(trace_hash_tests PRIVATE hearsay_sim hearsay_flags GTest::gmock_main)
   hearsay_link_quickly(trace_hash_tests)
   hearsay_tests(agent)

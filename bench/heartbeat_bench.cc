@@ -9,7 +9,7 @@
 
 #include "base/byte_io.h"
 #include "base/check.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 #include "wire/heartbeat.h"
 
 namespace hearsay {

@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "hearsay/kv.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 #include "wire/kv.h"
 
 namespace hearsay {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {

@@ -21,13 +21,13 @@ target_link_libraries(hearsay_agent INTERFACE hearsay_page)  # so that the agent
 set_source_files_properties(src/agent/version.cc PROPERTIES COMPILE_DEFINITIONS HEARSAY_VERSION_TEXT="${PROJECT_VERSION}")
 hearsay_library(sim FOLDERS sim experiments/epidemic EXCEPT sim/testing PUBLIC hearsay_core PRIVATE Boost::headers)
 target_compile_options(hearsay_sim PRIVATE -ffp-contract=off)
-hearsay_library(experiments FOLDERS cli/console experiments EXCEPT experiments/epidemic experiments/mpi
-  APART experiments/ranks.cc
+hearsay_library(experiments FOLDERS console experiments EXCEPT experiments/epidemic experiments/mpi
+  APART experiments/parallel/ranks.cc
   PUBLIC hearsay_agent hearsay_sim
   PRIVATE Boost::headers tomlplusplus::tomlplusplus)
-set_source_files_properties(src/experiments/ranks.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(src/experiments/parallel/ranks.cc PROPERTIES COMPILE_DEFINITIONS
   "HEARSAY_PLUGIN_DIR=\"${CMAKE_INSTALL_FULL_LIBDIR}/hearsay\";HEARSAY_PLUGIN_SUBDIR=\"${CMAKE_INSTALL_LIBDIR}/hearsay\"")
-hearsay_library(cli FOLDERS cli EXCEPT cli/console
+hearsay_library(cli FOLDERS cli
   APART cli/top/screen.cc
   PUBLIC hearsay_experiments
   PRIVATE Boost::headers CLI11::CLI11 tomlplusplus::tomlplusplus ${NCURSES_LINK_LIBRARIES})

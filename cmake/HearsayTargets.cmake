@@ -1,11 +1,13 @@
 # Makes libraries and their tests. Sources are found by folder, so a new file needs no entry anywhere. A file named
-# *_test.cc is beside its source, and belongs to the test program of its library.
+# *_test.cc is beside its source, and belongs to the test program of its library, as does everything in <folder>/tests.
 include(HearsayQuick)
 
 add_library(hearsay_flags INTERFACE)
 target_compile_options(hearsay_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast -Wnon-virtual-dtor
   -Woverloaded-virtual -Wimplicit-fallthrough)
+# Our own build must not depend on whether that library is installed.
+target_compile_definitions(hearsay_flags INTERFACE HEARSAY_NO_TL_EXPECTED)
 set(hearsay_optimises ON)
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_DEBUG}" MATCHES "-O[^0]"
     AND NOT HEARSAY_OPTIMIZE AND NOT HEARSAY_OPTIMISED_SWARM)
@@ -104,7 +106,7 @@ function(hearsay_library name)
       list(FILTER found EXCLUDE REGEX "^${PROJECT_SOURCE_DIR}/src/${other}/")
     endforeach()
     foreach(file IN LISTS found)
-      if(file MATCHES "_test\\.cc$")
+      if(file MATCHES "_test\\.cc$|/src/${folder}/tests/")
         list(APPEND tests ${file})
       elseif(NOT file IN_LIST arg_APART AND NOT file MATCHES "/cli/main\\.cc$")
         list(APPEND sources ${file})

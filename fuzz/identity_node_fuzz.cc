@@ -5,8 +5,8 @@
 #include "hearsay/node.h"
 #include "membership/engine/secrets.h"
 #include "services/identity/file.h"
-#include "sim/toy_identity.h"
-#include "sim/toy_seal.h"
+#include "sim/driver/toy_identity.h"
+#include "sim/driver/toy_seal.h"
 
 using namespace hearsay;
 

@@ -3,7 +3,7 @@
 #include "fuzz/fuzz.h"
 #include "services/kv/proof.h"
 #include "services/kv/repair.h"
-#include "sim/toy_identity.h"
+#include "sim/driver/toy_identity.h"
 
 using namespace hearsay;
 

@@ -1,6 +1,6 @@
 // The same nodes under virtual time.
 #include "cluster/cluster.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::bench {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 #include "hearsay/kv.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/console/terminal.h"
+#include "console/terminal.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the name of the library
 class App;

@@ -10,7 +10,7 @@
 #include "cli/command_line.h"
 #include "cli/help/manual.h"
 #include "cli/help/suggestions.h"
-#include "experiments/ranks.h"
+#include "experiments/parallel/ranks.h"
 
 namespace hearsay::cli {
 namespace {

@@ -131,14 +131,14 @@ def test_a_core_that_reads_the_clock_or_keeps_a_global_is_found(checkout):
 
 def test_a_trace_that_depends_on_the_optimisation_is_found(checkout):
     checkout.write("src/services/planted.cc", "#ifdef __OPTIMIZE__\nint hash() { return 1; }\n#else\nint hash() { return 0; }\n#endif\n")
-    checkout.write("src/sim/trace_hash_test.cc", "int hash();\nint main() { return hash(); }\n")
+    checkout.write("src/sim/tests/trace_hash_test.cc", "int hash();\nint main() { return hash(); }\n")
     output = checkout.failure_of("script/trace-hash")
     for compiler in ("g++", "clang++"):
         assert f"{compiler} -O0: as recorded" in output and f"{compiler} -O3: FAILED" in output, output
 
 
 def test_the_traces_are_refused_if_a_later_flag_changes_the_optimisation(checkout):
-    checkout.write("src/sim/trace_hash_test.cc", PROGRAM)
+    checkout.write("src/sim/tests/trace_hash_test.cc", PROGRAM)
     with open(checkout.root / "CMakeLists.txt", "a") as build_file:
         build_file.write("target_compile_options(hearsay_sim PRIVATE -O2)\n")
     assert "this command does not use g++ -O0" in checkout.failure_of("script/trace-hash", "g++", "-O0")

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "hearsay/kv.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::sim {
 

@@ -5,7 +5,7 @@
 
 #include "base/base64.h"
 #include "membership/trust/changes.h"
-#include "sim/toy_identity.h"
+#include "sim/driver/toy_identity.h"
 
 namespace hearsay::records_test {
 

@@ -1,4 +1,4 @@
-// Plays back a simulated run that the file itself contains (src/experiments/playback.cc). It sets the same signals as
+// Plays back a simulated run that the file itself contains (src/experiments/cluster/playback.cc). It sets the same signals as
 // the stream of an agent does, so the views cannot tell the difference. The run's clock begins at 00:00:00.
 import { batch, effect, signal } from "@preact/signals";
 import { adjust, chosen } from "./address";

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/options.h"
 #include "http/client.h"
 

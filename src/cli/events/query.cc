@@ -5,7 +5,7 @@
 #include "cli/client/incomplete.h"
 #include "cli/client/trace.h"
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/options.h"
 #include "hearsay/queries.h"
 

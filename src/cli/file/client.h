@@ -8,8 +8,8 @@
 
 #include "base/size_text.h"
 #include "cli/client/api_client.h"
-#include "cli/console/interrupts.h"
-#include "cli/console/progress.h"
+#include "console/interrupts.h"
+#include "console/progress.h"
 #include "services/files/record.h"
 
 namespace hearsay::cli {

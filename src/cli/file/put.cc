@@ -9,7 +9,7 @@
 #include "cli/client/waiting.h"
 #include "cli/file/client.h"
 #include "cli/rollout/follow.h"
-#include "experiments/numbers.h"
+#include "experiments/report/numbers.h"
 #include "hearsay/files.h"
 #include "runtime/net/signature.h"
 #include "runtime/transfer/local_file.h"

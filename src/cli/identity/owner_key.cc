@@ -5,7 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 
-#include "cli/console/secret.h"
+#include "console/secret.h"
 #include "runtime/disk/file.h"
 
 namespace hearsay::cli {

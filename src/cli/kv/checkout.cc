@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "base/utf8.h"
-#include "cli/console/terminal.h"
+#include "console/terminal.h"
 #include "cli/sync/modes.h"
 #include "cli/template/names.h"
 #include "cli/template/syntax.h"

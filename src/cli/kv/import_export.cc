@@ -15,7 +15,7 @@
 #include "cli/client/follow.h"
 #include "cli/client/incomplete.h"
 #include "cli/command.h"
-#include "cli/console/progress.h"
+#include "console/progress.h"
 #include "cli/kv/changes.h"
 #include "cli/kv/copy.h"
 #include "cli/kv/store_copy.h"

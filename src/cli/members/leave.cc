@@ -5,7 +5,7 @@
 #include "agent/checks/local_services.h"
 #include "cli/client/api_client.h"
 #include "cli/command.h"
-#include "cli/console/progress.h"
+#include "console/progress.h"
 #include "cli/options.h"
 #include "http/json.h"
 

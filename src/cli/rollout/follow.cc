@@ -7,7 +7,7 @@
 #include "agent/text.h"
 #include "base/ascii.h"
 #include "base/listed.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/rollout/summary.h"
 
 namespace hearsay::cli {

@@ -8,16 +8,16 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
-#include "cli/console/output_file.h"
-#include "cli/console/progress.h"
+#include "console/interrupts.h"
+#include "console/output_file.h"
+#include "console/progress.h"
 #include "cli/options.h"
 #include "cli/sim/plan_options.h"
-#include "experiments/cluster_report.h"
-#include "experiments/plan_file.h"
-#include "experiments/playback.h"
+#include "experiments/cluster/cluster_report.h"
+#include "experiments/plan/plan_file.h"
+#include "experiments/cluster/playback.h"
 #include "http/json.h"
-#include "sim/cluster.h"
+#include "sim/cluster/cluster.h"
 
 namespace hearsay::cli {
 namespace {

@@ -5,12 +5,12 @@
 #include "agent/text.h"
 #include "base/size_text.h"
 #include "cli/client/api_client.h"
-#include "cli/console/interrupts.h"
-#include "cli/console/progress.h"
-#include "experiments/numbers.h"
+#include "console/interrupts.h"
+#include "console/progress.h"
+#include "experiments/report/numbers.h"
 #include "hearsay/files.h"
 #include "http/json.h"
-#include "sim/file_spread.h"
+#include "sim/files/file_spread.h"
 
 namespace hearsay::cli {
 namespace {

@@ -1,7 +1,7 @@
 // The flags that describe a simulated cluster.
 #pragma once
 
-#include "experiments/plan_file.h"
+#include "experiments/plan/plan_file.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the name of the library
 class App;

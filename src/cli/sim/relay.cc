@@ -4,7 +4,7 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
-#include "cli/console/progress.h"
+#include "console/progress.h"
 #include "cli/options.h"
 #include "experiments/relay/report.h"
 #include "experiments/relay/study.h"

@@ -7,13 +7,13 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/options.h"
 #include "cli/sim/plan_options.h"
-#include "experiments/plan_file.h"
+#include "experiments/plan/plan_file.h"
 #include "http/json.h"
-#include "sim/cluster.h"
-#include "sim/swarm.h"
+#include "sim/cluster/cluster.h"
+#include "sim/swarm/swarm.h"
 #include "wire/describe.h"
 
 namespace hearsay::cli {

@@ -4,14 +4,14 @@
 #include <boost/json/value.hpp>
 
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
-#include "cli/console/output_file.h"
-#include "cli/console/progress.h"
+#include "console/interrupts.h"
+#include "console/output_file.h"
+#include "console/progress.h"
 #include "cli/options.h"
-#include "experiments/averaging.h"
-#include "experiments/spread_compare.h"
-#include "experiments/spread_report.h"
-#include "experiments/spread_table.h"
+#include "experiments/spread/averaging.h"
+#include "experiments/spread/spread_compare.h"
+#include "experiments/spread/spread_report.h"
+#include "experiments/spread/spread_table.h"
 #include "http/json.h"
 
 namespace hearsay::cli {

@@ -10,12 +10,12 @@
 
 #include "agent/text.h"
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/options.h"
-#include "experiments/plan_words.h"
-#include "experiments/workers.h"
+#include "experiments/plan/plan_words.h"
+#include "experiments/parallel/workers.h"
 #include "http/json.h"
-#include "sim/swarm.h"
+#include "sim/swarm/swarm.h"
 
 namespace hearsay::cli {
 namespace {

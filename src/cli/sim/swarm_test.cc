@@ -3,9 +3,9 @@
 
 #include <boost/json/parse.hpp>
 
-#include "experiments/cluster_report.h"
-#include "experiments/plan_words.h"
-#include "sim/swarm.h"
+#include "experiments/cluster/cluster_report.h"
+#include "experiments/plan/plan_words.h"
+#include "sim/swarm/swarm.h"
 #include "support/said.h"
 
 namespace hearsay::cli {

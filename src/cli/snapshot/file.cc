@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "api/bytes.h"
-#include "cli/console/progress.h"
+#include "console/progress.h"
 #include "cli/snapshot/lines.h"
 #include "hearsay/kv.h"
 #include "runtime/disk/file.h"

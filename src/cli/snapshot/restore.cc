@@ -8,7 +8,7 @@
 
 #include "agent/text.h"
 #include "base/listed.h"
-#include "cli/console/progress.h"
+#include "console/progress.h"
 #include "cli/kv/copy.h"
 #include "cli/snapshot/contents.h"
 #include "cli/snapshot/plan.h"

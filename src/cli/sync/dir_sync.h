@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "cli/command.h"
-#include "cli/console/interrupts.h"
+#include "console/interrupts.h"
 #include "cli/options.h"
 #include "cli/sync/linked_dir.h"
 #include "cli/sync/supervisor.h"

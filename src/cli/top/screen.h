@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/console/terminal.h"
+#include "console/terminal.h"
 #include "hearsay/result.h"
 
 struct screen;  // NOLINT(readability-identifier-naming): SCREEN of ncurses

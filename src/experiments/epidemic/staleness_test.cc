@@ -18,7 +18,7 @@
 
 #include "experiments/epidemic/summary.h"
 #include "experiments/epidemic/trial.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::sim {
 namespace {

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "agent/text.h"
-#include "experiments/figures.h"
-#include "experiments/numbers.h"
+#include "experiments/plan/figures.h"
+#include "experiments/report/numbers.h"
 
 namespace hearsay::relay {
 namespace {

@@ -4,7 +4,7 @@
 #include <boost/json/value.hpp>
 #include <span>
 
-#include "cli/console/terminal.h"
+#include "console/terminal.h"
 #include "experiments/relay/study.h"
 
 namespace hearsay::relay {

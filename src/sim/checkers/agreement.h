@@ -12,7 +12,7 @@
 #include "hearsay/kv.h"
 #include "hearsay/member.h"
 #include "hearsay/state.h"
-#include "sim/network.h"
+#include "sim/driver/network.h"
 
 namespace hearsay::sim {
 

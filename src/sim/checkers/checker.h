@@ -10,8 +10,8 @@
 #include "hearsay/kv.h"
 #include "hearsay/notice.h"
 #include "hearsay/state.h"
-#include "sim/plan.h"
-#include "sim/simulated_cluster.h"
+#include "sim/cluster/plan.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay::sim {
 

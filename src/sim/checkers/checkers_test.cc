@@ -3,7 +3,7 @@
 
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/checker.h"
-#include "sim/recorder.h"
+#include "sim/driver/recorder.h"
 
 namespace hearsay::sim {
 namespace {

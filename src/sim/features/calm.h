@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "sim/plan.h"
+#include "sim/cluster/plan.h"
 
 namespace hearsay::sim {
 

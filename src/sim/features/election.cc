@@ -6,7 +6,7 @@
 
 #include "hearsay/leader.h"
 #include "hearsay/voting.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/features/calm.h"
 
 namespace hearsay::sim {

@@ -9,8 +9,8 @@
 
 #include "base/rng.h"
 #include "hearsay/node.h"
-#include "sim/faults.h"
-#include "sim/report.h"
+#include "sim/faults/faults.h"
+#include "sim/measure/report.h"
 
 namespace hearsay::sim {
 

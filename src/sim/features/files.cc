@@ -6,7 +6,7 @@
 
 #include "hearsay/state.h"
 #include "services/files/view.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

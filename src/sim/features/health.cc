@@ -7,7 +7,7 @@
 
 #include "hearsay/catalogue.h"
 #include "hearsay/state.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/features/calm.h"
 
 namespace hearsay::sim {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/base64.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/features/feature.h"
 #include "sim/features/roles.h"
-#include "sim/toy_identity.h"
+#include "sim/driver/toy_identity.h"
 
 namespace hearsay::sim {
 namespace {

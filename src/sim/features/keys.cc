@@ -10,7 +10,7 @@
 
 #include "hearsay/keys.h"
 #include "membership/engine/secrets.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/checkers/keys_in_doubt.h"
 #include "sim/features/roles.h"
 

@@ -7,7 +7,7 @@
 
 #include "hearsay/identity.h"
 #include "hearsay/kv.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/forgery/stream_forger.h"
 #include "sim/forgery/thief.h"
 

@@ -8,7 +8,7 @@
 #include "hearsay/kv.h"
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/features/calm.h"
 #include "sim/features/large_key.h"
 

@@ -1,5 +1,5 @@
 // Operators change settings of a running agent. A valid configuration is accepted, whatever else happens.
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/base64.h"
 #include "hearsay/identity.h"
 #include "membership/engine/secrets.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/forgery/thief.h"
 
 namespace hearsay::sim {

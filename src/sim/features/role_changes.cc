@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "hearsay/kv.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 namespace {

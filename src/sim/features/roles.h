@@ -8,7 +8,7 @@
 #include <string>
 
 #include "hearsay/identity.h"
-#include "sim/plan.h"
+#include "sim/cluster/plan.h"
 
 namespace hearsay::sim {
 

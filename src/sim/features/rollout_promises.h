@@ -7,7 +7,7 @@
 #include <string>
 
 #include "hearsay/rollouts.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 
 namespace hearsay::sim {
 

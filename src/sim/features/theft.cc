@@ -12,7 +12,7 @@
 #include "hearsay/leader.h"
 #include "hearsay/state.h"
 #include "membership/engine/secrets.h"
-#include "sim/agents.h"
+#include "sim/cluster/agents.h"
 #include "sim/forgery/thief.h"
 
 namespace hearsay::sim {

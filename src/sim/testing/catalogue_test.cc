@@ -9,7 +9,7 @@
 #include "hearsay/catalogue.h"
 #include "hearsay/readiness.h"
 #include "hearsay/testing.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay {
 namespace {

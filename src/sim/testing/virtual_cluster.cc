@@ -9,7 +9,7 @@
 
 #include "hearsay/testing.h"
 #include "hearsay/zones.h"
-#include "sim/simulated_cluster.h"
+#include "sim/driver/simulated_cluster.h"
 
 namespace hearsay {
 

@@ -1,0 +1,288 @@
+#include "sim/swarm/swarm.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+namespace hearsay::sim {
+namespace {
+
+TEST(Swarm, a_hundred_seeds_hold_every_invariant_and_agree_in_the_end) {
+  const char* wanted = std::getenv("HEARSAY_SEEDS");
+  const std::uint64_t seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 100;
+  std::uint64_t apart = 0;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const auto [wrong, is_apart] = judge(swarm_plan(seed));
+    for (const auto& what : wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+    apart += is_apart ? 1 : 0;
+  }
+  EXPECT_LE(apart, seeds / 20) << "clusters of which less was demanded";
+}
+
+TEST(Swarm, fifty_seeds_of_the_heartbeat_family_hold_every_invariant_and_agree_in_the_end) {
+  const char* wanted = std::getenv("HEARSAY_SEEDS");
+  const std::uint64_t seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 50;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    for (const auto& what : judge(swarm_plan(seed, Family::heartbeat)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
+TEST(Swarm, a_few_seeds_lose_no_shared_configuration_and_hold_the_same_in_the_end) {
+  const char* wanted = std::getenv("HEARSAY_SEEDS");
+  const std::uint64_t seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 6;
+  for (const Family family : {Family::swim, Family::heartbeat}) {
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+      for (const auto& what : judge(kv_swarm_plan(seed, family)).wrong)
+        ADD_FAILURE() << name_of(family) << " seed " << seed << ": " << what;
+    }
+  }
+}
+
+// script/test runs many more with the optimised program.
+TEST(Swarm, agents_with_all_features_keep_their_promises_and_agree_in_the_end) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    for (const auto& what : judge(all_swarm_plan(seed)).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
+TEST(Swarm, its_plans_are_valid_and_have_every_fault_of_agents) {
+  std::set<Fault::What> seen;
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    const ClusterPlan plan = all_swarm_plan(seed);
+    for (const auto& fault : faults_of(plan)) ADD_FAILURE() << "seed " << seed << ": " << fault.cause;
+    for (const Fault& fault : plan.faults) seen.insert(fault.what);
+  }
+  for (std::size_t kind = 0; kind < kFaultKinds; ++kind) {
+    const auto what = static_cast<Fault::What>(kind);
+    EXPECT_TRUE(seen.contains(what) || !needs_data_dirs(what)) << name_of(what);
+  }
+}
+
+TEST(Swarm, shrinking_leaves_what_a_failure_needs) {
+  using std::chrono::seconds;
+  ClusterPlan plan;
+  plan.nodes = 7;
+  plan.duration = seconds(60);
+  plan.network.jitter = std::chrono::milliseconds(3);
+  plan.faults = {{.what = Fault::What::pause, .at = seconds(5), .lasts = seconds(3), .place = 2},
+                 {.what = Fault::What::cut, .at = seconds(10), .lasts = seconds(600), .place = 0, .other = 0},
+                 {.what = Fault::What::loss, .at = seconds(1), .lasts = seconds(5), .share = 0.1}};
+  ASSERT_FALSE(judge(plan).wrong.empty()) << "a partition that never ends";
+  const ClusterPlan least = shrink(plan, 200);
+  EXPECT_FALSE(judge(least).wrong.empty());
+  ASSERT_EQ(least.faults.size(), 1u);
+  EXPECT_EQ(least.faults[0].what, Fault::What::cut);
+  EXPECT_EQ(least.nodes, 2u);
+  EXPECT_EQ(least.network.jitter, Duration{});
+}
+
+// Seeds that failed in longer runs of the swarm, and the cause.
+TEST(Swarm, seeds_that_once_failed_do_not_fail_again) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {42, "two nodes repeated a leave to each other with later times, until it overrode the member's return"},
+      {499, "the run ended just before a suspicion was refuted, which happens often on that network"},
+      {531, "a member that lost its disk joined at an older Lamport time than others knew, and was not told"},
+      {5648, "all nodes restarted during a partition, and the only seed left: neither part remembered the other"},
+      {5762, "a member that was started again after it had left still counted as leaving"},
+      {5927, "the same"},
+      {6009, "a newcomer's only contact crashed before it had told others of it"},
+      {11356, "a member that lost its disk joined at the Lamport time of its last leave"},
+      {61894, "the same, because it had been told of the join of its previous run"},
+      {12289, "on a network that refuses and stalls streams, two minutes were too short to join"},
+      {12757, "the same"},
+      {523, "states were sent with pings, which have no checksum, and a bit was flipped"},
+      {2955, "the same"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+TEST(Swarm, seeds_with_all_features_that_once_failed_do_not_fail_again) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {6, "a prune ended the nodes on which a query was open"},
+      {81, "news of a member's later run came after the prune of an earlier one"},
+      {287, "the gossiped copy of a query came after its end, and was handled again"},
+      {478, "the same"},
+      {303, "a member that was away missed a prune"},
+      {1567, "the same"},
+      {379, "an old table brought a pruned member back"},
+      {1418, "the same"},
+      {381, "a late TCP probe took the service of a healthy member out"},
+      {472, "a deleted key stayed"},
+      {1212, "a write that was due at the start looked like a pause of an hour, which delayed all timeouts"},
+      {1926, "the same"},
+      {3059, "the same"},
+      {4144, "the same"},
+      {6327, "the same"},
+      {3933, "keys that expired together did so in the order of their addresses"},
+      {7709, "with keys and heartbeats, a member that only pulled stayed unknown to those that answered it"},
+      {8423, "the same"},
+      {6773, "a rotation did not name a member that was pruned meanwhile"},
+      {100432, "the same"},
+      {100727, "two events with one time replaced each other around a restart, and neither was handled"},
+      {102030, "a member confirmed a deletion that it only knew of, and kept its own older value"},
+      {204022, "with heartbeats, the instance of a crashed member came back before the member was suspected"},
+      {204213, "a key that a clock which was ahead had dated expired only on its writer"},
+      {7705, "an event from before a member's join counted as owed to it"},
+      {14915, "a pruned member that ran reached the others on TCP, and so never joined again"},
+      {9635, "a change of the keys that waited for the disk undid a reload"},
+      {10697, "an event from before a member's join counted as owed to it"},
+      {14773, "the same"},
+      {15425, "a member that was only remembered was dropped, and then heard of"},
+      {15779, "the simulated operator gave all members the keys of one that was left out"},
+      {16830, "a prune was about an earlier generation, which is allowed"},
+      {5957, "a prune lost against a join that its node had not heard of, which is allowed"},
+      {215, "the instance of a member that was still silent came back after two seconds"},
+      {3495, "with heartbeats, a farewell that a partition had delayed took the instances of the next run out"},
+      {3897, "the same"},
+      {501740, "a rollout's halt was lost with the report of the member that had left during its trial"},
+      {520661, "an old table undid the forced leave of a member that was only remembered"},
+      {505252, "an instance of another zone came back after 12 s, and a zone of two needs 30 s for its verdict"},
+      {674291, "a paused member's instance came back in other zones just before its zone's verdict got there"},
+      {674919, "an old table brought back an earlier run of an ephemeral member of another zone"},
+      {685940, "two members had joined one that was cut off, and that was pruned during a rotation of the keys"},
+      {702407, "most members had stopped in order, so they never failed by a majority, and kept their leaderships"},
+      {711235, "the names of short-lived leaders displaced an election's epoch, and an older one took its place"},
+      {738995,
+       "a machine went silent just after its agent had crashed, and the instance came back after two seconds"},
+      {750881, "with heartbeats, a member crashed just after its return, and its old instance came back"},
+      {766635, "the clock was set back just after a restart, and failed members were kept that much longer"},
+      {779943, "an ephemeral member joined a zone that had long been cut off, and was forgotten at once"},
+      {794199, "a pruned member was known only to a restored one, which was cut off and pruned too"},
+      {824750, "a member of another zone was cut off until a failed one was forgotten, and brought it back"},
+      {825523, "an agent refused the reload of the operator's keyring, overwrote the file, and ended"},
+      {907665, "after a restart, a member looked for peers that had long been gone, and not for the living ones"},
+      {916966, "a member missed the last verdicts of a zone, and took its members for reachable"},
+      {922042, "a paused member passed on a rumor of an earlier run, and a crashed member was alive again"},
+      {926981, "the first values of a run that had crashed unnoticed came late, and counted as a timer's doing"},
+      {944152, "a member without a majority rightly kept the names of suspects as led, and so refused a new one"},
+      {948678,
+       "a paused agent overwrote the operator's keyring, who then reloaded keys that the file did not have"},
+      {954230,
+       "three farewells came one after another when a partition ended, and each kept the next run's instance out"},
+      {1011876, "a late heartbeat of a member that had stopped brought its instance back"},
+      {1041753, "with heartbeats, the excuse of a paused member ended before it was suspected"},
+      {1054783, "a member joined one that had left, and knew only of a crashed one"},
+      {1061966, "a member of another zone crashed just after its return, and its old instance came back"},
+      {1102820, "an admitter retired a job whose last write only limited members had"},
+      {1105295, "a new member asked only jobs that had ended for the time of events"},
+      {1105438, "the checker wanted a key for an ephemeral member whose address another machine had taken"},
+      {1110887, "a limited member forgot a failed job during a cut, and other zones did not believe its prune"},
+      {1112275, "the values of a far member's new run came before the news of its failure, and were awaited again"},
+      {1112532, "a narrowed member had the last copy of its earlier write"},
+      {1113955, "the same"},
+      {1139760, "a lifeline that a partition had broken ended after a farewell, which then passed for a crash"},
+      {1152503, "a peer forgot past writers during a repair, which took that for a restart, and ended in vain"},
+      {1166428, "a restriction had the same bytes as an earlier one, which a wider role had replaced"},
+      {1230905, "a member forgot its failure in a rollout, because its agent had started from a backup"},
+      {1231554, "the last member could not skip those that it missed, and its role could not remove them"},
+      {1240354, "after a power cut, a new version made two of six members forget the others, and finish alone"},
+      {1262560, "a wiped member took its own write for the first version, just after the others had found it"},
+      {1262451, "new machines joined a member that was cut off, and together they tried a halted version"},
+      {1262753, "the checker overlooked that a slow node reads of a member's second run long after it has ended"},
+      {1265276, "members that had been shut down counted as witnesses that a first stage had not begun"},
+      {1313973, "a member died of a version while the others were shut down, and those made a second plan"},
+      {1317446, "a member dropped the value of a narrowed writer, did not remember that, and fetched it again"},
+      {1317842, "the only member that had seen another one die of a version crashed before the halt was recorded"},
+      {1321783, "a new machine got a version from a member that was cut off and leaving, and tried it alone"},
+      {1327843, "the checker expected stages of machines that had all lost their disks, and knew of no other"},
+      {1337670, "the operator skipped hundreds of gone members one by one, even where it could remove them"},
+      {1340308,
+       "a member crashed before it had saved its first copy, and took its own write for the first version"},
+      {1340826, "the same on a wiped member, whose first comparison took longer than two seconds"},
+      {1347539, "a member died of a version just after its announcement, and came back at once without its disk"},
+      {1348014, "a new machine joined a remnant of the cluster, restarted, and then took that for the whole fleet"},
+      {1365493, "a wiped member without seeds joined, was cut off, and gave a new one its empty copy as complete"},
+      {1415301, "the values of a member that had returned and crashed again brought its instance back"},
+      {1453130, "a thief with a valid key replayed the facts of a forgotten member, which no member can prevent"},
+      {1454780,
+       "the swarm admitted its thief in a session that the admitter lacked, and a farewell was sent in it"},
+      {1455561, "with heartbeats, a wiped member whose seed was paused stayed alone until it had failed"},
+      {1455921, "a zone that was cut off lost its last member and got new ones, which then counted as reachable"},
+      {1514399, "the checker expected stages for the first version that any machine had ever applied"},
+      {1528476, "an agent showed a halt that was not yet on its disk, and crashed"},
+      {1528829, "the checker forgot that a command had named a paused member, which still waited for its keyring"},
+      {1529447, "the checker expected stages of wiped machines whose wiped seed was cut off from all with a disk"},
+      {1542776, "the correction of a first version that had failed everywhere was applied without stages"},
+      {1577127, "after broken connections, a narrowed member waited ever longer to have its write countersigned"},
+      {1605025, "the swarm took a leave for a clean one, although no member had been up to hear it"},
+      {1620185, "an agent took itself for cut off from members that the operator had skipped"},
+      {1623366, "a member crashed in its turn with all witnesses, was barred, and the next one got the version"},
+      {1641804, "a member died of the version, was barred, and counted as departed when it was back"},
+      {1658190,
+       "a newcomer made a second plan, while a restarted member still missed the one that had died of the first"},
+      {1661253, "a member left, restarted and was found by another, so a thief could replay its signed leave"},
+      {1677937, "a restarted member saw the others again before their reports, and finished a rollout alone"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(all_swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+// No operator helps in these plans, and the checker allows no halt of a good version.
+TEST(Swarm, machines_that_come_leave_and_shut_down_neither_halt_nor_block_a_rollout) {
+  using std::chrono::seconds;
+  const char* wanted = std::getenv("HEARSAY_SEEDS");
+  const std::uint64_t seeds = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 30;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    base::Rng rng(seed);
+    ClusterPlan plan;
+    plan.seed = seed;
+    plan.nodes = 6;
+    plan.data_dirs = true;
+    plan.duration = plan.patience = seconds(100);
+    plan.identities = plan.limited_roles = seed % 3 == 0;
+    if (seed % 3 == 1) plan.config.family = Family::heartbeat;
+    plan.faults = {{.what = Fault::What::rollout, .at = seconds(20), .place = rng.bounded(plan.nodes)}};
+    for (const Fault::What what : {Fault::What::stop, Fault::What::leave, Fault::What::join_storm}) {
+      if (what == Fault::What::join_storm && plan.identities) continue;  // they would have no invitation
+      Fault fault{.what = what, .at = seconds(18) + rng.within(seconds(16))};
+      if (what == Fault::What::stop) fault.lasts = seconds(5) + rng.within(seconds(50));
+      if (what == Fault::What::join_storm) fault.count = 2;
+      fault.place = 1 + rng.bounded(plan.nodes - 1);
+      plan.faults.push_back(fault);
+    }
+    for (const auto& what : judge(plan).wrong) ADD_FAILURE() << "seed " << seed << ": " << what;
+  }
+}
+
+TEST(Swarm, seeds_that_once_lost_shared_configuration_do_so_no_more) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {5008, "a write was older than an entry that its member had fetched, because another clock was ahead"},
+      {5286, "only one member knew that a key was deleted, and no other believed it"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(kv_swarm_plan(seed)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+TEST(Swarm, seeds_of_the_heartbeat_family_that_once_failed_do_not_fail_again) {
+  static constexpr std::pair<std::uint64_t, const char*> kFound[] = {
+      {38, "the last node to suspect found no majority: the others had already declared the member failed"},
+      {172, "the same"},
+      {883, "the same, but the others had heard that it left"},
+      {67, "a node that suspected all others contacted none, and they had forgotten it"},
+      {94, "the same"},
+      {520, "a member lost its disk after a leave, joined a node that did not know of it, and was not told"},
+      {336, "a member that lost its disk began above one earlier generation, and was not told of a higher one"},
+      {1209, "the same"},
+      {95, "majority: nodes that had missed a member's last generation did not settle it"},
+      {467,
+       "a member that lost its disk got no answer from a node that knew its earlier run, and did not accept that "
+       "node"},
+  };
+  for (const auto& [seed, why] : kFound) {
+    for (const auto& what : judge(swarm_plan(seed, Family::heartbeat)).wrong)
+      ADD_FAILURE() << "seed " << seed << ": " << what << ": " << why;
+  }
+}
+
+}  // namespace
+}  // namespace hearsay::sim
