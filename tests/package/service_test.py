@@ -247,7 +247,9 @@ def test_beside_an_agent_on_the_same_port_it_says_so_and_takes_over_later(debian
     run("dpkg-deb", "--extract", package, tmp_path / "own")
     shutil.copy(tmp_path / "own/usr/bin/hearsay", debian.path("/usr/local/bin"))
     debian.sh("systemd-run --unit own /usr/local/bin/hearsay agent; hearsay wait")
+    debian.sh("systemd-run -p SyslogIdentifier=hearsay sh -c 'while sleep 0.02; do echo another agent logs; done'")
     said = debian.install(package)
+    assert "another agent logs" not in said
     assert "port 7946" in said and "already in use" in said and "/usr/local/bin/hearsay" in said
     assert debian.out("systemctl is-active own") == "active"
     debian.sh("systemctl stop own")
