@@ -11,9 +11,13 @@ from hearsay_failover.messages import log
 from hearsay_failover.settings import join_address
 
 
+def open_port(host: str, port: int) -> socket.socket:
+    return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
+
+
 def can_bind(host: str) -> bool:
     try:
-        socket.create_server((host, 0), family=socket.AF_INET6 if ":" in host else socket.AF_INET).close()
+        open_port(host, 0).close()
     except OSError:
         return False
     return True
@@ -21,7 +25,7 @@ def can_bind(host: str) -> bool:
 
 def listen(host: str, port: int, advice: str) -> socket.socket:
     try:
-        return socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
+        return open_port(host, port)
     except OSError as error:
         advice = advice if can_bind(host) else "use an address of this machine"
         cause = os.strerror(error.errno) if error.errno and error.errno > 0 else "that name does not resolve"

@@ -262,12 +262,14 @@ def from_strings(strings: Strings) -> tuple[str, ...]:
 
 
 def from_kv_values(values: KvValues) -> list[KvValue]:
-    return [KvValue(None if one.value is None else from_value(one), from_text(one.version)) for one in values.items[:values.count]]
+    return [KvValue(None if entry.value is None else from_value(entry), from_text(entry.version))
+            for entry in values.items[:values.count]]
 
 
-def from_instance(one: CInstance) -> Instance:
-    return Instance(from_text(one.service), from_text(one.id), from_text(one.member), from_text(one.address), one.port,
-                    one.weight, from_strings(one.tags), from_tags(one.meta), one.health.decode())
+def from_instance(instance: CInstance) -> Instance:
+    return Instance(from_text(instance.service), from_text(instance.id), from_text(instance.member),
+                    from_text(instance.address), instance.port, instance.weight, from_strings(instance.tags),
+                    from_tags(instance.meta), instance.health.decode())
 
 
 def from_member(member: CMember) -> Member:

@@ -184,7 +184,7 @@ class Host:
         """The instances that have all these tags, and whose health is `worst` or better."""
         with self._handle.use() as host, _c.result(_c.Instances, library.hearsay_find_instances, host, _c.to_text(service),
                                                    _c.to_service_tags(tags), _c.to_text(worst)) as found:
-            return [_c.from_instance(one) for one in found.items[:found.count]]
+            return [_c.from_instance(instance) for instance in found.items[:found.count]]
 
     def query(self, name: str, payload: bytes | str = b"", *, members: Iterable[str] | None = None,
               tags: Mapping[str, str] | None = None, timeout: float | None = None) -> QueryResult:

@@ -36,10 +36,10 @@ def encode(value: object, protocol: int) -> bytes:
         return b":%d\r\n" % value
     if isinstance(value, dict):
         head = b"%%%d\r\n" % len(value) if protocol == 3 else b"*%d\r\n" % (2 * len(value))
-        return head + b"".join(encode(one, protocol) for pair in value.items() for one in pair)
+        return head + b"".join(encode(item, protocol) for pair in value.items() for item in pair)
     if isinstance(value, (list, tuple)):
         mark = b">" if isinstance(value, tuple) and protocol == 3 else b"*"
-        return mark + b"%d\r\n" % len(value) + b"".join(encode(one, protocol) for one in value)
+        return mark + b"%d\r\n" % len(value) + b"".join(encode(item, protocol) for item in value)
     data = str(value).encode(errors="surrogateescape")
     return b"$%d\r\n%s\r\n" % (len(data), data)
 
@@ -79,7 +79,7 @@ class Session:
         found: list[tuple[str, ...]] = [("pmessage", pattern, channel, text) for pattern in patterns]
         if channel in self.channels:
             found.append(("message", channel, text))
-        return b"".join(encode(one, self.protocol) for one in found)
+        return b"".join(encode(message, self.protocol) for message in found)
 
     async def run(self, words: list[str]) -> object:
         match [word.lower() for word in words]:

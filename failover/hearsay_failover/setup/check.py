@@ -17,7 +17,7 @@ from hearsay_failover.servers.errors import ALLOW_COMMANDS, advice_for
 from hearsay_failover.servers.server import Server
 from hearsay_failover.settings import Group, Login, Settings, service_name
 from hearsay_failover.setup.server_check import (
-    NEEDED, inspect, missing_commands, replica_login, try_as_replica, wrong_settings)
+    NEEDED, has_wrong_masterauth, inspect, missing_commands, replica_login, try_as_replica, wrong_settings)
 
 FAILOVER_SECONDS = 0.5
 
@@ -91,7 +91,8 @@ class GroupCheck:
         if missing := missing_commands(server, NEEDED):
             version = "; functions need version 7 or later" if "FCALL_RO" in missing else ""
             return [f"it lacks {', '.join(missing)}; {ALLOW_COMMANDS}{version}"]
-        self.replica_logins[server.name] = replica_login(server)
+        if not has_wrong_masterauth(server):  # wrong_settings reports that
+            self.replica_logins[server.name] = replica_login(server)
         self.servers.append(inspection := inspect(server))
         if is_taken(self.group, inspection.view, lambda election: self.agent.leader(election).get("leads")):
             return [f"the group {inspection.view.mark.group} uses this server; correct the port, "
@@ -111,6 +112,8 @@ class GroupCheck:
         """Any server may have to follow any other, with its own masteruser and masterauth."""
         errors = {}
         for replica, primary in permutations([server.view for server in self.servers], 2):
+            if replica.name not in self.replica_logins:
+                continue
             try:
                 try_as_replica(primary.address, self.replica_logins[replica.name])
             except OSError as error:

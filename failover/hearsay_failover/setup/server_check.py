@@ -35,7 +35,7 @@ def wrong_settings(server: Server, wait: int) -> list[str]:
     found, login = [], server.login
     if login.tls and server.setting("tls-replication") != "yes":
         found.append("it would follow a primary without TLS; set tls-replication yes")
-    if server.setting("masteruser") == login.user and server.setting("masterauth") != login.password:
+    if has_wrong_masterauth(server):
         fix = "set it like requirepass" if login.password else "the servers have none, so clear it"
         found.append(f"masterauth is not the password, so it cannot follow a primary; {fix}")
     if (has := server.setting("min-replicas-to-write")) != str(wait):
@@ -64,6 +64,12 @@ def inspect(server: Server) -> Inspection:
 
 def replica_login(server: Server) -> Login:
     return Login(server.setting("masterauth"), server.setting("masteruser"), server.login.tls)
+
+
+def has_wrong_masterauth(server: Server) -> bool:
+    """Only the password of this program's own user is known. That of another user must be tried."""
+    login = replica_login(server)
+    return login.user == server.login.user and login.password != server.login.password
 
 
 def try_as_replica(primary: Address, login: Login) -> None:
